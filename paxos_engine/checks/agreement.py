@@ -171,8 +171,9 @@ class AgreementChecker(Check):
         if node not in self._acceptors:
             return None
         event, seq = vote
-        if event.instance <= self._dropped.get(node, 0):
-            return None  # decided long ago: a vote there proves nothing any more
+        is_dropped = event.instance <= self._dropped.get(node, 0)
+        if is_dropped and self.holds(event.instance, event.value) is not False:
+            return None  # decided long ago: only votes for another value matter
         code = digest(event.value)
         decision = self._decided.get(event.instance)
         if decision is not None and (decision[1], decision[2]) == event.number:
@@ -216,7 +217,7 @@ class AgreementChecker(Check):
         return self._report(ONE_VALUE, (*before, *evidence), text)
 
     def _choose_settled(self, event: AcceptedValue, evidence: tuple[int, ...]) -> Violation | None:
-        """Judge a choice that only acceptors with empty disks can make: it was decided before."""
+        """Judge a choice by acceptors that have forgotten the instance: it was decided before."""
         self._open.pop(event.instance, None)
         if self.holds(event.instance, event.value):
             return None

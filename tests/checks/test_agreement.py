@@ -144,3 +144,13 @@ def test_a_majority_that_lost_its_disks_cannot_choose_anew_what_all_have_dropped
     assert (checker.violation is None, checker.agreed) == (value == X, agreed)
     assert checker.undecided == 0
     assert checker.chosen(1) == X
+
+
+@pytest.mark.parametrize("dropped_by", [("A1",), QUORUMS.acceptors])
+@pytest.mark.parametrize(("value", "rule"), [(X, None), (Y, ONE_VALUE)])
+def test_votes_count_in_an_instance_that_the_acceptor_has_dropped(dropped_by, value, rule):
+    history = History().choose(1, X)
+    for acceptor in dropped_by:
+        history.say(acceptor, Dropped(1))
+    checker = judge(history.vote("A1", n(2, 2), 1, value).vote("A2", n(2, 2), 1, value))
+    assert (checker.violation and checker.violation.rule) == rule
