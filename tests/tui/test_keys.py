@@ -222,7 +222,7 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
         await console.until(lambda: console.values("L1") == console.values("L2") == ["one history"])
 
         await console.press("up", "up")
-        await console.shows("This is the past; the cluster keeps running.")
+        await console.shows(" s AGO ")
         await console.press("1")
         await console.says("A1 failed.")
         assert console.app.timeline.is_now, "what a key does has to be seen"
@@ -245,7 +245,7 @@ async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still
         console.cluster.faults.heal()
 
         await console.press("space")
-        await console.shows("This is the past; the cluster keeps running.")
+        await console.shows(" s AGO ")
         await asyncio.wrap_future(console.cluster.submit("known"))
         assert (console.view.answered, console.app.timeline.is_now) == (2, False)
         await console.press("end")

@@ -168,6 +168,13 @@ async def test_the_footer_of_a_cluster_offers_what_makes_sense_now(
         assert {"recover all", "fill gaps", "heal"} & {*console.footer()} == offered
 
 
+async def test_the_status_line_says_that_this_is_the_past_where_there_is_room(monkeypatch):
+    monkeypatch.setattr(Recorded, "is_live", True)
+    async with open_trace("fresh") as console:
+        await console.press("up")
+        assert "This is the past; the cluster keeps running." in console.status()
+
+
 @pytest.mark.parametrize(("trace", "word"), [("fresh", "hostile"), ("adversarial", "calm")])
 async def test_the_footer_says_what_the_key_of_the_network_does_now(
     trace: str, word: str, monkeypatch: pytest.MonkeyPatch

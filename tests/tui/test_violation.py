@@ -28,7 +28,7 @@ async def test_two_quorums_that_conflict_stop_the_screen_with_the_votes() -> Non
 
         stopped_at = console.app.timeline.seq  # the cluster runs on, and the view stands still
         await asyncio.wrap_future(console.cluster.submit("after"))
-        await console.shows("This is the past; the cluster keeps running.")
+        await console.shows(" s AGO ")
         assert (console.app.timeline.seq, console.view.answered) == (stopped_at, 1)
         await console.press("end")
         await console.answered(2)
