@@ -26,7 +26,7 @@ class OnCluster:
     @property
     def view(self) -> ClusterView:
         """The cluster as it is now, whatever moment is looked at."""
-        return self._app.present.playback.survey.view
+        return self._app.present.latest
 
     @property
     def focus(self) -> str:

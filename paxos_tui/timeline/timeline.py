@@ -61,6 +61,11 @@ class Timeline:
         return self.playback.view
 
     @property
+    def latest(self) -> ClusterView:
+        """The cluster after the newest event: keys act on that, whatever moment is looked at."""
+        return self.playback.survey.view
+
+    @property
     def seq(self) -> int:
         """The number of the last event that has happened then."""
         return self.playback.place.entry.seq
@@ -73,7 +78,7 @@ class Timeline:
     @property
     def seconds_back(self) -> float:
         """How long ago that was, as the run tells time."""
-        return max(0.0, self.playback.survey.view.now - self.view.now)
+        return max(0.0, self.latest.now - self.view.now)
 
     @property
     def violation(self) -> Violation | None:

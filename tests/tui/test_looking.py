@@ -175,6 +175,23 @@ async def test_the_status_line_says_that_this_is_the_past_where_there_is_room(mo
         assert "This is the past; the cluster keeps running." in console.status()
 
 
+@pytest.mark.parametrize("trace", ["gap", "two_primaries", "adversarial"])
+async def test_the_footer_says_what_keys_do_now_also_in_the_past(trace, monkeypatch):
+    monkeypatch.setattr(Recorded, "is_live", True)
+    async with open_trace(trace) as console:
+        now = console.footer()
+        await console.press("home")
+        assert console.footer() == now
+
+
+async def test_a_narrow_top_line_leaves_out_its_hint_before_a_fault(monkeypatch):
+    monkeypatch.setattr(Recorded, "is_live", True)
+    async with open_trace("two_primaries", (80, 24)) as console:
+        await console.press("up")
+        assert " SPLIT: " in console.top()
+        assert " s AGO " in console.top()
+
+
 @pytest.mark.parametrize(("trace", "word"), [("fresh", "hostile"), ("adversarial", "calm")])
 async def test_the_footer_says_what_the_key_of_the_network_does_now(
     trace: str, word: str, monkeypatch: pytest.MonkeyPatch

@@ -28,17 +28,18 @@ def offered(timeline: Timeline) -> list[Action]:
 
 def _worded(action: Action, timeline: Timeline) -> Action:
     """Say what the key does now, where that changes."""
-    is_calm = timeline.view.faults.get("profile", "calm") == "calm"
+    view = timeline.latest
+    is_calm = view.faults.get("profile", "calm") == "calm"
     if action.name == "network.adversary" and not is_calm:
         return action._replace(short="calm network")
-    if action.name == "nodes.toggle_primary" and (failed := failed_primary(timeline.view)):
+    if action.name == "nodes.toggle_primary" and (failed := failed_primary(view)):
         return action._replace(short=f"recover {failed}")
     return action
 
 
 def sensible(timeline: Timeline) -> frozenset[str]:
     """Return the actions that make sense only now, and only now stand in the footer."""
-    view = timeline.view
+    view = timeline.latest
     nodes = (*view.leaders, *view.acceptors)
     found = {
         "network.heal": view.faults.get("groups") or view.faults.get("cuts"),

@@ -47,19 +47,21 @@ class TopLine(Line):
             Quoted(f" {visible(timeline.verdict.words, max(10, width - 30))} "),
             "badge" if timeline.verdict.is_good else alarm,
         )
-        parts = [Part(Quoted(f" {timeline.title} "), "title")]
-        parts += [Part("  "), Part(_shape(timeline.playback.source.header), "plain")]
+        title = Part(Quoted(f" {timeline.title} "), "title")
+        shape = Part(_shape(timeline.playback.source.header), "plain")
+        hints = []
         signals = [Part(f" {said} ", "doubt") for said in unusual(timeline.view)]
         if timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
-            signals.append(Part("End returns to the present", "dim"))
+            hints.append(Part("End returns to the present", "dim"))
         if timeline.story is not None and timeline.story.performance.wrong:
             signals.append(Part(f" WRONG RULE: {timeline.story.scenario.wrong_rule} ", "alarm"))
-        for signal in signals:
-            parts += [Part("  "), signal]
         room = width - width_of([verdict])
-        while len(parts) > 1 and width_of(parts) > room - 1:
-            del parts[1:3]  # the shape first, which nobody forgets, and then what is said first
+        told = [shape, *signals, *hints]
+        for least_needed in (shape, *hints, *signals):
+            if width_of([title, *told]) + 2 * len(told) >= room:
+                told.remove(least_needed)
+        parts = [title, *(piece for part in told for piece in (Part("  "), part))]
         self.say([*parts, Part(" " * max(1, room - width_of(parts))), verdict])
 
 
