@@ -115,6 +115,7 @@ class Ladder:
         self._heard: dict[str, tuple[float, str]] = {}  # leader -> when and of whom, last
         self._replies: dict[str, Letter] = {}  # client -> what it was last answered
         self._led: set[str] = set()  # leaders that have led
+        self._found: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by row; copies share it
         self._times: deque[float] = deque(maxlen=FAST)  # of the last rows
         self._follow: Mapping[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
             ev.Header: self._begin,
@@ -147,7 +148,7 @@ class Ladder:
         other.dropped = self.dropped + len(self.rungs) - len(other.rungs)
         other.version, other.header, other._joins = self.version, self.header, self._joins
         other.senders = {**self.senders}
-        other._setting = self._setting
+        other._setting, other._found = self._setting, self._found
         other._plan, other._plan_before = self._plan, self._plan_before
         other._votes = self._votes.copy()
         for name in TABLES:
@@ -161,6 +162,14 @@ class Ladder:
         follow = self._follow.get(type(entry.event))
         if follow is not None:
             follow(entry, entry.event)
+        if entry.seq in self._found:
+            self._tell_found(entry.seq)
+
+    def mark(self, entry: ev.Entry, violation: ev.Violation) -> None:
+        """Take what a checker found at the entry applied last; each invariant is told once."""
+        if not self._is_found(violation, entry):
+            self._found[entry.seq] = entry, violation
+            self._tell_found(entry.seq)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Take entries in order."""
@@ -451,7 +460,27 @@ class Ladder:
         self._votes = VoteCount(event.quorum[1], VOTES)
 
     def _violated(self, entry: ev.Entry, event: ev.Violation) -> None:
-        self._say(entry, "violation", subject=event.text or event.rule, wrong=True)
+        if not self._is_found(event, entry):
+            self._say_broken(entry, event)
+
+    def _is_found(self, violation: ev.Violation, by: ev.Entry) -> bool:
+        return violation.rule in {it.rule for at, it in self._found.values() if at.seq <= by.seq}
+
+    def _tell_found(self, seq: int) -> None:
+        entry, violation = self._found[seq]
+        if isinstance(entry.event, ev.Proposed):
+            _, wrong = self._reasons.get((entry.event.number, entry.event.instance), ("", False))
+            if wrong:
+                return  # the row of its accept says so
+        if (entry, True) in self._untold.values():
+            return  # and so does the row of the votes for a second value
+        if self.rungs and self.rungs[-1].seq == seq:  # no two rows begin with one entry
+            self._found[seq + 1] = entry, violation
+        else:
+            self._say_broken(ev.Entry(seq, entry.t, entry.node, violation), violation)
+
+    def _say_broken(self, entry: ev.Entry, found: ev.Violation) -> None:
+        self._say(entry, "violation", subject=found.text or found.rule, wrong=True, violation=found)
 
     def _skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         self._say(entry, "missing", count=event.count)

@@ -13,6 +13,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from paxos_engine.roles.events import Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
 
@@ -120,6 +121,7 @@ class Rung:
         second: whether there is a second value for an instance among them.
         told: the last message that is in it. A ladder that was copied goes over entries again, and
             shares the rows that were there: they take nothing twice.
+        violation: the broken invariant that it tells of.
     """
 
     seq: int
@@ -140,6 +142,7 @@ class Rung:
     choices: list[tuple[int, int]] = field(default_factory=list)
     second: bool = False
     told: int = 0
+    violation: Violation | None = None
 
     @property
     def is_round(self) -> bool:

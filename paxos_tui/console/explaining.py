@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from textual.widgets import Static
 
 from paxos_engine import (
+    Entry,
     Evidence,
     Explanation,
     explain_cell,
@@ -89,10 +90,13 @@ class Explaining:
         timeline = self._app.timeline
         rungs = self._app.main.ladder.rows(timeline)
         here = timeline.row_here(rungs)
-        if here >= 0:
-            self._event(rungs[here].seq)
-        else:
+        if here < 0:
             self._app.talk.say("There is no row to explain.", wrong=True)
+        elif (row := rungs[here]).violation is not None:
+            found = Entry(row.seq, row.t, row.node, row.violation)
+            self._say(explain_event(self._evidence(), found))
+        else:
+            self._event(row.seq)
 
     def _event(self, seq: int) -> None:
         evidence, entries = recall(self._app.timeline.playback)

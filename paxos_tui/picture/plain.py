@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator
 from itertools import chain, islice
 from typing import Final
 
-from paxos_engine import Entry, Header, Ladder, Rung
+from paxos_engine import Entry, Header, Ladder, Recording, Rung, SafetyChecker
 from paxos_tui.picture.ascii import in_ascii
 from paxos_tui.picture.columns import Columns, busy_in, lay_out, ordered
 from paxos_tui.picture.parts import ASCII, SIGNS, Canvas, Signs, text_of
@@ -17,10 +17,18 @@ SETTLED: Final = 1_000
 
 
 def rows_of(entries: Iterable[Entry]) -> Iterator[Rung]:
-    """Yield the rows of a run, however long it is."""
+    """Yield the rows of a run, however long it is, with the steps that break an invariant."""
     ladder = Ladder(2 * SETTLED)
+    checker: SafetyChecker | None = None
     for entry in entries:
         ladder.apply(entry)
+        if isinstance(entry.event, Header):
+            checker = SafetyChecker.of(entry.event)
+        if checker is not None:
+            if isinstance(entries, Recording) and entries.hole:
+                checker.miss(entries.hole)
+            if (found := checker.observe(entry)) is not None:
+                ladder.mark(entry, found)
         while len(ladder.rungs) > SETTLED:
             yield ladder.rungs.popleft()
     yield from ladder.rungs

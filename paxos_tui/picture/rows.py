@@ -56,6 +56,8 @@ def draw(
     rung: Rung, columns: Columns, acceptors: int, at: int = NOW, signs: Signs = SIGNS
 ) -> list[Part]:
     """Return a row as it was after the entry of this number."""
+    if rung.what == "violation":
+        return _across(rung, columns)
     canvas = Canvas(columns.words)
     _lifelines(canvas, rung, columns, signs)
     paint = PAINTS.get(rung.what, "plain")
@@ -73,6 +75,14 @@ def draw(
     _time(canvas, rung.t, columns)
     words = tell_rung(rung, acceptors, at)
     return [*canvas.parts(), *say(words, columns.width - columns.words, paint)]
+
+
+def _across(rung: Rung, columns: Columns) -> list[Part]:
+    """Return a row whose words run over all columns: they are long, and have to be noticed."""
+    start = columns.ends[0]
+    canvas = Canvas(start)
+    _time(canvas, rung.t, columns)
+    return [*canvas.parts(), *say(tell_rung(rung), columns.width - start, "fault")]
 
 
 def draw_letter(

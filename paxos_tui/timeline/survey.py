@@ -164,7 +164,8 @@ class ReadSurvey(Survey):
                 self.leave_checkpoint()
 
     def _judge(self, entry: Entry) -> None:
-        if self._checker.observe(entry) is not None:
+        if (found := self._checker.observe(entry)) is not None:
+            self.ladder.mark(entry, found)
             self._note_broken()
         elif isinstance(entry.event, Violation):
             self._note_claimed(entry.event)

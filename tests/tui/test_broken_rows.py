@@ -1,0 +1,64 @@
+"""The step that breaks an invariant says so in the ladder."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine import Entry, Ladder, Violation, read_trace, write_trace
+from paxos_engine.roles.events import Restarted, Synced
+from paxos_tui.picture.plain import rows_of
+from paxos_tui.timeline.story import Story
+from tests.canon import CANON, played
+from tests.tui.driving import open_run
+
+
+def broken(rows):
+    return [(row.node, row.subject) for row in rows if row.violation]
+
+
+@pytest.mark.parametrize("name", [name for name in CANON if CANON[name].wrong_rule])
+def test_a_row_is_marked_if_and_only_if_a_step_breaks_an_invariant(name):
+    performance = played(name, True)
+    rows = [*rows_of(performance.entries)]
+    by_a_step = performance.violation is not None and name != "S29"  # that one only as a whole
+    assert any(row.wrong or row.second for row in rows) == by_a_step
+    assert len({row.seq for row in rows}) == len(rows), "the cursor finds a row by its first entry"
+
+
+def test_what_the_rows_of_messages_say_is_not_repeated():
+    assert not broken(rows_of(played("S04", True).entries))
+
+
+def test_a_violation_that_the_recording_names_itself_has_one_row():
+    performance = played("S09", True)
+    last = performance.entries[-1]
+    named = Entry(last.seq + 1, last.t, "checker", performance.violation)
+    assert broken(rows_of([*performance.entries, named])) == [("L2", performance.violation.text)]
+
+
+def test_a_hole_in_a_recording_breaks_no_rule(tmp_path):
+    entries = [entry for entry in played("S04").entries if not isinstance(entry.event, Synced)]
+    write_trace(tmp_path / "holes.jsonl", entries)
+    assert not broken(rows_of(read_trace(tmp_path / "holes.jsonl")))
+
+
+def test_an_earlier_copy_of_a_ladder_tells_the_same_violation():
+    entries, ladder = played("S10a", True).entries, Ladder()
+    earlier = ladder.copy()
+    for entry in entries:
+        ladder.apply(entry)
+        if isinstance(entry.event, Restarted):
+            ladder.mark(entry, Violation("votes survive", (entry.seq,), "votes are gone"))
+    earlier.apply_all(entries)
+    assert broken(earlier.rungs) == broken(ladder.rungs) == [("A2", "votes are gone")]
+
+
+async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
+    async with open_run(Story(played("S07", True))) as console:
+        await console.press("end")
+        await console.go_up_to("RULE BROKEN: L2 learned instance 4 from 0 distinct acceptors, 2 n")
+        assert "NOT SAFE" in console.top()
+        assert "learned from a quorum of distinct acceptors" in await console.why("enter")
+        await console.press("escape", "up")
+        assert "L2 leads" in console.here()
+        assert "NOT SAFE" not in console.top()
