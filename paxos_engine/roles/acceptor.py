@@ -230,6 +230,8 @@ class PaxosAcceptor(Role):
             return
         page = self._page(prepare)
         is_new = self._promise_is_new(number, first, last)
+        is_told = is_new or last is not None  # once for a range, which may be a long report
+        everything = self._reports(first, last) if is_told else ()  # as the page saw it
         if is_new:
             # Answering before this is on disk would break agreement after a crash: the leader
             # would count on a promise that nobody remembers (2.5).
@@ -238,8 +240,7 @@ class PaxosAcceptor(Role):
                 self._promise_range(first, number)
             else:
                 self._promise_one(prepare)
-        if is_new or last is not None:  # said once for a range, which may be a long report
-            everything = self._reports(first, last)
+        if is_told:
             effects.say(Promised(number, first, last, everything, self.dropped_up_to, effects.mark))
         effects.send(envelope.sender, page)
 

@@ -67,7 +67,7 @@ def test_no_run_of_the_right_roles_breaks_a_rule_for_lack_of_messages(seed: int)
     ("rules", "seed", "named"),
     [
         (Rules(leader_protocol=wrong_rules.CountsMessages), 2, VOTERS_ARE_QUORUM),
-        (Rules(acceptor_protocol=wrong_rules.ReportsPromised), 5, TRUE_REPORT),
+        (Rules(acceptor_protocol=wrong_rules.ReportsPromised), 47, TRUE_REPORT),
         (Rules(acceptor_protocol=wrong_rules.AcceptsBelowPromise), 5, NOT_BELOW),
     ],
     ids=lambda what: what if isinstance(what, str) else "",

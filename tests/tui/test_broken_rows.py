@@ -62,3 +62,8 @@ async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
         await console.press("escape", "up")
         assert "L2 leads" in console.here()
         assert "NOT SAFE" not in console.top()
+
+
+def test_the_promise_that_hides_a_vote_is_blamed_and_not_the_one_before():
+    ((_, said),) = broken(rows_of(played("M01", True).entries))
+    assert said.startswith("A2 reports nothing for #3 in its promise of 2.L3")
