@@ -196,7 +196,7 @@ def _accept(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
     if rung.again and rung.count == 1 and (tries := _tries(letters)) > 1:
         yield Piece(f"{tries} tries", "why", "")
     if rung.why:
-        short = "must: reported" if rung.why.startswith("reported") else ""
+        short = "must: reported" if rung.why.startswith("reported") else "none reported"
         if rung.wrong:
             short = rung.why.replace("had reported", "reported")
         yield Piece(rung.why, "wrong" if rung.wrong else "why", short)
@@ -228,16 +228,28 @@ def _promise(rung: Rung, letters: list[Letter], acceptors: int, at: int) -> Iter
     yield Piece("promise", "what")
     for tally in rung.tallies if acceptors else ():
         yield Piece(f"{tally.until(min(at, rung.told))} of {acceptors}", "count", "")
+    promises = [letter.body for letter in letters if isinstance(letter.body, Promise)]
+    asked = promises[0].first if promises else 1
+    dropped = max((promise.compacted for promise in promises), default=0)
+    reported = _reported(letters, promises, max(asked, dropped + 1))
+    if dropped < asked:
+        yield from reported
+        return
+    # This matters most: the leader needs a snapshot before it may propose anything.
+    yield Piece(f"has dropped up to #{dropped}", "why")
+    yield Piece(" ".join(piece.text for piece in reported), "why", "")
+
+
+def _reported(letters: list[Letter], promises: list[Promise], start: int) -> Iterator[Piece]:
+    """Say what acceptors had accepted from an instance on."""
     reports: dict[int, AcceptedReport] = {}
-    for letter in letters:
-        if isinstance(letter.body, Promise):
-            for report in letter.body.reported:
-                known = reports.get(report.instance)
-                if known is None or known.number < report.number:
-                    reports[report.instance] = report
+    for promise in promises:
+        for report in promise.reported:
+            known = reports.get(report.instance)
+            if known is None or known.number < report.number:
+                reports[report.instance] = report
     if not reports:
-        asked = next((each.body.first for each in letters if isinstance(each.body, Promise)), 1)
-        yield Piece(f"nothing accepted from #{asked} on", "why")
+        yield Piece(f"nothing accepted from #{start} on", "why", "nothing accepted")
         return
     first = reports[min(reports)]
     names = {each.sender for each in letters if isinstance(each.body, Promise)}
@@ -251,9 +263,8 @@ def _promise(rung: Rung, letters: list[Letter], acceptors: int, at: int) -> Iter
     yield Piece(str(first.number), "number", "")
     others = [
         report
-        for letter in letters
-        if isinstance(letter.body, Promise)
-        for report in letter.body.reported
+        for promise in promises
+        for report in promise.reported
         if report.instance == first.instance and report.value != first.value
     ]
     if others:

@@ -251,3 +251,13 @@ def test_a_row_whose_state_is_the_same_says_the_same(seeds: range) -> None:
                 says = [said(rung), *map(tell_letter, rung.letters)]
                 assert told.setdefault((rung.seq, rung.state), says) == says
         assert len(told) > len(ladder.rungs)
+
+
+@pytest.mark.parametrize(
+    ("dropped", "told"),
+    [(2, "nothing accepted from #3 on"), (5, "has dropped up to #5 nothing accepted from #6 on")],
+)
+def test_a_promise_does_not_call_dropped_instances_empty(dropped, told):
+    promise = Promise(ProposalNumber(2, 1), 3, None, 3, None, True, dropped, ())
+    (row,) = ladder_of([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))]).rungs
+    assert said(row) == f"promise 1 of 3 {told}"

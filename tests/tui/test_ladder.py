@@ -9,6 +9,7 @@ import pytest
 from paxos_engine import Command, Header, Letter, Rung, read_trace, write_trace
 from paxos_engine.ladder.rungs import Setting
 from paxos_engine.roles.messages import Request
+from paxos_tui.picture import plain
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.plain import rows_of
@@ -78,3 +79,12 @@ def test_nodes_that_take_part_keep_their_columns_where_there_is_no_room_for_all(
     assert {"C1", "L9", "A1", "A50", "A99"} <= {*columns.places}
     assert len(columns.places) + len(columns.folded) == len(nodes)
     assert columns.words <= 80 - 30
+
+
+@pytest.mark.parametrize("width", [80, 120, 200])
+def test_no_ops_and_empty_promises_have_their_words_at_every_width(width):
+    entries = played("S24", True).entries
+    drawn = [*plain.lines(entries[0].event, rows_of(entries), width)]
+    assert "nothing accepted" in next(line for line in drawn if "promise" in line)
+    (row,) = [line for line in drawn if "accept #3 no-op" in line]
+    assert "reported" in row
