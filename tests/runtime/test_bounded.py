@@ -33,7 +33,8 @@ def config(**more: object) -> ClusterConfig:
 
 def fill(cluster: Cluster) -> list[Future[Reply]]:
     """Submit more than the logs hold while L1 is away; return what is answered or waits."""
-    futures = [cluster.submit(f"v{n}") for n in range(400)]
+    taken = 2 * cluster.config.retain + FIRST_WINDOW  # at most, with what is under way at the limit
+    futures = [cluster.submit(f"v{n}") for n in range(taken + 40)]
     until(lambda: sum(future.done() for future in futures) > 60)
     until(lambda: why_waiting(cluster) == FULL)
     return futures
