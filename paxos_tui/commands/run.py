@@ -378,6 +378,7 @@ def _progress(commands: int, tally: _Tally) -> Iterator[Callable[[str], None]]:
         finally:
             over.set()
             thread.join()
+            progress.update(task, completed=tally.answered)
 
 
 def _history(cluster: Cluster, leader: str, up_to: int) -> History:

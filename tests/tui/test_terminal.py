@@ -204,7 +204,7 @@ def test_a_run_shows_how_far_it_is_on_a_terminal_and_keeps_it_out_of_the_report(
     assert json.loads((tmp_path / "report").read_text())["chosen"] == 500
     counts = [int(count) for count in re.findall(r"(\d+)/500", terminal.text)]
     assert counts == sorted(counts)
-    assert counts[-1] > 0
+    assert counts[-1] == 500
     assert "chosen" in terminal.text
     assert "━" in terminal.text
 
