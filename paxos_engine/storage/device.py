@@ -6,12 +6,16 @@ them, or let any of them fail.
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import os
 from pathlib import Path
-from typing import Protocol
+from typing import Final, Protocol
 
 from paxos_engine.storage.disk import InUse, StorageError
+
+UNSUPPORTED: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL})
+"""How a file system says that it has no full sync."""
 
 
 class Device(Protocol):
@@ -59,7 +63,9 @@ class SystemDevice:
         if hasattr(fcntl, "F_FULLFSYNC"):  # macOS: fsync ends in the memory of the device
             try:
                 fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
-            except OSError:  # a file system that has no such thing
+            except OSError as error:
+                if error.errno not in UNSUPPORTED:
+                    raise  # a second sync might succeed although the data is lost
                 os.fsync(descriptor)
         else:
             getattr(os, "fdatasync", os.fsync)(descriptor)
