@@ -58,6 +58,7 @@ class NodeView:
     applied: ev.Entry | None = None  # by which it has come as far as it has applied the history
     silent: ev.Entry | None = None  # by which it fell silent as a primary, while it is
     lacks_keys: bool = False  # whether its state has keys that are not among these
+    once_applied: int = 0  # how far it had applied the history before its disk was wiped
 
     def copy(self) -> NodeView:
         """Return an independent copy."""

@@ -393,6 +393,7 @@ class ClusterView(HistoryView):
         self._gaps.all_passed(entry.node, "forgotten in a crash")
         if event.kind == "wipe":
             self.matrix.forget_all(entry.node)
+            node.once_applied = max(node.once_applied, node.applied_up_to)
             node.written = node.synced = node.disk_bytes = node.counters["accepted"] = 0
             node.number, node.applied_up_to, node.chosen_up_to, node.state_hash = None, 0, 0, ""
             node.snapshot = node.compacted = 0

@@ -83,7 +83,9 @@ def lost_history(wait: Wait) -> Cause | None:
     longest = sorted(away, key=lambda node: -node.applied_up_to)
     remedy = bring_back(longest, 1)
     if remedy is None:
-        return Cause(because("lost", _changed(away), last=dropped), None)
+        had = [n for n in wait.view.leaders if max(n.once_applied, n.applied_up_to) >= dropped]
+        names = tuple(node.name for node in had or away)  # disks may have gone before this trace
+        return Cause(because("lost", _changed(away), last=dropped, leaders=names), None)
     changed = [node for node in away if node.name == remedy[1]]
     reason = because("one may have", _changed(changed), leader=remedy[1], last=dropped)
     return Cause(reason, remedy)

@@ -206,6 +206,7 @@ def test_nothing_helps_where_the_only_leaders_that_had_the_history_lost_their_di
     cluster.ask("x")
     explained = cluster.explain_wait()
     assert (explained.reasons[0].kind, explained.remedy) == ("lost", ())
+    assert explained.reasons[0].in_short.endswith("is lost with L2 and L3")
     assert explained.reasons[-1].kind == "no help"
     assert not cluster.is_answered(SOON)
 

@@ -36,9 +36,9 @@ CAUSES: Final = {
         "only {leader} has the history up to #{last}, and is cut off",
     ),
     "lost": (
-        "The history up to #{last} is lost: the acceptors have dropped it, and every leader that"
-        " had it is gone for good.",
-        "the history up to #{last} is lost, with the leaders that had it",
+        "The history up to #{last} is lost with {leaders}: the acceptors have dropped it, and"
+        " every leader that had it is gone for good.",
+        "the history up to #{last} is lost with {leaders}",
     ),
     "open gap": (
         "Nothing is chosen for #{instance} yet. {leader} applies commands in order, so later ones"
