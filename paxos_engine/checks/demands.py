@@ -214,7 +214,7 @@ class ProposedIsDemanded(Check):
         why = f": {ground.lacking}" if ground.lacking else ""
         text = (
             f"{entry.node} proposes {brief(event.value)} for #{event.instance} under"
-            f" {event.number} on whole promises of {len(speaking)} acceptors,"
+            f" {event.number} after only {len(speaking)} complete promises,"
             f" {self._quorums.phase1} needed{why}"
         )
         return Violation(QUORUM_PROMISED, (*sorted(ground.evidence), entry.seq), text)

@@ -12,7 +12,7 @@ from typing import ClassVar, Final, NamedTuple
 
 from paxos_engine.checks.base import Check, Invariant, Watched, digest
 from paxos_engine.checks.holdings import Holding, Holdings
-from paxos_engine.roles.events import Entry, Promised, Sent, Violation
+from paxos_engine.roles.events import Crashed, Dropped, Entry, Promised, Restarted, Sent, Violation
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.words import brief
@@ -39,7 +39,7 @@ class ReportsTrue(Check):
         holdings: what acceptors hold; it must have observed each entry before this check does.
     """
 
-    watches: ClassVar[Watched] = (Promised, Promise)
+    watches: ClassVar[Watched] = (Promised, Promise, Dropped, Crashed, Restarted)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             TRUE_REPORT,
@@ -51,17 +51,34 @@ class ReportsTrue(Check):
 
     def __init__(self, holdings: Holdings) -> None:
         self._holdings = holdings
+        self._dropped: dict[str, tuple[int, int]] = {}  # node -> up to where, and by which entry
 
     def observe(self, entry: Entry) -> Violation | None:
         """Take one entry; return what is wrong, if it breaks the rule."""
         match entry.event:
             case Promised(number, first, last, reported, compacted):
-                return self._judge(entry, _Page(number, first, last, compacted, reported))
+                page = _Page(number, first, last, compacted, reported)
+                return self._judge(entry, page) or self._denied(entry, page)
+            case Dropped(up_to=up_to):
+                self._dropped[entry.node] = up_to, entry.seq
+            case Crashed() | Restarted():
+                self._dropped.pop(entry.node, None)  # the compaction may not have been on disk
             case Sent(body=Promise() as body):
                 last = body.last if body.covers_to is None else body.covers_to
                 page = _Page(body.number, body.cursor, last, body.compacted, body.reported)
                 return self._judge(entry, page)
         return None
+
+    def _denied(self, entry: Entry, page: _Page) -> Violation | None:
+        """Find a promise that passes off dropped instances as empty.
+
+        Only the event can show that: a message may have waited for a sync since before the drop.
+        """
+        up_to, seq = self._dropped.get(entry.node, (0, 0))
+        if up_to < page.first or up_to <= page.compacted:
+            return None
+        text = f"{entry.node} has dropped up to #{up_to}, and hides that in its promise"
+        return Violation(TRUE_REPORT, (seq, entry.seq), f"{text} of {page.number}")
 
     def _judge(self, entry: Entry, page: _Page) -> Violation | None:
         holding = self._holdings.of(entry.node) or Holding()

@@ -122,3 +122,14 @@ def test_once_reported_it_is_known_and_cannot_be_hidden_or_changed() -> None:
     history.entries.pop()
     history.entries.pop()
     assert broken(history.page("A1", n(4), report(1, n(1), Y))) == {TRUE_REPORT}
+
+
+def test_a_promise_has_to_say_that_instances_are_dropped():
+    def dropped():
+        return voted().say("A1", Dropped(1))
+
+    assert broken(dropped().promise("A1", n(2))) == {TRUE_REPORT}
+    assert not broken(dropped().promise("A1", n(2), compacted=1))
+    assert not broken(dropped().promise("A1", n(2), first=2))
+    taken_back = dropped().say("A1", POWER_CUT)
+    assert not broken(taken_back.promise("A1", n(2), reported=(report(1, n(1), X),)))
