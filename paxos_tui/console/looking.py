@@ -76,7 +76,11 @@ class Looking:
         timeline = self._app.timeline
         header = timeline.playback.source.header
         rungs = [rung for rung in self._app.main.ladder.rows(timeline) if rung.seq <= timeline.seq]
-        width, signs = max(80, self._app.size.width), self._app.main.signs
+        if not rungs:
+            self._app.talk.say("There are no rows to save.", wrong=True)
+            return
+        # A file has room for the words that a small screen cuts.
+        width, signs = max(160, self._app.size.width), self._app.main.signs
         opened = self._app.main.ladder.opened
         text = "\n".join(lines(header, rungs, width, signs, opened)) + "\n"
         stem = _folder() / f"paxos-tui-ladder-{timeline.seq}"

@@ -379,3 +379,12 @@ async def test_help_scrolls_by_keys_and_by_the_wheel() -> None:
         assert "scroll" in str(box.border_subtitle)
         await console.press("escape")
         assert not isinstance(console.app.screen, HelpScreen)
+
+
+async def test_saved_rows_have_the_words_that_a_small_screen_leaves_out(tmp_path):
+    async with open_trace("gap", (80, 24)) as console:
+        await console.press("c", "y")
+        assert console.said() == "There are no rows to save."
+        assert not [*tmp_path.glob("*.txt")]
+        await console.press("escape", "y")
+        assert "asks what was accepted from #1 on" in console.app.clipboard
