@@ -255,9 +255,8 @@ def _reported(letters: list[Letter], promises: list[Promise], start: int) -> Ite
     names = {each.sender for each in letters if isinstance(each.body, Promise)}
     spoke = sorted(names, key=lambda name: (len(name), name))
     had = [name for name in spoke if _has_reported(name, first, letters)]
-    few = f"{len(had)} had accepted" if len(had) < len(spoke) else "had accepted"
-    named = f"{', '.join(had)} had accepted" if len(had) < len(spoke) <= NAMED + 1 else few
-    yield Piece(named, "why", few)
+    who = ", ".join(had) if len(spoke) <= NAMED + 1 else len(had)
+    yield Piece("had accepted" if had == spoke else f"{who} had accepted", "why", "reports")
     yield Piece(f"#{first.instance}", "number")
     yield Piece(text_of(words(first.value)), "value")
     yield Piece(str(first.number), "number", "")
@@ -283,7 +282,8 @@ def _has_reported(acceptor: str, report: AcceptedReport, letters: list[Letter]) 
 
 
 def _reply(rung: Rung) -> Iterator[Piece]:
-    yield Piece("answers" if rung.count > 1 else "answer", "what")
+    what = "answers" if rung.count > 1 else "answer"
+    yield Piece(f"{what} again" if rung.again else what, "what", what)
     yield _instances(rung)
     if rung.count == 1:
         yield Piece(text_of(rung.subject), "value")

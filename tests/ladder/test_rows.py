@@ -14,7 +14,7 @@ import pytest
 from paxos_engine import ClusterView, Entry, Ladder, Rung, read_trace, tell_letter, tell_rung
 from paxos_engine.ladder.rounds import TOGETHER
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise
+from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.simulation.swarm import draw
 from paxos_engine.simulation.trial import play
@@ -261,3 +261,11 @@ def test_a_promise_does_not_call_dropped_instances_empty(dropped, told):
     promise = Promise(ProposalNumber(2, 1), 3, None, 3, None, True, dropped, ())
     (row,) = ladder_of([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))]).rungs
     assert said(row) == f"promise 1 of 3 {told}"
+
+
+def test_an_answer_that_is_repeated_says_so():
+    sent = [entry for entry in played("S04").entries if isinstance(entry.event, ev.Sent)]
+    first = next(entry for entry in sent if isinstance(entry.event.body, Reply))
+    second = Entry(first.seq + 1, first.t + 1, first.node, first.event)
+    rows = [said(row) for row in ladder_of([first, second]).rungs]
+    assert rows == ["answer #1 session 1", "answer again #1 session 1"]
