@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
 
 from paxos_engine.ladder.network import sides
 from paxos_engine.roles import events as ev
@@ -15,6 +15,9 @@ from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node, missed
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import explain_refusal, explain_takeover, led_at
+
+LOOKED_AT: Final = 1_000
+"""Instances of one interval that are searched for a second value."""
 
 
 def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
@@ -88,10 +91,17 @@ def _of_message(
         case msg.Accept(instance=instance):
             return explain_instance(evidence, instance)
         case msg.Accepts(first=first, values=values):
-            return explain_instance(evidence, first + len(values) - 1)
+            return _of_several(evidence, [(first, first + len(values) - 1)])
         case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):
-            return explain_instance(evidence, intervals[-1][1])
+            return _of_several(evidence, intervals)
     return None
+
+
+def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Explanation:
+    """Explain the instance that has two chosen values, or else the last one."""
+    instances = (at for low, high in intervals for at in range(low, high + 1)[:LOOKED_AT])
+    disputed = (at for at in instances if len(evidence.view.chosen_values(at)) > 1)
+    return explain_instance(evidence, next(disputed, intervals[-1][1]))
 
 
 def _inquiry(

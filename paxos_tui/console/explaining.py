@@ -32,6 +32,9 @@ from paxos_tui.timeline.recall import recall
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
 
+MOST_LINES: Final = 12
+"""Sentences of an explanation."""
+
 
 class Explaining:
     """Everything that says why.
@@ -93,10 +96,17 @@ class Explaining:
         if here < 0:
             self._app.talk.say("There is no row to explain.", wrong=True)
         elif (row := rungs[here]).violation is not None:
-            found = Entry(row.seq, row.t, row.node, row.violation)
-            self._say(explain_event(self._evidence(), found))
+            self._broken(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
         else:
             self._event(row.seq)
+
+    def _broken(self, found: Entry, proof: Sequence[int]) -> None:
+        """Name the invariant, and explain the step that broke it."""
+        evidence, entries = recall(self._app.timeline.playback)
+        title, *reasons = explain_event(evidence, found).lines
+        if steps := [entry for entry in entries if entry.seq in proof]:
+            reasons += explain_event(evidence, steps[-1]).lines
+        self._say(Explanation(title, tuple(reasons[: MOST_LINES - 1])))
 
     def _event(self, seq: int) -> None:
         evidence, entries = recall(self._app.timeline.playback)

@@ -71,6 +71,12 @@ class Timeline:
         return self.playback.place.entry.seq
 
     @property
+    def cursor(self) -> int:
+        """An event of the row that is looked at: two rows may have the same moment."""
+        row, moment = self._picked
+        return row if moment == self.seq else self.seq
+
+    @property
     def is_now(self) -> bool:
         """Whether that is the present, or the end of what is recorded."""
         return self.playback.follows or (not self.is_live and self.playback.is_at_end)
@@ -183,14 +189,15 @@ class Timeline:
 
     def row_here(self, rungs: list[Rung]) -> int:
         """Return which row is looked at; -1 before the first."""
-        row, moment = self._picked
-        return row_at(rungs, row if moment == self.seq else self.seq)
+        return row_at(rungs, self.cursor)
 
     def _go_to(self, rungs: list[Rung], at: int) -> None:
         row = rungs[at]
         moment = row.end
         if at + 1 < len(rungs):
             moment = max(row.settled, min(moment, rungs[at + 1].seq - 1))
+        if row.violation is not None and at:  # it may stand among the votes of the row above
+            moment = max(moment, rungs[at - 1].chosen)
         self._picked = row.seq, moment
         self.playback.go_to_event(moment)
 

@@ -58,7 +58,9 @@ async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
         await console.press("end")
         await console.go_up_to("RULE BROKEN: L2 learned instance 4 from 0 distinct acceptors, 2 n")
         assert "NOT SAFE" in console.top()
-        assert "learned from a quorum of distinct acceptors" in await console.why("enter")
+        explained = await console.why("enter")
+        assert "learned from a quorum of distinct acceptors" in explained
+        assert "L1 believes that #4 holds 'c'" in explained
         await console.press("escape", "up")
         assert "L2 leads" in console.here()
         assert "NOT SAFE" not in console.top()
@@ -67,3 +69,21 @@ async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
 def test_the_promise_that_hides_a_vote_is_blamed_and_not_the_one_before():
     ((_, said),) = broken(rows_of(played("M01", True).entries))
     assert said.startswith("A2 reports nothing for #3 in its promise of 2.L3")
+
+
+@pytest.mark.parametrize("name", ["S10b", "S14"])
+async def test_each_step_up_moves_the_marker_and_never_goes_forward_in_time(name):
+    async with open_run(Story(played(name, True))) as console:
+        await console.press("end")
+        for _ in range(12):
+            row, position = console.here(), console.position
+            await console.press("up")
+            assert console.here() != row
+            assert console.position <= position
+
+
+async def test_enter_on_votes_for_several_instances_explains_the_one_with_two_values():
+    async with open_run(Story(played("S24", True))) as console:
+        await console.press("end")
+        await console.go_up_to("accepted #3 to #5")
+        assert "#3" in (await console.why("enter")).splitlines()[0]

@@ -112,7 +112,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def _looks(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
         """Return all that decides how rows are shown."""
-        at = None if timeline.playback.follows else timeline.seq
+        at = None if timeline.playback.follows else (timeline.seq, timeline.cursor)
         wanted = (self.words, self.since, frozenset(self.opened), self.signs)
         return (timeline, at, timeline.view.tells_messages, columns, self.size, wanted)
 
