@@ -42,9 +42,11 @@ def instance_row(
     if not view.is_kept(instance):
         return [*canvas.parts(), Part(fit(GONE, room), "dim")]
     shown = _shown(view, instance, which)
+    is_disputed = len(view.chosen_values(instance)) > 1
     for name, x in columns.places.items():
         if name in view.nodes and view.nodes[name].role != "client":
-            canvas.put(x, *cell_sign(view, name, instance, signs, shown))
+            sign, paint = cell_sign(view, name, instance, signs, shown)
+            canvas.put(x, sign, "fault" if is_disputed else paint)
     return [*canvas.parts(), *_words(view, instance, which, room)]
 
 

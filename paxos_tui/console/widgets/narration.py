@@ -54,7 +54,7 @@ class NarrationPane(Drawn):
             outcome = f"{story.outcome} Press i for more."
         told = [Part(line, paint) for line in _wrapped(text, width, most - 1 - bool(outcome))]
         if outcome:
-            good = "up" if story.performance.good else "fault"
+            good = "up" if story.performance.good and not story.performance.wrong else "fault"
             told.append(Part(fit(visible(outcome), width).rstrip(), good))
         self._lines = [
             (Part("┃ ", "primary"), Part(Quoted(title), "primary"), Part(count, "dim")),
