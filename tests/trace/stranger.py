@@ -46,14 +46,13 @@ def speaks(pages: list[Any], instance: int) -> bool:
     one = len({(page["first"], page["last"]) for page in pages}) == 1
     there = [p for p in pages if p["first"] <= instance <= (p["last"] or instance)]
     there = [p for p in there if p["cursor"] <= instance <= (p["covers_to"] or instance)]
-    told = any(instance > page["compacted"] for page in there)
-    return one and told and any(page["final"] for page in pages)
+    return one and any(instance > p["compacted"] for p in there) and any(p["final"] for p in pages)
 
 
 class Node:
     """What a node holds: records of mark, number, first and last instance, value or PROMISE."""
 
-    synced = dropped = applied = durable = 0
+    synced = dropped = applied = durable = fresh = 0  # fresh: dropped since it last started
 
     def __init__(self, *records: Any) -> None:
         self.records, self.rows = [*records], list[Any]()  # rows: of an instance with more to come
@@ -62,16 +61,18 @@ class Node:
         over = [r for r in self.records if r[2] <= (last or r[2]) and first <= (r[3] or first)]
         return max((r[1] for r in over), default=NEVER)
 
-    def votes(self, mark: int) -> list[Any]:
-        votes = [r for r in self.records if r[4] != PROMISE and r[0] <= mark]
-        return [(n, i, value) for _, n, i, _, value in votes if i > self.dropped]
+    def votes(self, mark: int, by: Any = None) -> list[Any]:
+        votes = [(n, i, v) for at, n, i, _, v in self.records if v != PROMISE and at <= mark]
+        other = [(n, i, v) for n, i, v in votes if by and by.get(("chosen", i), v) != v]
+        return [vote for vote in votes if vote[1] > self.dropped or vote in other]
 
     def tells_all(self, e: Any, first: int, last: int | None) -> bool:
         told, held = {r["instance"]: r for r in e["reported"]}, self.votes(10**18)
         due = [v for v in held if v[0] < e["number"] and first <= v[1] <= (last or v[1])]
         due = [i in told and told[i]["number"] >= n for n, i, _ in due if i > e["compacted"]]
         known = [(r["number"], i, r["value"]) in held for i, r in told.items() if i > self.dropped]
-        return e["compacted"] <= self.dropped and all(known) and all(due)
+        least = self.fresh if e["event"] == "promised" and first <= self.fresh else e["compacted"]
+        return least <= e["compacted"] <= self.dropped and all(known) and all(due)
 
 
 class Stranger:
@@ -79,8 +80,7 @@ class Stranger:
 
     def __init__(self) -> None:
         self.missed, self.covered, self.acceptors, self.gone = False, 0, set[str](), set[str]()
-        self.by: Any = {}  # what it is about -> the first line about that
-        self.nodes: Any = defaultdict(Node)
+        self.nodes, self.by = defaultdict(Node), {}  # by: a subject -> the first line about it
         self.ballots: Any = defaultdict(dict)  # (number, instance) -> acceptor -> value
         self.reached: Any = defaultdict(int)  # leader -> how far its snapshot goes
 
@@ -134,11 +134,11 @@ class Stranger:
                 new = new or e["accepted"] > votes or (name in self.acceptors and mark > written)
                 yield had and promised >= owed, "what is durable survives a restart"
                 yield not new, "a restart invents nothing"
-                node.records, node.rows = [*kept, (0, promised, -1, -1, PROMISE)], []
+                node.records, node.rows, node.fresh = [*kept, (0, promised, -1, -1, PROMISE)], [], 0
                 node.synced, node.applied, node.durable, self.reached[name] = mark, far, far, far
             case "compacted":
                 yield e["up_to"] <= self.covered, "only what snapshots cover is dropped"
-                node.dropped = max(node.dropped, e["up_to"])
+                node.dropped, node.fresh = max(node.dropped, e["up_to"]), e["up_to"]
             case "sent":
                 first(("sent", name, e["to"], m), e)
                 yield e["after"] <= node.synced, "a record is durable before its answer leaves"
@@ -189,7 +189,7 @@ class Stranger:
         far = sorted(self.reached[leader] for leader in {*self.leaders} - self.gone)
         self.covered = max(self.covered, far[(len(far) - 1) // 2])
         told = name in self.acceptors and e["event"] in ("accepted", "synced", "restarted")
-        for n, i, value in node.votes(node.synced) if told else ():
+        for n, i, value in node.votes(node.synced, by) if told else ():
             ballot = self.ballots[n, i]
             yield {*ballot.values()} <= {value}, "one value per number and instance"
             ballot[name] = value
