@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -9,8 +10,16 @@ from paxos_engine import Header, Letter, Piece, Rung, tell_rung
 from paxos_tui.picture.plain import nodes_of
 from paxos_tui.telling.text import visible
 
-ENTITIES: Final = {"#": "#35;", ";": "#59;", "<": "#lt;", ">": "#gt;", "&": "#amp;"}
-"""What Mermaid would take for its own."""
+ENTITIES: Final = {
+    "<": "#lt;",
+    ">": "#gt;",
+    "&": "#amp;",
+    **{character: f"#{ord(character)};" for character in "#;%$:\\`\ufb02¶"},
+}
+"""Escapes for Mermaid's syntax. The last two characters are its internal marks for an entity."""
+
+MAX_CHARACTERS: Final = 50_000
+"""Mermaid's default `maxTextSize`: it refuses to draw a longer diagram."""
 
 TOGETHER: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
 """Rows of many senders: what they say together, no arrow says alone."""
@@ -23,22 +32,38 @@ def diagram(header: Header, rungs: Sequence[Rung]) -> Iterator[str]:
     nodes = nodes_of(header, rungs)
     yield "sequenceDiagram"
     for name in nodes:
-        yield f"    participant {name}"
+        alias = "" if _id(name) == name else f" as {_escaped(name)}"
+        yield f"    participant {_id(name)}{alias}"
     for rung in rungs:
         pieces = tell_rung(rung, len(header.acceptors))
         said = _escaped(_sentence(pieces))
         letters, kind = _telling(rung, header), _escaped(pieces[0].text)
         if not letters:
-            over = rung.node if rung.node in nodes else f"{nodes[0]},{nodes[-1]}"
+            over = _id(rung.node) if rung.node in nodes else f"{_id(nodes[0])},{_id(nodes[-1])}"
             yield f"    Note over {over}: {said}"
         for position, letter in enumerate(letters):
             is_first = position == 0 and rung.what not in TOGETHER
             is_back = rung.what == "request" and letter.sender != rung.node
             label = "redirect" if is_back else kind
             arrow = ARROWS.get(letter.fate, "--)")
-            yield f"    {letter.sender}{arrow}{letter.to}: {said if is_first else label}"
+            yield f"    {_id(letter.sender)}{arrow}{_id(letter.to)}: {said if is_first else label}"
         if letters and rung.what in TOGETHER:
-            yield f"    Note over {letters[0].to}: {said}"
+            yield f"    Note over {_id(letters[0].to)}: {said}"
+
+
+def length_warning(text: str) -> str:
+    """Return why Mermaid will refuse this diagram, or an empty string if it is short enough."""
+    length = len(text.encode("utf-16-le")) // 2  # as JavaScript counts
+    if length <= MAX_CHARACTERS:
+        return ""
+    return f"the diagram has {length:,} characters, but Mermaid draws at most {MAX_CHARACTERS:,}"
+
+
+def _id(node: str) -> str:
+    """Return a node's identifier. Other programs may record names that are Mermaid syntax."""
+    if re.fullmatch(r"[ACL][0-9]+", node):
+        return node
+    return f"node_{node.encode(errors='backslashreplace').hex()}"
 
 
 def _sentence(pieces: Sequence[Piece]) -> str:

@@ -1,0 +1,42 @@
+"""Values and node names stay text in a Mermaid diagram."""
+
+from __future__ import annotations
+
+import html
+import re
+
+import pytest
+
+from paxos_engine import Command, Letter, Rung
+from paxos_engine.ladder.rungs import Setting
+from paxos_engine.roles.messages import Request
+from paxos_tui.picture.mermaid import diagram, length_warning
+from tests.canon import played
+
+
+def request_diagram(value: str, client: str = "C1") -> list[str]:
+    rung = Rung(1, 0.1, "request", Setting(), client, subject=value)
+    request = Request(Command(client, 1, value))
+    rung.letters.append(Letter(1, 0.1, "m1", client, "L1", request, fate="delivered"))
+    return [*diagram(played("S04").entries[0].event, [rung])]
+
+
+@pytest.mark.parametrize(
+    "value", ["a %%{init}%%", "$$5 or $$6", "style a:#f00;", r"C:\new", "```", "\ufb02°amp¶ß"]
+)
+def test_mermaid_syntax_in_a_value_is_escaped(value: str) -> None:
+    label = request_diagram(value)[-1].partition(": ")[2]
+    assert not set(label) & set("%$:\\`\ufb02¶")
+    assert value in html.unescape(re.sub(r"#\d+;", r"&\g<0>", label))
+
+
+@pytest.mark.parametrize("client", ["end", "10.0.0.1:80", "a-x b", "a\nb"])
+def test_any_node_name_gets_a_plain_identifier(client: str) -> None:
+    lines = request_diagram("X", client)
+    (identifier,) = re.findall(r"participant (node_\w+) as [^:\n]+\n +part", "\n".join(lines))
+    assert lines[-1].startswith(f"    {identifier}->>L1: ")
+
+
+def test_the_length_of_a_diagram_is_counted_as_mermaid_counts_it() -> None:
+    assert not length_warning("é" * 50_000)
+    assert "50,002 characters" in length_warning("😀" * 25_001)
