@@ -92,7 +92,10 @@ def _start(count: int, setting: Mapping[str, Any], folder: Path, durable: bool) 
     replicas = []
     for position, name in enumerate(names):
         journal = str(folder / f"journal{position}") if durable else None
-        conf = SyncObjConf(journalFile=journal, connectionRetryTime=0.2, **setting)
+        # PySyncObj unpickles its input, and listens on all interfaces by default.
+        conf = SyncObjConf(
+            bindAddress=name, journalFile=journal, connectionRetryTime=0.2, **setting
+        )
         replicas.append(Store(name, [other for other in names if other != name], conf))
     return replicas
 

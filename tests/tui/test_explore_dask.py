@@ -11,6 +11,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
+import psutil
 import pytest
 
 from paxos_engine.simulation import SchedulerError, dask_players
@@ -18,11 +19,14 @@ from tests.tui.command import call
 
 ROOT = Path(__file__).parents[2]
 
+LOOPBACK = ("--host", "127.0.0.1", "--dashboard-address", "127.0.0.1:0")
+"""Dask serves HTTP even without a dashboard."""
+
 
 @contextmanager
 def dask(*arguments: str, directory: Path) -> Iterator[None]:
     """Run a part of a Dask cluster while this lasts."""
-    command = [sys.executable, "-m", "dask", *arguments, "--no-dashboard"]
+    command = [sys.executable, "-m", "dask", *arguments, "--no-dashboard", *LOOPBACK]
     with (
         (directory / f"{arguments[0]}.log").open("ab") as log,
         subprocess.Popen(command, stdout=log, stderr=log, cwd=ROOT) as process,
@@ -42,7 +46,7 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def scheduler(directory: Path) -> Iterator[str]:
     """Start a scheduler without any worker; return its address."""
     file = directory / "scheduler.json"
-    where = ("--host", "127.0.0.1", "--port", "0", "--scheduler-file", str(file))
+    where = ("--port", "0", "--scheduler-file", str(file))
     with dask("scheduler", *where, directory=directory):
         end = time.monotonic() + 120
         while not file.exists() or not file.read_text(encoding="utf-8"):
@@ -109,6 +113,7 @@ def test_a_scheduler_without_workers_is_said_and_those_that_come_play_the_same(
     from distributed import LocalCluster  # takes as long as all other imports
 
     local = {"threads_per_worker": 1, "processes": False, "dashboard_address": None}
+    local["scheduler_kwargs"] = {"dashboard_address": "127.0.0.1:0"}
     with LocalCluster(n_workers=0, host="127.0.0.1", protocol="tcp", **local) as cluster:
         address = cluster.scheduler_address
         with (
@@ -118,6 +123,7 @@ def test_a_scheduler_without_workers_is_said_and_those_that_come_play_the_same(
             pass
         cluster.scale(2)
         cluster.wait_for_workers(2)
+        assert {each.laddr.ip for each in psutil.Process().net_connections()} == {"127.0.0.1"}
         small_at_once = ("--runs", "2", "--seed", "5", "--rule", "no-op-at-once")
         same_campaign(address, small_at_once, tmp_path)
 
