@@ -1,10 +1,10 @@
-# `make run` opens the console, `make test` runs everything that must be green; both set up .venv.
+# `make run` opens the console, `make test` runs the linters and tests. Both set up .venv.
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
 ARGS ?=
-# One more than there are cores: tests of real clusters wait now and then.
+# One more worker than cores, because tests of real clusters spend time waiting.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .PHONY: run test lint format soak bench model picture clean
@@ -38,7 +38,7 @@ bench: $(STAMP)
 	PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.[bench]'
 	$(BIN)/paxos-tui bench $(ARGS)
 
-# It needs no .venv: the standard library, SPIN and a C compiler, and says so where they are missing.
+# Model checking needs SPIN and a C compiler, but no .venv.
 model:
 	@$(PYTHON) docs/model/run.py $(ARGS)
 

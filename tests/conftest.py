@@ -6,7 +6,7 @@ import gc
 from collections.abc import Iterator
 
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, given, settings, strategies
 
 from paxos_engine import relax_collector
 from tests.work import bounded_work
@@ -24,7 +24,14 @@ settings.load_profile("few")
 
 
 def pytest_collection_finish() -> None:
-    """Have the garbage collector pass over all that the tests share, and look seldom."""
+    """Exclude the objects that all tests share from garbage collection."""
+
+    # The first property registers Hypothesis's random generator. Hypothesis warns if it finds no
+    # reference to that generator, and it cannot see references from frozen objects.
+    @given(strategies.none())
+    def first_property(_: None) -> None: ...
+
+    first_property()
     relax_collector()
     gc.freeze()
 
