@@ -25,7 +25,7 @@ from paxos_engine.roles.events import (
 from paxos_engine.roles.flow import MOST_WINDOW, ROOM, Flow
 from paxos_engine.roles.messages import KINDS, Envelope, Redirect, Replies, Reply, Request
 from paxos_engine.roles.patience import NEARLY, jittered
-from paxos_engine.roles.values import MAX_COMMAND_BYTES, Command, command_size, utf8_size
+from paxos_engine.roles.values import MAX_COMMAND_BYTES, Command, utf8_size
 
 UTF8_AT_MOST: Final = 4
 """Bytes that a character takes at the most."""
@@ -320,18 +320,18 @@ class PaxosClient(Role):
 
 
 def check_value(value: str | bytes) -> None:
-    """Raise ValueError, in one line, if `value` cannot be sent in one datagram.
+    """Raise ValueError, in one line, if `value` has more than 60,000 bytes (text as UTF-8).
 
     Raises:
         TypeError: it is neither text nor bytes, and no node could take it.
     """
     if type(value) is not str and type(value) is not bytes:
         raise TypeError(f"a value must be text or bytes, not {type(value).__name__}")
-    if len(value) < MAX_COMMAND_BYTES // UTF8_AT_MOST - 64:
+    if len(value) < MAX_COMMAND_BYTES // UTF8_AT_MOST:
         return
-    size = command_size(Command("", 0, value))
+    size = utf8_size(value)
     if size > MAX_COMMAND_BYTES:
         raise ValueError(
-            f"the value needs {size:,} bytes, but a command may have only {MAX_COMMAND_BYTES:,}:"
+            f"the value has {size:,} bytes, but the limit is {MAX_COMMAND_BYTES:,}:"
             " submit a shorter one"
         )

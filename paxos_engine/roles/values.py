@@ -19,7 +19,7 @@ MAX_INSTANCE: Final = 2**48
 """Instances stay below this bound."""
 
 MAX_COMMAND_BYTES: Final = 60_000
-"""The largest message one value may need, in bytes: a UDP datagram ends at 65,507."""
+"""The largest value, in bytes. With its headers it must fit a UDP datagram of 65,507 bytes."""
 
 MAX_BATCH: Final = 1_024
 """The most commands that one instance may decide."""

@@ -199,13 +199,18 @@ def test_it_is_answered_by_leaders_only(sender: str, message: Message) -> None:
     assert ("L1", 1) in asked(client.tick(100.0)), "it can still turn to another leader"
 
 
-@pytest.mark.parametrize("value", ["x" * MAX_COMMAND_BYTES, "ü" * 30_000, b"\0" * 60_000])
+@pytest.mark.parametrize(
+    "value",
+    ["x" * (MAX_COMMAND_BYTES + 1), "ü" * 30_001, b"\0" * 60_001],
+    ids=["ascii", "utf-8", "bytes"],
+)
 def test_a_value_too_long_for_a_datagram_is_refused_in_one_line(value: str | bytes) -> None:
     client = new_client()
-    with pytest.raises(ValueError, match=r"^the value needs [\d,]+ bytes.*submit a shorter one$"):
+    with pytest.raises(ValueError, match=r"^the value has [\d,]+ bytes.*submit a shorter one$"):
         client.submit(value, 0.0)
     assert client.unanswered == 0
     assert client.submit("x", 0.0)[0] == 1, "a refused value uses up no sequence number"
+    assert client.submit(value[:-1], 0.0)[0] == 2, "exactly 60,000 bytes are allowed"
 
 
 def test_it_opens_its_session_ahead_once_and_asks_whom_it_is_told_to_ask_first() -> None:

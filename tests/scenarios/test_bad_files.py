@@ -104,7 +104,7 @@ def test_the_file_that_the_mistakes_are_made_in_is_good() -> None:
         ("fail A1", "tear A1 much", 'f.toml:21: do: \'tear A1 much\': write "tear NODE PART"'),
         ("fail A1", "tear A1 2", 'f.toml:21: do: \'tear A1 2\': write "tear NODE PART"'),
         ("fail A1", "clock A1 0", 'f.toml:21: do: \'clock A1 0\': write "clock NODE RATE"'),
-        ("fail A1", f"submit {60_000 * 'x'} at L1", "f.toml:21: do: the value needs 60,064 bytes"),
+        ("fail A1", f"submit {60_001 * 'x'} at L1", "f.toml:21: do: the value has 60,001 bytes"),
         ("[[aside]]", "[[asides]]", "f.toml:24: asides: the scenario has no such key: did you"),
         ('say = "Learned."\n', "", 'f.toml:24: [aside] needs say = "..."'),
         ("history", "histroy", "f.toml:29: histroy: [expect.right] has no such key: did you"),
