@@ -90,6 +90,7 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
     "client": (
         "paxos_engine/roles/client.py",
         "paxos_engine/roles/flow.py",
+        "paxos_engine/roles/typed.py",
         "paxos_engine/runtime/submissions.py",
     ),
     "what roles share": (

@@ -9,6 +9,8 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
 from paxos_engine import Cluster, OutcomeUnknown, Reply, check_value
+from paxos_engine.roles.machine import KeyValueStore
+from paxos_engine.roles.typed import is_store_command, parse_value
 from paxos_tui.console.part import OnCluster
 from paxos_tui.telling.answers import answer_text
 from paxos_tui.telling.text import visible
@@ -36,6 +38,7 @@ class Submitting(OnCluster):
 
     def __init__(self, app: PaxosApp, cluster: Cluster) -> None:
         super().__init__(app, cluster)
+        self._has_store = cluster.config.machine is KeyValueStore
         self._asked: list[tuple[str, Future[Reply]]] = []
         self._history: list[str] = []
         self._listed: deque[str] = deque()  # what was pasted line by line, and is yet to go
@@ -92,27 +95,49 @@ class Submitting(OnCluster):
                 self.talk.say(f"{visible(value, 30)}: {unknown}", news=True)
             else:
                 answer = answer_text(value, reply.outcome, reply.result)
-                self.talk.say(f"{answer}, in #{reply.instance}.", news=True)
+                answer += f", in #{reply.instance}."
+                if self._has_store and not is_store_command(value):
+                    answer += " Only ordered: it is not a store command."
+                self.talk.say(answer, news=True)
 
     def one(self) -> None:
         """Ask for a value and submit it."""
-        self.talk.ask("Submit a value", self._take, history=self._history, refuse=no_value)
+        self.talk.ask("Submit a value", self._take, history=self._history, refuse=self._refusal)
+
+    def _parse(self, line: str) -> str:
+        """Return the value for a typed line. Another state machine gets the line as it is."""
+        if self._has_store:
+            return parse_value(line)
+        check_value(line)
+        return line
+
+    def _refusal(self, text: str) -> str:
+        """Return why `text` cannot be submitted; empty if it can."""
+        lines = numbered_lines(text)
+        for number, line in lines.items():
+            try:
+                self._parse(line)
+            except ValueError as error:
+                where = f"line {number:,}: " if len(lines) > 1 else ""
+                return f"Not submitted: {where}{error}."
+        return ""
 
     def _take(self, text: str) -> None:
         """Submit what was typed; where several lines were pasted, each is a command."""
-        commands = commands_in(text)
+        commands = list(numbered_lines(text).values())
         if not commands:
             self.talk.say("Nothing was submitted, because the value is empty.", wrong=True)
         elif len(commands) == 1:
             self._submit(commands[0])
         else:
-            first = "".join(f"\n  {visible(command, 60)}" for command in commands[:LISTED])
+            first = "".join(f"\n  {visible(self._parse(line), 60)}" for line in commands[:LISTED])
             more = f"\n  and {len(commands) - LISTED:,} more" if len(commands) > LISTED else ""
             question = f"Submit {len(commands):,} commands, one for each line?{first}{more}"
             self.talk.confirm(lambda: question, lambda: self._listed.extend(commands))
 
-    def _submit(self, value: str) -> None:
-        self._history.append(value)
+    def _submit(self, line: str) -> None:
+        self._history.append(line)  # as typed: parsing it twice would remove further quotes
+        value = self._parse(line)
         self._asked.append((value, self.cluster.submit(value)))
 
     def burst(self) -> None:
@@ -155,22 +180,10 @@ class Submitting(OnCluster):
         )
 
 
-def commands_in(text: str) -> list[str]:
-    """Return the commands of a text: its lines, without empty ones, where it has several."""
-    first, *others = re.split(r"[\r\n]+", text)
-    if others:
-        return [line for line in (first, *others) if line.strip()]
-    return [first] if first else []
-
-
-def no_value(text: str) -> str:
-    """Say why `text` cannot be submitted; nothing if it can."""
-    for command in commands_in(text):
-        try:
-            check_value(command)
-        except ValueError as error:
-            return str(error)
-    return ""
+def numbered_lines(text: str) -> dict[int, str]:
+    """Return the lines of `text` that are not blank, by line number."""
+    lines = re.split(r"\r\n?|\n", text.removeprefix("\ufeff"))
+    return {number: line for number, line in enumerate(lines, 1) if line.strip()}
 
 
 def no_count(text: str) -> str:

@@ -76,7 +76,8 @@ async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was
             ("b", "12x", "'12x' is not a number from 1 to 1,000,000."),
             ("W", "fast", "'fast' is not a rate from 0.1 to 5000 per second."),
             ("W", "nan", "'nan' is not a rate from 0.1 to 5000 per second."),
-            ("s", "x" * 70_000, "the value needs 70,064 bytes, but a command may have only"),
+            ("s", "x" * 70_000, "the value has 70,000 bytes, but the limit is 60,000"),
+            ("s", 'set "my key" 5', "KEY cannot contain spaces"),
         ):
             await console.press(key)
             await console.type(wrong)
@@ -117,16 +118,22 @@ async def test_what_is_pasted_acts_as_no_key_and_a_prompt_keeps_every_character_
 async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_each() -> None:
     async with open_console() as console:
         console.press_at_once("s")
-        console.app.post_message(events.Paste("set n 1\r"))
+        console.app.post_message(events.Paste("SET n 1 \r"))
         console.press_at_once("\r")
         await console.says("set n 1 -> ok")
         console.press_at_once("s")
-        console.app.post_message(events.Paste("set a 1\n\nset b 2\nset c 3\n"))
+        console.app.post_message(events.Paste("set a 1\n\n Set 'b' 2 \nset c 3\n"))
         console.press_at_once("\r")
         await console.asks("Submit 3 commands, one for each line?\n  set a 1\n  set b 2\n  set c 3")
         await console.press("enter")
         await console.until(lambda: len(console.values()) == 4)
         assert {*console.values()} == {"set n 1", "set a 1", "set b 2", "set c 3"}
+        console.press_at_once("sput n 2\r")
+        await console.says("Only ordered: it is not a store command.")
+        console.press_at_once("s")
+        console.app.post_message(events.Paste("get a\r\n\r\nget\r\n"))
+        console.press_at_once("\r")
+        await console.asks("line 3: KEY is missing: write get KEY")
 
 
 async def test_an_answer_that_comes_late_takes_away_no_screen_that_covers_its_prompt() -> None:

@@ -1,0 +1,113 @@
+"""Turns typed text into the value that the user meant.
+
+`KeyValueStore.apply` takes values literally and must stay that way, because stored logs are applied
+again. So letter case, spaces and quotes are handled here, before a value is submitted.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from paxos_engine.roles.client import check_value
+from paxos_engine.roles.machine import FORMS
+
+_QUOTES: Final = {
+    '"': '"',
+    "'": "'",
+    "`": "`",
+    "\u201c": "\u201d",
+    "\u2018": "\u2019",
+    "\u201e": "\u201c",
+}
+"""Opening quote -> closing quote, including the curly quotes of word processors."""
+
+_PADDING: Final = re.compile(r"[\s\ufeff\u200b\u2060]*")
+"""White space, and the invisible characters that come along with copied text."""
+
+_SECOND_COMMAND: Final = re.compile(rf";\s*(?:{'|'.join(FORMS)})\s", re.IGNORECASE)
+
+
+def parse_value(text: str) -> str:
+    """Return the value to submit for one typed line.
+
+    Surrounding white space is removed. A command of the key-value store also gets a lower-case
+    verb and loses the quotes around its arguments. Any other text stays as it is.
+
+    Raises:
+        ValueError: the text is empty or too long, or the store would misread it. The message is
+            one line, and does not repeat the text.
+    """
+    value = _strip(text)
+    if not value:
+        raise ValueError("the value is empty")
+    verb, rest = _first_word(_strip(_unquote(value)))
+    if (verb := verb.lower()) in FORMS:
+        value = " ".join([verb, *_arguments(verb, rest)])
+    check_value(value)
+    return value
+
+
+def is_store_command(value: str | bytes) -> bool:
+    """Return whether the key-value store reads `value` as a command; others are only ordered."""
+    return isinstance(value, str) and _first_word(value)[0] in FORMS
+
+
+def _arguments(verb: str, rest: str) -> list[str]:
+    """Split the text after `verb` into the arguments that `FORMS` lists for it."""
+    form = FORMS[verb]
+    arguments = []
+    for name in form.split()[1:]:
+        if not rest:
+            raise ValueError(f"{name} is missing: write {form}")
+        argument, rest = (_content(rest), "") if name == "CONTENT" else _argument(name, rest)
+        if not argument:
+            raise ValueError(f"{name} cannot be empty: write {form}")
+        arguments.append(argument)
+    if rest:
+        raise ValueError(f"there are too many words: write {form}")
+    return arguments
+
+
+def _argument(name: str, text: str) -> tuple[str, str]:
+    """Return the first word of `text` without its quotes, and the remaining text."""
+    if text[0] not in _QUOTES:
+        return _first_word(text)
+    word, closing, rest = text[1:].partition(_QUOTES[text[0]])
+    if not closing:
+        raise ValueError(f"the quote before {name} is not closed")
+    if any(map(str.isspace, word)):
+        raise ValueError(f"{name} cannot contain spaces, even in quotes: use _ or - instead")
+    if rest and not rest[0].isspace():
+        raise ValueError(f"a space must follow the closing quote of {name}")
+    return word, rest.lstrip()
+
+
+def _content(text: str) -> str:
+    """Return the content for `set`, which may have several words."""
+    content = _unquote(text)
+    if content[:1].isspace():
+        raise ValueError("CONTENT cannot begin with a space, even in quotes")
+    if text.startswith(("=", ":=")):
+        raise ValueError("leave out the =, or put CONTENT in quotes to store it")
+    if content == text and _SECOND_COMMAND.search(text):
+        raise ValueError("submit one command at a time, or put CONTENT in quotes")
+    return content
+
+
+def _unquote(text: str) -> str:
+    """Remove one pair of quotes, if it encloses all of `text`."""
+    if text[0] in _QUOTES and text.find(_QUOTES[text[0]], 1) == len(text) - 1:
+        return text[1:-1]
+    return text
+
+
+def _first_word(text: str) -> tuple[str, str]:
+    word, rest, *_ = *text.split(None, 1), "", ""
+    return word, rest
+
+
+def _strip(text: str) -> str:
+    # A pattern anchored at the end would take quadratic time on a long run of spaces.
+    backwards = _PADDING.sub("", text, count=1)[::-1]
+    return _PADDING.sub("", backwards, count=1)[::-1]
