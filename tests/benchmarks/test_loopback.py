@@ -5,11 +5,13 @@ import sys
 from pathlib import Path
 
 PROGRAM = """
-import pathlib, psutil
+import pathlib, psutil, socket
 from benchmarks import peer
 from paxos_engine import Cluster, ClusterConfig
 
+inet_ntop = socket.inet_ntop
 replicas = peer._start(3, peer.SETTINGS["PySyncObj"], pathlib.Path(), False)
+socket.inet_ntop = inet_ntop  # PySyncObj replaces it with one that works on Windows only
 for replica in replicas:
     replica.waitBinded()
 with Cluster(ClusterConfig(leaders=1, acceptors=3)):
