@@ -11,6 +11,7 @@ from paxos_engine.trace.matrix import Cell, CellState
 from paxos_engine.trace.nodeview import NodeView
 from paxos_engine.why.believed import learned_wrongly
 from paxos_engine.why.broken import broken_promise, refused_wrongly
+from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because
 
@@ -23,12 +24,14 @@ def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
 
     Args:
         evidence: the run up to the moment that is asked about.
-        name: of a leader or an acceptor.
+        name: of a leader, an acceptor or a client.
         instance: which one.
 
     Raises:
         KeyError: there is no node of that name.
     """
+    if is_client(evidence, name):
+        return explain_client(evidence, name)
     node = evidence.view.nodes[name]
     if evidence.view.cell(name, instance).state is CellState.UNSEEN:
         return Explanation(because("too old", instance=instance))

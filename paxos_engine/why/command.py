@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import takewhile
 from typing import Any
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.values import Command
+from paxos_engine.roles.values import Command, commands_of
 from paxos_engine.trace.commands import AnswerLine
 from paxos_engine.why.believed import answered_wrongly, applied_wrongly
+from paxos_engine.why.client import client_id
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.proposed import why_found
 from paxos_engine.why.reason import Explanation, Outside, Reason, because
@@ -20,14 +22,15 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
 
     Args:
         evidence: the run up to the moment that is asked about.
-        client: who submitted it.
+        client: who submitted it: the name of the node, or the id that its commands carry.
         sequence: its number among those of the client, from 1.
     """
+    client = client_id(evidence, client)
     asked = [entry for entry, _ in evidence.of_command(client, sequence, ev.Submitted)]
     pending = evidence.view.pending.get((client, sequence))
     value = _value(evidence, client, sequence)
     if value is None:
-        return Explanation(because("not seen", client=client, sequence=sequence))
+        return Explanation(_find_in_history(evidence, client, sequence))
     told = {"client": client, "sequence": sequence, "value": value}
     reasons = [*_way(evidence, client, sequence)]
     if sequence == 0:
@@ -44,6 +47,17 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
     if _applied(evidence, client, sequence):
         reasons.append(because("answer is missing", client=client))
     return Explanation(title, (*reasons, *cause.lines), cause.remedy or ())
+
+
+def _find_in_history(evidence: Evidence, client: str, sequence: int) -> Reason:
+    """Look for a command among the chosen values: it may be from an earlier run."""
+    view = evidence.view
+    for instance in takewhile(view.is_kept, range(view.highest_instance, 0, -1)):
+        for _, value in view.chosen_values(instance):
+            for command in commands_of(value):
+                if (command.client, command.sequence) == (client, sequence):
+                    return because("only chosen", client=client, value=command, instance=instance)
+    return because("not seen", client=client, sequence=sequence)
 
 
 def _value(evidence: Evidence, client: str, sequence: int) -> Command | str | None:

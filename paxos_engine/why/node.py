@@ -8,6 +8,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import MAX_INSTANCE, ZERO
 from paxos_engine.trace.nodeview import NodeView
 from paxos_engine.trace.takeovers import Takeover
+from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import relied_on, used_before
@@ -20,11 +21,13 @@ def explain_node(evidence: Evidence, name: str) -> Explanation:
 
     Args:
         evidence: the run up to the moment that is asked about.
-        name: of a leader or an acceptor.
+        name: of a leader, an acceptor or a client.
 
     Raises:
         KeyError: there is none of that name.
     """
+    if is_client(evidence, name):
+        return explain_client(evidence, name)
     node = evidence.view.nodes[name]
     if node.status != "up":
         return Explanation(_away(node))

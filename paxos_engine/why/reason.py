@@ -13,6 +13,9 @@ from paxos_engine.why.sentences import IN_SHORT, SENTENCES
 VALUE_SHOWN: Final = 40
 """Characters of a value that a sentence names."""
 
+IDENTIFIERS: Final = frozenset({"instance", "first", "last", "again", "earlier", "sequence"})
+"""Fields whose numbers name something, as in #3774. Only counts get thousands separators."""
+
 
 class Reason(NamedTuple):
     """A sentence.
@@ -38,7 +41,7 @@ class Reason(NamedTuple):
         return self._filled(IN_SHORT)
 
     def _filled(self, table: Mapping[str, str]) -> str:
-        return table[self.kind].format_map({k: _said(v) for k, v in self.given.items()})
+        return table[self.kind].format_map({k: _field(k, v) for k, v in self.given.items()})
 
 
 class Explanation(NamedTuple):
@@ -119,6 +122,10 @@ def listed(names: Iterable[str]) -> str:
     """Return names as a sentence has them: "A1, A2 and A4"."""
     *most, last = [*names] or ["nobody"]
     return f"{', '.join(most)} and {last}" if most else last
+
+
+def _field(name: str, given: object) -> str:
+    return str(given) if name in IDENTIFIERS and isinstance(given, int) else _said(given)
 
 
 def _said(given: object) -> str:

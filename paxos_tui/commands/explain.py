@@ -26,6 +26,7 @@ from paxos_engine import (
     instance_of,
     read_trace,
 )
+from paxos_engine.why.client import is_client, node_of
 from paxos_tui.commands.files import trace_argument
 from paxos_tui.picture.legend import meanings
 from paxos_tui.telling.text import visible
@@ -33,7 +34,9 @@ from paxos_tui.telling.text import visible
 LOOKED_AT: Final = 50_000
 """Entries that are looked at closely, from where the thing that is asked about begins."""
 
-_COMMAND: Final = re.compile(r"(?P<client>C\d+)[#. ]*(?P<sequence>\d+)", re.IGNORECASE)
+_COMMAND: Final = re.compile(
+    r"(?P<client>C\d+(?:-\w+)?)[#. ]+(?P<sequence>\d{1,20})", re.IGNORECASE
+)
 
 
 class Question(NamedTuple):
@@ -55,8 +58,8 @@ class Question(NamedTuple):
         if self.instance is not None:
             return instance_of(entry) == self.instance
         event = entry.event
-        named = (getattr(event, "client", ""), getattr(event, "sequence", 0))
-        return self.command is not None and named == self.command
+        client, sequence = getattr(event, "client", ""), getattr(event, "sequence", 0)
+        return self.command in ((client, sequence), (node_of(client), sequence))
 
 
 @click.command()
@@ -102,7 +105,15 @@ def question_of(
     """Return what is asked about. ClickException if that is nothing, or several things."""
     if sum(each is not None for each in (instance or node or None, asked, event)) != 1:
         raise click.ClickException("ask about one thing: --instance, --node, --command or --event")
-    return Question(instance, node.upper(), command_of(asked) if asked else None, event, at)
+    return Question(
+        instance, _normalise_name(node), command_of(asked) if asked else None, event, at
+    )
+
+
+def _normalise_name(name: str) -> str:
+    """Return a node name or client id in the letter case that the program uses: C1-3fa9c2."""
+    node, dash, run = name.strip().partition("-")
+    return f"{node.upper()}{dash}{run.lower()}"
 
 
 def command_of(text: str) -> tuple[str, int]:
@@ -112,7 +123,7 @@ def command_of(text: str) -> tuple[str, int]:
         raise click.ClickException(
             f"{text!r} is not a command: write its client and number, such as C1#5"
         )
-    return found["client"].upper(), int(found["sequence"])
+    return _normalise_name(found["client"]), int(found["sequence"])
 
 
 def explanation_of(file: Path, question: Question) -> Explanation:
@@ -130,13 +141,13 @@ def explanation_of(file: Path, question: Question) -> Explanation:
     view = ClusterView()
     entries = _closely(view, read_trace(file), question)
     evidence = Evidence(view, entries)
-    if question.node and question.node not in view.nodes:
+    if question.node and not (question.node in view.nodes or is_client(evidence, question.node)):
         raise click.ClickException(
             f"there is no node {question.node}: choose from {', '.join(view.nodes)}"
         )
     if question.event is not None:
         if not entries or entries[-1].seq != question.event:
-            raise click.ClickException(f"there is no event {question.event:,}")
+            raise click.ClickException(f"there is no event {question.event}")
         return explain_event(evidence, entries[-1])
     if question.instance is not None:
         if question.node:
@@ -153,9 +164,10 @@ def show(explanation: Explanation, *, as_json: bool) -> None:
         click.echo(json.dumps(explanation.to_plain()))
         return
     for at, reason in enumerate(explanation.lines):
-        events = ", ".join(f"{seq:,}" for seq in reason.events[:6])
+        events = ", ".join(map(str, reason.events[:6]))
         more = ", ..." if len(reason.events) > 6 else ""
-        shown = f"  [event {events}{more}]" if events else ""
+        noun = "event" if len(reason.events) == 1 else "events"
+        shown = f"  [{noun} {events}{more}]" if events else ""
         click.echo(f"{'  ' if at else ''}{visible(reason.text, whole=True)}{shown}")
 
 
@@ -167,7 +179,10 @@ def _closely(view: ClusterView, entries: Iterable[Entry], question: Question) ->
         if question.last is not None and entry.seq > question.last:
             break
         view.apply(entry)
-        has_begun = has_begun or question.begins_with(entry)
+        if not has_begun and question.begins_with(entry):
+            has_begun = True
+            while len(kept) > LOOKED_AT // 2:  # make room for what follows
+                kept.popleft()
         if not (has_begun and len(kept) == LOOKED_AT):
             kept.append(entry)
     return [*kept]

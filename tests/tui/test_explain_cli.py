@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from paxos_engine import Explanation, Reason
+from paxos_tui.commands import explain
 from tests.tui.command import call
 
 GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")
@@ -21,6 +23,8 @@ GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")
         (("--node", "L1"), "L1 has led under 2.L1"),
         (("--node", "L1", "--at", "100"), "L1 is a backup: "),
         (("--command", "c1#3"), "C1 has its answer to 'left open 2': 'ok', from #4"),
+        (("--node", "c1"), "C1 is a client"),
+        (("--node", "C1", "--instance", "4"), "C1 is a client"),
         (("--event", "469"), "L1 asks for promises under 2.L1"),
     ],
 )
@@ -47,7 +51,7 @@ def test_a_word_is_explained_without_a_recording() -> None:
         ((GAP, "--event", "1", "--node", "L1"), "ask about one thing"),
         ((GAP, "--node", "A9"), "there is no node A9: choose from L1, L2, A1"),
         ((GAP, "--command", "x"), "'x' is not a command"),
-        ((GAP, "--event", "99999"), "there is no event 99,999"),
+        ((GAP, "--event", "99999"), "there is no event 99999"),
         (("/nowhere", "--node", "L1"), "cannot read /nowhere: No such file or directory"),
         ((__file__, "--node", "L1"), "line 1: not JSON"),
         (("--word", "zebra"), "'zebra' is not explained here"),
@@ -58,3 +62,19 @@ def test_what_cannot_be_answered_is_one_line(asked: tuple[str, ...], complaint: 
     assert (done.returncode, done.stdout) == (2, "")
     assert complaint in done.stderr
     assert done.stderr.count("\n") == 1
+
+
+def test_a_client_of_a_scenario_is_explained(tmp_path: Path) -> None:
+    file = str(tmp_path / "trace.jsonl")
+    call("play", "S04", "--headless", "--record", file)
+    assert "waiting for an answer to 1 command" in call("explain", file, "--node", "C1").stdout
+
+
+def test_a_late_command_is_explained_with_its_events(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(explain, "LOOKED_AT", 20)
+    assert "It was submitted at" in call("explain", GAP, "--command", "C1#3").stdout
+
+
+def test_commas_only_separate_events(capsys: pytest.CaptureFixture[str]) -> None:
+    explain.show(Explanation(Reason("until", {}, (28, 3774))), as_json=False)
+    assert capsys.readouterr().out.endswith("[events 28, 3774]\n")

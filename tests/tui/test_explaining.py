@@ -23,7 +23,7 @@ async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> 
         said = await console.why("enter")
         assert "#3: A1 had accepted 'X' under 1.L1." in said
         assert "So L2 has to propose 'X' for #3 again." in said
-        assert "promise  To accept nothing under a lower number." in said, "words are explained"
+        assert "promise  An acceptor agrees to refuse every" in said, "words are explained"
 
 
 async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> None:
@@ -56,7 +56,8 @@ async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
         await console.press("end")
         said = await console.why("enter")
         assert "#3 has two chosen values, 'X' and 'Y'." in said
-        assert "WRONG: A2 accepted 'X' under 1.L1, though it had promised 2.L2" in said
+        assert "WRONG: A2 accepted 'X' under 1.L1, though it had promised to refuse" in said
+        assert "every number below 2.L2" in said
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -96,3 +97,14 @@ def test_a_directory_that_holds_a_history_is_said_to(tmp_path: Path) -> None:
     again = call("run", "--commands", "1", *data)
     assert "data holds a history up to instance 2" in again.stderr
     assert "continuing from there" in again.stderr
+
+
+def test_commands_with_a_data_directory_are_explained_under_each_name(tmp_path: Path) -> None:
+    first, second = tmp_path / "first.jsonl", tmp_path / "second.jsonl"
+    for file in (first, second):
+        call("run", "--commands", "3", "--data-dir", str(tmp_path / "data"), "--record", str(file))
+    client = re.findall(r"C1-[0-9a-f]+", first.read_text())[0]
+    for name in ("C1", client, client.swapcase()):
+        assert "has its answer" in call("explain", str(first), "--command", f"{name}#2").stdout
+        assert "is a client" in call("explain", str(first), "--node", name).stdout
+    assert "is chosen in #" in call("explain", str(second), "--command", f"{client}#2").stdout

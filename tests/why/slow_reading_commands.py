@@ -13,7 +13,7 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Redirect,
 )
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.values import ProposalNumber, commands_of
 from tests.why.moment import Choice, Moment
 from tests.why.slow_reading import Given, confirms
 from tests.why.slow_reading_nodes import leads_since
@@ -83,6 +83,26 @@ def _waits(moment: Moment, given: Given) -> bool:
 def _not_seen(moment: Moment, given: Given) -> bool:
     asked = any(of_command(moment, given, kind) for kind in (ev.Submitted, ev.Answered))
     return not (asked and moment.is_whole)
+
+
+@confirms("only chosen")
+def _only_chosen(moment: Moment, given: Given) -> bool:
+    return any(given["value"] in commands_of(value) for value in moment.values(given["instance"]))
+
+
+@confirms("client", "client id")
+def _client(moment: Moment, given: Given) -> bool:
+    ids = {event.client for entry, event in moment.all(ev.Submitted) if entry.node == given["node"]}
+    return ids == {given.get("client", given["node"])}
+
+
+@confirms("client waits")
+def _client_waits(moment: Moment, given: Given) -> bool:
+    asked, answered = (
+        {event.sequence for _, event in moment.all(kind) if event.client == given["client"]}
+        for kind in (ev.Submitted, ev.Answered)
+    )
+    return given["commands"].startswith(f"{len(asked - answered - {0})} command")
 
 
 @confirms("submitted")

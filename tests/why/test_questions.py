@@ -69,15 +69,15 @@ def trace(*events: tuple[str, Event], mode: str = "multi") -> list[Entry]:
 def test_a_leader_says_whom_it_missed_and_who_promised() -> None:
     said = told(explain_node(evidence_of(until("S03", ev.BecamePrimary, "L2")), "L2"))
     assert said.startswith("L2 has led under 2.L2 since ")
-    assert "Before that it had heard no heartbeat of L1 for " in said
-    assert "A1, A2 and A3 gave theirs, which is a quorum." in said
+    assert "Before that it had received no heartbeat from L1 for " in said
+    assert "got them from A1, A2 and A3: a quorum." in said
 
 
 def test_who_tries_to_lead_says_whom_it_has_missed() -> None:
     entries = until("S03", ev.Suspected, "L2")
     said = told(explain_event(evidence_of(entries), entries[-1]))
     assert said.startswith("L2 tries to lead: it will ask for promises under a new number.")
-    assert "it had heard no heartbeat of L1 for " in said
+    assert "it had received no heartbeat from L1 for " in said
 
 
 @pytest.mark.parametrize(
@@ -96,13 +96,13 @@ def test_a_leader_that_misses_heartbeats_first_asks_the_acceptors(kind: type, sa
     )
     explained = told(explain_event(evidence_of(entries[: at + 1]), entries[at]))
     assert explained.startswith(said)
-    assert "As long as one of them hears a primary, L2 does not try to lead" in explained
+    assert "L2 does not take over while an acceptor still hears a primary" in explained
 
 
 def test_a_primary_that_hears_too_few_acceptors_says_so() -> None:
     said = told(explain_node(evidence_of(until("S02", ev.FellSilent, "L1")), "L1"))
     assert (
-        "It sends other leaders no heartbeats at the moment: it hears A4 and A5, and needs 3"
+        "It has stopped its heartbeats to the other leaders: it hears A4 and A5, but needs 3"
         in said
     )
 
@@ -110,7 +110,7 @@ def test_a_primary_that_hears_too_few_acceptors_says_so() -> None:
 def test_a_follower_names_whom_it_follows() -> None:
     evidence = evidence_of(until("S21", ev.Yielded, "L1", last=True))
     said = told(explain_node(evidence, "L1"))
-    assert said.startswith("L1 is a backup: it last heard a heartbeat of L2 at ")
+    assert said.startswith("L1 is a backup: it last received a heartbeat from L2 at ")
     assert "when it heard of 2.L2." in said
 
 
@@ -130,7 +130,7 @@ def test_a_leader_that_asks_for_promises_again_still_leads() -> None:
 def test_an_acceptor_that_heard_no_prepare_binds_itself_only_where_it_voted() -> None:
     vote = ev.AcceptedValue(1, ProposalNumber(1, 1), X, 1)
     said = told(explain_node(evidence_of(trace(("A1", vote))), "A1"))
-    assert said.startswith("A1 votes. The highest number that it has promised is 1.L1.")
+    assert said.startswith("A1 is an acceptor. The highest number that it has promised is 1.L1.")
 
 
 def test_a_leader_that_leads_without_a_quorum_is_wrong() -> None:
@@ -141,7 +141,7 @@ def test_a_leader_that_leads_without_a_quorum_is_wrong() -> None:
         ("L1", ev.BecamePrimary(number, "takeover")),
     )
     said = told(explain_node(evidence_of(entries), "L1"))
-    assert "WRONG: it came to lead with the promises of A1 only: 1 of the 2 that" in said
+    assert "WRONG: it became primary with promises from only A1: 1 of the 2 that" in said
 
 
 def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() -> None:
@@ -154,9 +154,7 @@ def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() ->
         ("L1", ev.Proposed(1, number, X, ("A2.9",))),  # which A2 gave for this instance
         mode="classic",
     )
-    assert "A1 and A2 gave theirs, which is a quorum." in told(
-        explain_node(evidence_of(entries), "L1")
-    )
+    assert "got them from A1 and A2: a quorum." in told(explain_node(evidence_of(entries), "L1"))
 
 
 @pytest.mark.parametrize(
@@ -168,7 +166,7 @@ def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() ->
         ),
         (ev.Paused(), "A1 has been paused since 0.100 s."),
         (ev.Crashed("crash", "x"), "A1 crashed at 0.100 s. What is on its disk is kept."),
-        (ev.Crashed("power cut", "x"), "A1 lost its power at 0.100 s."),
+        (ev.Crashed("power cut", "x"), "A1 lost power at 0.100 s."),
         (ev.Crashed("wipe", "x"), "A1 lost its disk at 0.100 s."),
         (ev.Crashed("disk is full", "x"), "A1 stopped at 0.100 s: disk is full."),
     ],
@@ -182,7 +180,7 @@ def test_a_node_that_is_away_says_since_when_and_what_is_left(event: Event, said
 def test_what_a_power_cut_would_take_is_what_nobody_was_told() -> None:
     evidence = evidence_of(until("S21", ev.AcceptedValue, "A2"))
     said = told(explain_node(evidence, "A2"))
-    assert "it would forget what it has written about #" in said
+    assert "would lose what it has written about #" in said
     assert "an acceptor answers only once its disk has the record" in said
 
 
@@ -196,12 +194,12 @@ def test_a_vote_counts_from_its_sync_on() -> None:
     said = told(explain_cell(evidence_of(entries), "A2", event.instance))
     assert "The vote does not count yet" in said
     said = told(explain_cell(evidence_of(played("S21")), "A2", event.instance))
-    assert "The vote has counted since " in said
+    assert "The vote has been on disk since " in said
 
 
 def test_a_leader_names_the_votes_by_which_it_knows() -> None:
     said = told(explain_cell(evidence_of(played("S02")), "L1", 1))
-    assert said.endswith("is chosen: it heard the votes of A1, A2 and A3.")
+    assert said.endswith("is chosen: it received votes from A1, A2 and A3.")
 
 
 def test_an_acceptor_without_a_vote_says_what_it_refused() -> None:
@@ -226,7 +224,9 @@ def test_a_leader_that_gave_way_waits_for_no_votes() -> None:
     said = told(explain_cell(evidence_of(entries[:-1]), "L1", 1))
     assert said == "L1 proposes 'set x 1' for #1 under 1.L1, and waits for votes."
     said = told(explain_cell(evidence_of(entries), "L1", 1))
-    assert said == "L1 proposed 'set x 1' for #1 under 1.L1, and does not know what became of it."
+    assert (
+        said == "L1 proposed 'set x 1' for #1 under 1.L1, and does not know whether it was chosen."
+    )
 
 
 def test_a_vote_for_one_of_two_chosen_values_names_the_other() -> None:
@@ -243,15 +243,15 @@ def test_a_vote_for_one_of_two_chosen_values_names_the_other() -> None:
 def test_a_command_that_is_chosen_twice_counts_once() -> None:
     said = told(explain_command(evidence_of(played("S09")), "C1", 1))
     assert "L1 applied it in #3, with the result '1'." in said or "L2 applied it in #3" in said
-    assert "It was chosen in #4 as well, and did nothing there: it counts once." in said
+    assert "It was also chosen in #4, but had no effect there: it is applied only once." in said
 
 
 def test_an_answer_that_never_came_leaves_open_what_happened() -> None:
     given_up = ev.Answered("C1", 1, 0, "given up", "unknown", 2.0)
     entries = trace(("C1", ev.Submitted("C1", 1, X)), ("C1", given_up))
     said = told(explain_command(evidence_of(entries), "C1", 1))
-    assert said.startswith("Nobody knows what became of 'set x 1': C1 gave up")
-    assert "a new command is a second one" in said
+    assert said.startswith("The outcome of 'set x 1' is unknown: C1 gave up")
+    assert "it may be applied twice" in said
     later = Entry(3, 0.3, "L1", ev.Applied(7, X, "ok", "hash"))
     said = told(explain_command(evidence_of([*entries, later]), "C1", 1))
     assert "It was chosen after all, in #7." in said
@@ -289,7 +289,7 @@ def test_a_command_of_an_expired_session_has_no_known_outcome() -> None:
     expired = ev.Answered("C1", 1, 7, "session expired, outcome unknown", "unknown", 2.0)
     entries = trace(("C1", ev.Submitted("C1", 1, X)), ("C1", expired))
     said = told(explain_command(evidence_of(entries), "C1", 1))
-    assert "when it was chosen in #7, the session of C1 had expired" in said
+    assert "the session of C1 had expired when it was chosen in #7" in said
 
 
 # --- events ----------------------------------------------------------------------------------
@@ -299,7 +299,7 @@ def test_a_refusal_names_the_promise_and_why_it_is_kept() -> None:
     entries = until("S03", ev.Rejected, "A2")
     explanation = explain_event(evidence_of(entries), entries[-1])
     assert told(explanation).startswith("A2 refuses 2.L1 for #2: it has promised 2.L2.")
-    assert "A vote under 2.L1 now would be one that L2 never hears of." in told(explanation)
+    assert "If it accepted 2.L1 now, L2 would be relying on an outdated" in told(explanation)
     promise, refusal = explanation.title.events
     assert isinstance(entries[promise].event, ev.Promised)
     assert refusal == entries[-1].seq
@@ -317,7 +317,7 @@ def test_a_leader_does_not_wait_for_late_promises_nor_for_what_they_report() -> 
     )
     said = told(explain_event(evidence_of(entries), entries[1]))
     assert "A1 and A2 promised, which is a quorum." in said
-    assert "So nothing had been chosen there, and L1 is free." in said
+    assert "So nothing had been chosen there, and L1 may propose any value." in said
 
 
 def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
@@ -328,22 +328,24 @@ def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
         ("L1", ev.Sent("L1.1", "C1", Redirect("C1", 1, "L1"), 0)),
     )
     said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert said.startswith("L1 has the command in hand already. C1 only has to wait.")
+    assert said.startswith("L1 is already working on the command. C1 only has to wait.")
 
 
 def test_a_side_without_a_leader_does_not_go_on() -> None:
     plan = {"groups": [["L1", "L2", "A1"]], "cuts": []}
     entries = trace(("network", ev.FaultsChanged(plan, "no leader reaches A2 and A3")))
     said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert "One side is A2 and A3: 2 acceptors, enough to choose, but no leader." in said
+    assert (
+        "The side with A2 and A3 has 2 acceptors, enough to choose values, but no leader." in said
+    )
 
 
 def test_a_partition_says_which_side_can_go_on() -> None:
     plan = {"groups": [["L1", "A1"]], "cuts": []}
     entries = trace(("network", ev.FaultsChanged(plan, "L1 and A1 are cut off")))
     said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert "One side is L1 and A1: 1 acceptor, and 2 are needed to choose." in said
-    assert "One side is L2, A2 and A3: 2 acceptors, enough to choose." in said
+    assert "The side with L1 and A1 has 1 acceptor, but needs 2 to choose a value." in said
+    assert "The side with L2, A2 and A3 has 2 acceptors, enough to choose values." in said
 
 
 @pytest.mark.parametrize("scenario", ["S02", "S09", "S14", "S24", "S31"])
@@ -394,7 +396,7 @@ def test_promises_for_a_number_that_is_used_again_are_no_new_ones() -> None:
     entries = played("S12", wrong=True)
     led = [entry for entry in entries if isinstance(entry.event, ev.BecamePrimary)]
     said = told(explain_event(evidence_of(entries), led[-1]))
-    assert "A1 and A2 promised, which is a quorum.\nWRONG: L1 had used 1.L1 before" in said
+    assert "A1 and A2 promised, which is a quorum.\nWRONG: L1 had already used 1.L1" in said
 
 
 def test_a_leader_does_not_know_what_it_applied_without_learning_it() -> None:
@@ -472,4 +474,4 @@ def test_a_leader_that_lacks_history_says_why_it_asks_for_it(body: type, said: s
     sent = [e for e in entries if isinstance(e.event, ev.Sent) and isinstance(e.event.body, body)]
     answer = told(explain_event(evidence_of(entries), sent[0]))
     assert answer.startswith(said)
-    assert "L1 had not heard all of it." in answer
+    assert "L1 had missed some values." in answer

@@ -36,3 +36,8 @@ def cmd(value: str | bytes, sequence: int = 1) -> Command:
 def test_a_sentence_quotes_what_a_client_asked_for(value: Value, said: str) -> None:
     title = because("waits", client="C1", value=value, t=1.0)
     assert title.text == f"C1 has waited for its answer to {said} since 1.000 s."
+
+
+def test_only_counts_have_thousands_separators() -> None:
+    assert "#3774." in because("has applied", instance=3774).text
+    assert "3,774" in because("more reports", count=3774).text

@@ -75,6 +75,8 @@ def everything_else(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Ex
         for instance in rng.sample(cells, min(3, len(cells))):
             yield explain_cell(evidence, node.name, instance)
     asked = [(a.client, a.sequence) for a in (*view.pending.values(), *view.answers)]
+    for client in sorted({client for client, _ in asked}):
+        yield explain_node(evidence, client)
     for client, sequence in [*asked, ("C1", 0), ("C1", 1_000)]:
         yield explain_command(evidence, client, sequence)
     for entry in rng.sample(entries, min(20, len(entries))):

@@ -7,26 +7,32 @@ from typing import Final
 SENTENCES: Final = {
     # --- a command -----------------------------------------------------------------------
     "answered": "{client} has its answer to {value}: {result}, from #{instance}, after {seconds}.",
-    "unknown outcome": "Nobody knows what became of {value}: {client} gave up waiting for it.",
+    "unknown outcome": "The outcome of {value} is unknown: {client} gave up waiting for it.",
     "may still be chosen": (
-        "It may have been chosen before that, or be chosen later. Read the state before you submit"
-        " it again: a new command is a second one."
+        "It may already be chosen, or may be chosen later. Read the state before you submit it"
+        " again, or it may be applied twice."
     ),
     "was chosen after all": "It was chosen after all, in #{instance}.",
     "session expired": (
-        "Nobody knows what became of {value}: when it was chosen in #{instance}, the session of"
-        " {client} had expired. It may have been done before that."
+        "The outcome of {value} is unknown: the session of {client} had expired when it was chosen"
+        " in #{instance}. It may have been applied earlier."
     ),
     "no answer seen": "No answer to {value} was seen here.",
     "has session": "{client} has had its session since #{instance}.",
-    "wants session": "{client} has asked for a session, and waits for it.",
+    "wants session": "{client} has asked for a session and is waiting for it.",
     "waits": "{client} has waited for its answer to {value} since {t}.",
     "not seen": "No command {sequence} of {client} was seen here.",
+    "only chosen": (
+        "{client} asked for {value}, which is chosen in #{instance}. The request and its answer"
+        " were not seen here."
+    ),
     "submitted": "It was submitted at {t}.",
-    "asked again": "{client} had no answer for a while, and asked again, {times}.",
+    "asked again": "{client} had no answer yet, and retried {times}.",
     "applied": "{leader} applied it in #{instance}, with the result {result}.",
     "answer is missing": "The answer has not reached {client} yet.",
-    "applied once": "It was chosen in #{again} as well, and did nothing there: it counts once.",
+    "applied once": (
+        "It was also chosen in #{again}, but had no effect there: it is applied only once."
+    ),
     # --- a takeover ----------------------------------------------------------------------
     "tries to lead": "{leader} tries to lead: it will ask for promises under a new number.",
     "asks who leads": (
@@ -34,31 +40,31 @@ SENTENCES: Final = {
     ),
     "tells who leads": "{acceptor} tells {leader} which primary it heard last, and how long ago.",
     "one hears it": (
-        "As long as one of them hears a primary, {leader} does not try to lead: it may only be its"
-        " own link that is cut."
+        "{leader} does not take over while an acceptor still hears a primary: perhaps only its own"
+        " link is cut."
     ),
     "asks what was chosen": "{leader} asks {other} what was chosen from #{first} on.",
     "tells what was chosen": "{other} tells {leader} what was chosen from #{first} on.",
     "has to catch up": (
-        "{leader} had not heard all of it. It applies commands in order, so it needs every value"
-        " before it can go on."
+        "{leader} had missed some values. It applies commands in order, so it needs all of them"
+        " before it can continue."
     ),
     "asks for promises": "{leader} asks for promises under {number}: it wants to lead.",
     "asked for promises": "{leader} asked for promises under {number}, and has led since {t}.",
     "asks again": "{leader} leads, and asks for promises again, under {number}.",
-    "asked in vain": "{leader} asked for promises under {number}, and did not get to lead by that.",
-    "asked anew": "{leader} led already, and asked for promises again, under {number}.",
-    "got to lead": "{leader} asked for promises under {number}, and led from {t} on.",
+    "asked in vain": "{leader} asked for promises under {number}, but did not become primary.",
+    "asked anew": "{leader} was already primary, and asked for promises again under {number}.",
+    "got to lead": "{leader} asked for promises under {number}, and became primary at {t}.",
     "what a promise is": (
-        "An acceptor that promises accepts nothing under a lower number any more, and reports what"
+        "An acceptor that promises a number refuses all lower ones from then on, and reports what"
         " it has accepted."
     ),
     "no promise yet": "Nobody has promised yet.",
     "promised": "{acceptors} promised, which is a quorum.",
     "promised by few": "{acceptors} promised: {count} of the {needed} that it needs.",
     "number used before": (
-        "WRONG: {leader} had used {number} before, at {t}. Promises from then count again, and"
-        " report nothing that was accepted since."
+        "WRONG: {leader} had already used {number} at {t}. The old promises count again, but do"
+        " not report what was accepted since."
     ),
     "reports": "#{instance}: {acceptors} had accepted {value} under {number}.",
     "must repeat one": (
@@ -71,40 +77,47 @@ SENTENCES: Final = {
         " shares an acceptor with this one."
     ),
     "gaps in reports": (
-        "They had accepted nothing for {instances}. So nothing had been chosen there, and nothing"
-        " older can be: {leader} may fill it with a no-op."
+        "They had accepted nothing for {instances}. So nothing had been chosen there, and no older"
+        " proposal can be chosen now: {leader} may propose a no-op."
     ),
     "nothing reported": (
         "From #{first} on they had accepted nothing under a lower number. So nothing had been"
-        " chosen there, and {leader} is free."
+        " chosen there, and {leader} may propose any value."
     ),
     "dropped before": (
         "{acceptors} had dropped everything up to #{last}, which is chosen. {leader} has to learn"
         " it from another leader."
     ),
-    "more reports": "There are more such reports: {count}.",
+    "more reports": "The list continues with {count} more.",
     # --- a refusal -----------------------------------------------------------------------
     "refused": "{acceptor} refuses {number} for #{instance}: it has promised {promised}.",
     "why refuse": (
-        "{leader} asked it for that promise, and was told what it had accepted by then. A vote"
-        " under {number} now would be one that {leader} never hears of."
+        "That promise told {leader} what had been accepted so far. If it accepted {number} now,"
+        " {leader} would be relying on an outdated report."
     ),
-    "voted higher": "It has accepted a proposal under {promised}, which is a promise as well.",
+    "voted higher": "It has accepted a proposal under {promised}, which also counts as a promise.",
     "asks higher": "So {other} asks again, under a higher number.",
-    "redirect": "{leader} does not lead. It sends {client} on to {other}, which does, it believes.",
-    "in hand": "{leader} has the command in hand already. {client} only has to wait.",
+    "redirect": (
+        "{leader} does not lead. It redirects {client} to {other}, which it believes is primary."
+    ),
+    "in hand": "{leader} is already working on the command. {client} only has to wait.",
     "cannot take it": "{leader} leads, but cannot take the command now. {client} has to ask again.",
-    "no leader known": "{leader} does not lead, and names nobody else. {client} has to wait.",
+    "no leader known": "{leader} does not lead, and knows of no primary. {client} has to wait.",
     "gives way": "So {other} stops, and asks again under a higher number only if nobody leads.",
     # --- the network, and everything else ------------------------------------------------
     "network": "The network changed: {reason}.",
-    "no partition": "Every node reaches every other, as far as messages are not lost.",
-    "links are cut": "There is no partition, but some links are cut: {count}.",
-    "can choose": "One side is {nodes}: {acceptors}, enough to choose. It can go on there.",
-    "no leader there": "One side is {nodes}: {acceptors}, enough to choose, but no leader.",
-    "cannot choose": "One side is {nodes}: {acceptors}, and {needed} are needed to choose.",
+    "no partition": "There is no partition, and no link is cut.",
+    "links are cut": "There is no partition, but the network cuts {count} of its links.",
+    "can choose": "The side with {nodes} has {acceptors}, enough to choose values.",
+    "no leader there": (
+        "The side with {nodes} has {acceptors}, enough to choose values, but no leader."
+    ),
+    "cannot choose": "The side with {nodes} has {acceptors}, but needs {needed} to choose a value.",
     "rule broken": "An invariant is violated: {rule}.",
     "what broke": "{text}.",
-    "begins": "The cluster begins: {leaders} and {acceptors}. {needed} acceptors choose a value.",
+    "begins": (
+        "The cluster starts. Leaders: {leaders}. Acceptors: {acceptors}. A value is chosen when"
+        " {needed} of them accept it."
+    ),
     "event": "{node}: {what}.",
 }

@@ -16,9 +16,9 @@ SENTENCES: Final = {
     "voted on": "#{instance} is open: {value} has {count} of the {needed} votes that it needs.",
     "proposed only": "#{instance} is open: {leader} has proposed {value}, which has no vote yet.",
     "untouched": "#{instance} is empty: nobody has proposed anything for it yet.",
-    "gap": "#{instance} is a gap: later instances are chosen, and nobody has proposed for it.",
-    "too old": "#{instance} was decided before the events that are at hand here.",
-    "kept in part": "Why {value} was proposed is older than the events that are at hand here.",
+    "gap": "#{instance} is a gap: later instances are chosen, but nothing was proposed for it.",
+    "too old": "#{instance} was decided before the earliest event that is available here.",
+    "kept in part": "The events that show why {value} was proposed are not available here.",
     # --- why a value was proposed --------------------------------------------------------
     "quorum promised": (
         "{leader} asked for promises under {number}. {acceptors} answered: a quorum."
@@ -33,25 +33,26 @@ SENTENCES: Final = {
     ),
     "lower report": (
         "{acceptors} reported {value} under {number}, which is lower. It cannot have been chosen:"
-        " the promises for {higher} would have told of it, and nobody would have proposed {best}."
+        " otherwise the promises for {higher} would have reported it, and nobody would have"
+        " proposed {best}."
     ),
     "had to": (
         "{leader} could not know whether {others} had accepted {value}, too. If so, it was"
         " chosen. That is why {leader} had to propose {value} again."
     ),
     "had to anyway": (
-        "What is reported under the highest number may be chosen, so a leader always proposes it"
-        " again."
+        "The value reported under the highest number may already be chosen, so a leader always"
+        " proposes it again."
     ),
-    "chosen indeed": "It was chosen indeed, under {number} at {t}.",
+    "chosen indeed": "In fact it had been chosen under {number}, at {t}.",
     "not chosen then": "In fact it got only {count} of {needed} votes under {number}.",
     # --- why a no-op is safe -------------------------------------------------------------
     "no-op is safe": (
-        "They had accepted nothing for #{instance}. Every quorum has one of them in it, so no value"
+        "They had accepted nothing for #{instance}. Every quorum includes one of them, so no value"
         " had been chosen there."
     ),
     "no older one": (
-        "They have promised to refuse whatever is older than {number}. So no older value can be"
+        "They have promised to refuse every number below {number}. So no older proposal can be"
         " chosen there later, and the no-op replaces nothing."
     ),
     "why a no-op": (
@@ -64,20 +65,18 @@ SENTENCES: Final = {
         " of {total} had it on disk."
     ),
     "for ever": (
-        "Each quorum has one of them in it, so every later leader is told of {value}, and has to"
-        " propose it again."
+        "Every quorum includes one of them, so any later leader finds {value} and has to propose"
+        " it again."
     ),
-    "so did": "So did {leader} under {number}: {acceptors} reported {value}.",
+    "so did": "{leader} did that under {number}, after {acceptors} reported {value}.",
     "never enough": (
         "{acceptors} accepted {value} under {number}. That was {count} of the {needed} votes that"
         " it needed, so it was not chosen."
     ),
-    "turned down": (
-        "{acceptors} refused {number}, having promised a higher number, and did not accept {value}."
-    ),
+    "turned down": "{acceptors} had promised a higher number, and refused {value} under {number}.",
     "known": "{leaders} learned it.",
     "unknown": "No leader has learned it yet.",
-    "done before": "{value} had been done in #{earlier} already. Here it changes nothing.",
+    "done before": "{value} was already applied in #{earlier}, so it has no effect here.",
     # --- what an open instance lacks -----------------------------------------------------
     "votes so far": "{acceptors} accepted {value} under {number}.",
     "vote unsynced": "{acceptors} accepted {value}, which is not on disk yet and does not count.",
@@ -95,16 +94,16 @@ SENTENCES: Final = {
         " it needs. Others may have accepted something else."
     ),
     "same number": (
-        "WRONG: {leader} proposed {value} under {number}, and had proposed {other} under the same"
-        " number before. Votes for the one now count for the other."
+        "WRONG: {leader} proposed {value} under {number}, but had already proposed {other} under"
+        " the same number. Votes for one value now count for the other."
     ),
     "broke promise": (
-        "WRONG: {acceptor} accepted {value} under {number}, though it had promised {promised}: to"
-        " refuse every lower number."
+        "WRONG: {acceptor} accepted {value} under {number}, though it had promised to refuse every"
+        " number below {promised}."
     ),
     "went back": (
         "WRONG: {acceptor} accepted {value} under {number}, though it had accepted {other} under"
-        " {promised}. To accept a number is to promise it, too."
+        " {promised}. Accepting a number also promises it."
     ),
     "refused wrongly": (
         "WRONG: {acceptor} refused {number}, though it had promised no higher number than"
@@ -118,31 +117,32 @@ SENTENCES: Final = {
         "WRONG: {acceptor} promised {promised} and did not report {value}, which it had accepted"
         " under {number}."
     ),
-    "had forgotten": "{node} had restarted in between, at {t}, and did not remember it.",
+    "had forgotten": "{node} had forgotten that when it restarted at {t}.",
     "had dropped": "It had dropped #{instance} as decided, and did not say so.",
     "not told": "So {leader} did not know of {other}, and proposed {value}.",
     "learned too early": (
-        "WRONG: {leader} took {value} for chosen with the votes of {acceptors}: {count} of the"
+        "WRONG: {leader} treated {value} as chosen after votes from {acceptors}: {count} of the"
         " {needed} that it needs."
     ),
     "learned of itself": (
-        "WRONG: {leader} took {value} for chosen by itself. Nobody had voted for it, and somebody"
-        " may have accepted another value."
+        "WRONG: {leader} treated {value} as chosen without a single vote. An acceptor may have"
+        " accepted another value."
     ),
     "answered too early": (
-        "WRONG: {acceptors} told {leader} of a vote for {value} before it was on disk. A power cut"
-        " can take it back."
+        "WRONG: {acceptors} sent {leader} a vote for {value} before it was on disk. A power cut"
+        " can erase that vote."
     ),
     "applied too early": (
         "WRONG: {leader} applied {value} in #{instance} without knowing what is chosen there."
     ),
-    "applied twice": "WRONG: {leader} applied {value} again. It had done so in #{earlier} already.",
+    "applied twice": (
+        "WRONG: {leader} applied {value} again. It had already applied it in #{earlier}."
+    ),
     "never applied": (
-        "WRONG: {leader} took {value} for a duplicate and did not apply it. It had never been"
-        " applied."
+        "WRONG: {leader} skipped {value} as a duplicate, though it had never been applied."
     ),
     "answered from here": (
-        "WRONG: {client} was answered {value} as of #{instance}, before {value} was chosen itself."
-        " What is chosen after #{instance} is missing in that answer."
+        "WRONG: {client} got an answer to {value} from the state after #{instance}, before {value}"
+        " itself was chosen. That answer ignores everything chosen after #{instance}."
     ),
 }

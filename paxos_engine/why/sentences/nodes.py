@@ -10,82 +10,86 @@ SENTENCES: Final = {
     "leads on": "{leader} has led since {t}, now under {number}.",
     "leads for long": "{leader} leads under {number}.",
     "missed": "Before that it had heard no other leader for a while.",
-    "missed whom": "Before that it had heard no heartbeat of {other} for {seconds}.",
-    "was promised": "It asked for promises. {acceptors} gave theirs, which is a quorum.",
+    "missed whom": "Before that it had received no heartbeat from {other} for {seconds}.",
+    "was promised": "It asked for promises and got them from {acceptors}: a quorum.",
     "led too early": (
-        "WRONG: it came to lead with the promises of {acceptors} only: {count} of the {needed} that"
-        " it needs."
+        "WRONG: it became primary with promises from only {acceptors}: {count} of the {needed}"
+        " that it needs."
     ),
-    "until": "It must stop when an acceptor or a leader tells it of a higher number.",
+    "until": "It steps down when it learns of a higher number.",
     "is silent": (
-        "It sends other leaders no heartbeats at the moment: it hears {heard}, and needs {needed}"
+        "It has stopped its heartbeats to the other leaders: it hears {heard}, but needs {needed}"
         " acceptors. So another leader may take over."
     ),
     "prepares": (
         "{leader} has been asking for promises under {number} since {t}. It does not lead yet."
     ),
     "promised so far": "{acceptors} answered: {count} of the {needed} that it needs.",
-    "follows": "{leader} is a backup: it last heard a heartbeat of {other} at {t}.",
+    "follows": "{leader} is a backup: it last received a heartbeat from {other} at {t}.",
     "follows nobody": "{leader} is a backup: it has heard no other leader yet.",
     "does not lead": "{leader} does not lead any more.",
-    "would take over": "It will ask for promises itself when it hears no heartbeat for a while.",
+    "would take over": "It will try to take over if it gets no heartbeat for a while.",
     "gave way": "It stopped leading at {t}, when it heard of {number}.",
     "has applied": "It has applied the history up to #{instance}.",
     # --- an acceptor ---------------------------------------------------------------------
     "votes": (
-        "{node} votes. It has promised {number} for all open instances, and must refuse lower"
-        " numbers there."
+        "{node} is an acceptor. It has promised {number} for all open instances, and must refuse"
+        " lower numbers there."
     ),
-    "has promised": "{node} votes. The highest number that it has promised is {number}.",
-    "votes first": "{node} votes. It has promised nothing yet.",
+    "has promised": "{node} is an acceptor. The highest number that it has promised is {number}.",
+    "votes first": "{node} is an acceptor. It has promised nothing yet.",
     "forgot promise": (
         "WRONG: {node} had promised {number}, and forgot that when it restarted at {t}."
     ),
+    # --- a client ------------------------------------------------------------------------
+    "client": "{node} is a client: it submits commands, but neither votes nor stores instances.",
+    "client id": "In this run, its commands carry the name {client}.",
+    "client waits": "It is waiting for an answer to {commands}.",
     # --- a node that is away -------------------------------------------------------------
     "failed": "{node} failed at {t}: it neither receives nor sends anything. Its memory is kept.",
-    "paused": "{node} has been paused since {t}. What is sent to it waits.",
+    "paused": "{node} has been paused since {t}. Messages to it wait until it resumes.",
     "crashed": "{node} crashed at {t}. What is on its disk is kept.",
-    "power cut": "{node} lost its power at {t}. Only what was synced to its disk is kept.",
+    "power cut": "{node} lost power at {t}. Only what was synced to its disk is kept.",
     "wiped": "{node} lost its disk at {t}. Everything that it knew is gone.",
     "broken": "{node} stopped at {t}: {reason}.",
     # --- its disk ------------------------------------------------------------------------
-    "all on disk": "If its power went now, nothing would be lost: everything is on its disk.",
+    "all on disk": "A power cut now would lose nothing: everything is on its disk.",
     "not on disk": (
-        "If its power went now, it would forget what it has written about {instances}: that is not"
-        " on its disk yet."
+        "A power cut now would lose what it has written about {instances}, which is not on its"
+        " disk yet."
     ),
     "nobody told": "Nobody relies on it: an acceptor answers only once its disk has the record.",
     "learns again": (
-        "If its power went now, it would forget what is not on its disk yet: {records}. The others"
-        " would tell it again what is chosen."
+        "A power cut now would lose {records} that it has not synced yet. It would learn the"
+        " chosen values again from the others."
     ),
     # --- a cell --------------------------------------------------------------------------
     "accepted": "{node} has accepted {value} for #{instance} under {number}.",
-    "on disk": "The vote has counted since {t}: it is on the disk.",
-    "not counted": "The vote does not count yet: it is not on the disk, and a power cut takes it.",
+    "on disk": "The vote has been on disk since {t}, so it counts.",
+    "not counted": "The vote does not count yet: it is not on disk, so a power cut would lose it.",
     "is chosen": "Enough others have accepted it as well, so it is chosen.",
-    "not chosen yet": "It is not chosen yet: {count} of {needed} votes are there.",
+    "not chosen yet": "It is not chosen yet: it has {count} of the {needed} votes that it needs.",
     "both are chosen": (
         "Enough others have accepted it as well, so it is chosen. WRONG: so is {other}."
     ),
-    "another is chosen": "It can never be chosen any more: {other} is.",
+    "another is chosen": "It can no longer be chosen, because {other} is chosen.",
     "no vote": "{node} has accepted nothing for #{instance}.",
     "promised there": "It has promised {number} there, and must refuse every lower number.",
-    "was away": "{node} is not up: {standing}.",
+    "was away": "{node} is down ({standing}).",
     "not asked": "No proposal for #{instance} has reached it.",
     "has refused": "It has refused {refused} there: it had promised {promised}.",
     "dropped there": (
         "It has dropped everything up to #{last}, which is chosen, and no longer votes there."
     ),
-    "lost its vote": "It had accepted a value there, but lost that before it was on its disk.",
-    "learned by votes": "{node} knows that {value} is chosen: it heard the votes of {acceptors}.",
+    "lost its vote": "It had accepted a value there, but has lost that vote.",
+    "learned by votes": "{node} knows that {value} is chosen: it received votes from {acceptors}.",
     "was told": "{node} knows that {value} is chosen: {other} told it.",
     "knows it": "{node} knows that {value} is chosen.",
-    "from a snapshot": "{node} has it from a snapshot, which covers #{instance}.",
+    "from a snapshot": "{node} has a snapshot that covers #{instance}.",
     "proposes": "{node} proposes {value} for #{instance} under {number}, and waits for votes.",
     "proposed once": (
-        "{node} proposed {value} for #{instance} under {number}, and does not know what became of"
-        " it."
+        "{node} proposed {value} for #{instance} under {number}, and does not know whether it was"
+        " chosen."
     ),
     "knows nothing": "{node} does not know what is chosen for #{instance}.",
 }

@@ -13,15 +13,15 @@ CAUSES: Final = {
     "no leader": ("No leader is up, so nobody can propose anything.", "no leader is up"),
     # --- what is kept --------------------------------------------------------------------
     "full logs": (
-        "The logs are full: nothing can be dropped from them without a snapshot of {leaders}.",
+        "The logs are full: nothing can be dropped from them without a snapshot from {leaders}.",
         "the logs are full, and wait for {leaders}: bring {them} back, or write {them} off",
     ),
     "full for now": (
-        "The logs are full: nothing can be dropped from them before {leaders} took a new snapshot.",
+        "The logs are full: nothing can be dropped from them until {leaders} can take a snapshot.",
         "the logs are full until there is a new snapshot of {leaders}",
     ),
     "full and cut off": (
-        "The logs are full: nothing can be dropped from them without a snapshot of {leaders}, and"
+        "The logs are full: nothing can be dropped from them without a snapshot from {leaders}, and"
         " the network cuts {leaders} off.",
         "the logs are full, and wait for {leaders}, which the network cuts off",
     ),
@@ -32,7 +32,7 @@ CAUSES: Final = {
     ),
     "out of reach": (
         "The acceptors have dropped the history up to #{last}. {leader} has it, but is cut off from"
-        " those who could lead.",
+        " the leaders that could take over.",
         "only {leader} has the history up to #{last}, and is cut off",
     ),
     "lost": (
@@ -58,7 +58,7 @@ CAUSES: Final = {
     ),
     "client alone": ("{client} reaches no leader.", "{client} reaches no leader"),
     "client astray": (
-        "{client} reaches only {leaders}, and no way leads from there to {leader} and back.",
+        "{client} reaches only {leaders}, with no route from there to {leader} and back.",
         "{client} does not reach {leader}",
     ),
     "slow disks": (
@@ -66,8 +66,8 @@ CAUSES: Final = {
         "slow disks, {seconds} for each sync",
     ),
     "lossy": (
-        "The network loses {percent} of 100 messages, and what is lost has to be sent again.",
-        "the network loses {percent} of 100 messages",
+        "The network loses {percent}% of messages, and they have to be sent again.",
+        "the network loses {percent}% of messages",
     ),
     "slow network": (
         "The network delays messages by about {seconds}, and a command needs several in a row.",
@@ -96,24 +96,24 @@ CAUSES: Final = {
         " leader takes over after a while without heartbeats.",
         "{leader} is cut off, and nobody has taken over yet",
     ),
-    "goes on": ("It is under way, and there is a leader that can have it chosen.", "under way"),
+    "goes on": ("It is under way, and a leader can get it chosen.", "under way"),
 }
 """Cause -> the sentence, and the few words that the status line has room for."""
 
 SENTENCES: Final = {
     **{kind: full for kind, (full, _) in CAUSES.items()},
-    "away": "{nodes} cannot answer: {standing}.",
+    "away": "{nodes} cannot answer ({standing}).",
     "reaches": "{leader} reaches {acceptors}.",
     # --- what helps ----------------------------------------------------------------------
     "help: recover": "Bring {nodes} back.",
-    "help: resume": "Let {nodes} go on.",
+    "help: resume": "Resume {nodes}.",
     "help: write off": "Write {nodes} off: then nothing waits for a snapshot of {nodes}.",
     "help: heal": "Heal the network.",
-    "help: calm": "Calm the network.",
+    "help: calm": "Turn the network faults off.",
     "help: fast disks": "Make the disks fast again.",
     "help: fill gaps": "Fill the gaps now.",
-    "help: fail": "Wait until one of them wins, or fail {nodes}: then nobody disturbs the other.",
-    "help: wait": "Nothing has to be done now.",
+    "help: fail": "Wait until one of them wins, or fail {nodes} so that the other can finish.",
+    "help: wait": "You only have to wait.",
     "no help": "Nothing helps: too much is gone for good. No value can be chosen here any more.",
 }
 
