@@ -12,7 +12,6 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import BrokenExecutor, wait
 from functools import partial
 from pathlib import Path
-from types import FrameType
 from typing import Final
 
 import click
@@ -43,6 +42,7 @@ from paxos_engine.simulation import (
 )
 from paxos_tui.commands.explore_report import Asked, Report, Saved
 from paxos_tui.commands.explore_text import lines
+from paxos_tui.signals import handle_signals
 
 MOST_SAVED: Final = 8
 """Failing runs that are saved: the first of each rule, the most often broken rules first."""
@@ -219,19 +219,13 @@ def _stopping() -> Iterator[Stop]:
     """Take note of Ctrl-C and the like while this lasts; a second one ends the program at once."""
     stop = Stop()
 
-    def note(number: int, frame: FrameType | None) -> None:
+    def note(number: int) -> None:
         stop.number = number
-        for each, handler in before.items():
-            signal.signal(each, handler)
+        handlers.close()
 
-    before = {s: signal.getsignal(s) for s in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)}
-    for number in before:
-        signal.signal(number, note)
-    try:
+    with contextlib.ExitStack() as handlers:
+        handlers.enter_context(handle_signals(note, signal.SIGINT, signal.SIGTERM, signal.SIGHUP))
         yield stop
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, handler)
 
 
 @contextlib.contextmanager

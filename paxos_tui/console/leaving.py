@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import signal
 import sys
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
@@ -11,7 +12,8 @@ from typing import TYPE_CHECKING, Final
 from textual.binding import Binding
 
 from paxos_tui.console.loop import steady_loop
-from paxos_tui.console.terminal import HUNG_UP, LastResort, is_gone, leaving_by_signal
+from paxos_tui.console.terminal import HUNG_UP, LastResort, is_gone
+from paxos_tui.signals import handle_signals
 
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
@@ -49,7 +51,10 @@ class Leaving:
         """
         self._last_resort = LastResort(self._end)
         try:
-            with leaving_by_signal(self.leave), asyncio.Runner(loop_factory=steady_loop) as runner:
+            with (
+                handle_signals(self._on_signal, signal.SIGTERM, signal.SIGHUP, signal.SIGINT),
+                asyncio.Runner(loop_factory=steady_loop) as runner,
+            ):
                 self._app.run(mouse=mouse, loop=runner.get_loop())
                 self._end()
             word = last_word()
@@ -59,6 +64,11 @@ class Leaving:
         finally:
             self._last_resort.close()
         return self._code or self._app.return_code or (1 if word else 0)
+
+    @property
+    def is_requested(self) -> bool:
+        """Whether a signal or the loss of the terminal has asked the console to exit."""
+        return self._code is not None
 
     def has_begun(self) -> bool:
         """Say whether the console is to leave before it has opened; else watch the terminal."""
@@ -80,6 +90,9 @@ class Leaving:
         if self._loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop is closed: we are leaving already
                 self._loop.call_soon_threadsafe(self._exit_in_order, code)
+
+    def _on_signal(self, number: int) -> None:
+        self.leave(128 + number)
 
     def _exit_in_order(self, code: int) -> None:
         """Leave, once the screen that is being built is complete and can be taken down."""

@@ -6,6 +6,7 @@ fill the queue to the writer, or spin on an end of file that never ends.
 
 from __future__ import annotations
 
+import codecs
 import contextlib
 import os
 import queue
@@ -17,12 +18,13 @@ import termios
 import threading
 import time
 import tty
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from io import TextIOWrapper
-from types import FrameType
+from itertools import chain
 from typing import IO, Any, Final
 
 from textual import events
+from textual._xterm_parser import XTermParser
 from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
@@ -32,6 +34,9 @@ PATIENCE: Final = 5.0
 
 HUNG_UP: Final = 128 + signal.SIGHUP
 """The exit code when the terminal is gone, with or without a signal."""
+
+DEFAULT_SIZE: Final = (80, 24)
+"""Columns and rows of a terminal that reports no size, such as a serial line."""
 
 
 class Output:
@@ -84,6 +89,52 @@ class SteadyDriver(LinuxDriver):
         # As what is typed is read: terminals speak UTF-8, also where the locale is an older one.
         sys.__stderr__.reconfigure(encoding="utf-8", errors="backslashreplace")
         self._file = Output(sys.__stderr__, self._lost)  # type: ignore[assignment]
+        self._size = self._size or self._get_terminal_size()  # or Textual would ask Rich
+        self._has_terminal = False
+
+    def _get_terminal_size(self) -> tuple[int, int]:
+        """Measure the terminal that we draw on; Textual measures standard output."""
+        try:
+            columns, rows = os.get_terminal_size(self._file.fileno())  # type: ignore[union-attr]
+        except OSError:
+            columns = rows = 0
+        return (
+            _size_from_environment("COLUMNS") or columns or DEFAULT_SIZE[0],
+            _size_from_environment("LINES") or rows or DEFAULT_SIZE[1],
+        )
+
+    def start_application_mode(self) -> None:
+        """Take the terminal once we are in the foreground, unless we are killed before that."""
+        leaving = getattr(self._app, "leaving", None)
+        while is_background(self.fileno):
+            time.sleep(0.2)  # `kill %1` sends SIGTERM with SIGCONT, and any thread may receive it
+            if leaving is not None and leaving.is_requested:
+                return
+            if is_background(self.fileno):
+                os.kill(0, signal.SIGTTOU)
+        self._has_terminal = True
+        super().start_application_mode()  # type: ignore[no-untyped-call]
+
+    def stop_application_mode(self) -> None:
+        """Give the terminal back, if we have it."""
+        if not self._has_terminal:
+            return
+        if is_background(self.fileno):
+            self.attrs_before = None  # after a SIGSTOP the shell has set its own modes
+        super().stop_application_mode()
+        self._has_terminal = False
+
+    def disable_input(self) -> None:
+        """Stop reading keys. Textual also flushes the input, which stops a background job."""
+        if self._has_terminal:
+            previous = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+            super().disable_input()
+            signal.signal(signal.SIGTTOU, previous)
+
+    def write(self, data: str) -> None:
+        """Write to the terminal, unless the shell has it."""
+        if self._has_terminal:
+            super().write(data)
 
     def send_message(self, message: Message) -> None:
         """Let a key go first, from the moment that it is read."""
@@ -91,11 +142,30 @@ class SteadyDriver(LinuxDriver):
             getattr(self._app, "go_first", bool)()
         super().send_message(message)
 
-    def _run_input_thread(self) -> None:
-        try:
-            self.run_input_thread()
-        except OSError:
-            self._lost()
+    def run_input_thread(self) -> None:
+        """Read keys. Unlike Textual's loop, this survives bad UTF-8 and bad escape sequences."""
+        parser = XTermParser(self._debug)
+        decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
+        while not self.exit_event.is_set():
+            try:
+                text = decoder.decode(self._read_input())
+            except (OSError, EOFError):
+                self._lost()
+                return
+            try:
+                for message in chain(parser.feed(text) if text else (), parser.tick()):
+                    self.process_message(message)
+            except (ValueError, ArithmeticError):  # such as a key code beyond Unicode
+                parser = XTermParser(self._debug)
+
+    def _read_input(self) -> bytes:
+        """Return what is typed within a moment, or raise EOFError if the terminal has closed."""
+        if not select.select([self.fileno], [], [], 0.1)[0] or is_background(self.fileno):
+            return b""
+        data = os.read(self.fileno, 4096)
+        if not data and is_gone(self.fileno):
+            raise EOFError
+        return data
 
     def _sigtstp_application(self, *_: object) -> None:
         """Give the shell back, once the loop has time for it.
@@ -131,7 +201,7 @@ class SteadyDriver(LinuxDriver):
         if is_gone(self.fileno):
             return  # SIGCONT comes with a hang-up too
         # Nothing was put in order before a SIGSTOP: what begins anew must not begin twice.
-        if self._writer_thread is not None and self._writer_thread.is_alive():
+        if self._has_terminal:
             self.suspend_application_mode()
         super()._sigcont_application()
         self._app.refresh(layout=True)  # the terminal has forgotten what stood there
@@ -140,6 +210,19 @@ class SteadyDriver(LinuxDriver):
         leave = getattr(self._app, "leave", None)
         if leave is not None:
             leave(HUNG_UP)
+
+
+def _size_from_environment(name: str) -> int:
+    value = os.environ.get(name, "")
+    return int(value) if value.isdecimal() else 0
+
+
+def is_background(descriptor: int) -> bool:
+    """Say whether another job owns the terminal, so that using it would stop this process."""
+    try:
+        return os.tcgetpgrp(descriptor) not in (0, os.getpgrp())
+    except OSError:  # not our controlling terminal, so there is no job control
+        return False
 
 
 def is_gone(descriptor: int) -> bool:
@@ -219,29 +302,7 @@ class LastResort:
         helper = threading.Thread(target=self._stop, name="paxos-stop", daemon=True)
         helper.start()
         helper.join(self._patience)
-        if self._attributes is not None:
+        if self._attributes is not None and not is_background(0):
             with contextlib.suppress(termios.error, OSError):
                 termios.tcsetattr(0, termios.TCSANOW, self._attributes)
         os._exit(code)
-
-
-@contextlib.contextmanager
-def leaving_by_signal(leave: Callable[[int], None]) -> Iterator[None]:
-    """Have SIGTERM, SIGHUP and SIGINT ask the console to leave, while this lasts.
-
-    Args:
-        leave: takes the exit code; it must be safe to call from a signal handler.
-    """
-
-    def asked(number: int, frame: FrameType | None) -> None:
-        leave(128 + number)
-
-    before = {
-        number: signal.signal(number, asked)
-        for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
-    }
-    try:
-        yield
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, handler)

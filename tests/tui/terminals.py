@@ -91,8 +91,8 @@ class Terminal:
         fcntl.ioctl(self._ours, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
 
     def type(self, keys: str) -> None:
-        """Type keys."""
-        os.write(self._ours, keys.encode())
+        """Type keys; a lone surrogate stands for a byte that is not UTF-8."""
+        os.write(self._ours, keys.encode(errors="surrogateescape"))
 
     def see(self, *words: str) -> None:
         """Read until all of `words` have appeared since the last look; fail if they never do."""

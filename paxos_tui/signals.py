@@ -1,0 +1,21 @@
+"""Temporary signal handlers that respect `nohup`."""
+
+from __future__ import annotations
+
+import contextlib
+import signal
+from collections.abc import Callable, Iterator
+
+
+@contextlib.contextmanager
+def handle_signals(handler: Callable[[int], None], *signals: signal.Signals) -> Iterator[None]:
+    """Call `handler` with the number of each of these signals that arrives inside the block.
+
+    An ignored signal stays ignored: that is how `nohup` and shells protect a background job.
+    """
+    with contextlib.ExitStack() as restore:
+        for each in signals:
+            if signal.getsignal(each) is not signal.SIG_IGN:
+                previous = signal.signal(each, lambda number, frame: handler(number))
+                restore.callback(signal.signal, each, previous)
+        yield
