@@ -39,6 +39,17 @@ LINK: Final = re.compile(r"(?P<senders>[^\s>-]+)->(?P<receivers>[^\s>-]+)")
 Wanted: TypeAlias = tuple[tuple[str, str], ...]
 """Fields and the values that they must have, as text."""
 
+NODE_FIELDS: Final = frozenset(
+    {"from", "to", "client", "primary", "peer", "leaders", "voters", "heard"}
+)
+"""Fields whose values are names of nodes."""
+
+_TEXT_FIELDS: Final = frozenset(
+    {"value", "values", "command", "commands", "reported", "result", "reason", "rule", "text"}
+)
+_PROPOSAL_FIELDS: Final = frozenset({"number", "promised", "found_number"})
+_JOINERS: Final = (",", "->", "→")
+
 _EVENTS: Final = {kind.name: kind for kind in ev.ALL_EVENTS if kind is not ev.Header}
 _MESSAGES: Final = {word: kind for kind, word in KINDS.items()}
 _OF_MESSAGES: Final = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
@@ -115,21 +126,21 @@ def event_pattern(text: str) -> EventPattern:
     Raises:
         PatternError: it names nothing that can happen.
     """
-    words = split(text)
-    if len(words) < 2:
+    nodes, words = _take_list(split(text))
+    if not words:
         raise PatternError(f'{text!r} is not an event: write for example "A1 accepted instance 3"')
-    event = _EVENTS.get(words[1])
+    event = _EVENTS.get(words[0].lower())
     if event is None:
-        raise PatternError(f"there is no event {words[1]!r}{nearest(words[1], _EVENTS)}")
-    rest, message = words[2:], None
+        raise PatternError(f"there is no event {words[0]!r}{nearest(words[0], _EVENTS)}")
+    rest, message = words[1:], None
     names = {name.rstrip("_") for name in event.__struct_fields__} - {"body"}
     if event in _OF_MESSAGES:
-        if rest and rest[0] in _MESSAGES:
-            message, rest = _MESSAGES[rest[0]], rest[1:]
+        if rest and rest[0].lower() in _MESSAGES:
+            message, rest = _MESSAGES[rest[0].lower()], rest[1:]
         kinds = [message] if message is not None else list(_MESSAGES.values())
         names |= {name for kind in kinds for name in _names_of(kind)}
     wanted = _pairs(rest, names, f"an event {event.name!r}")
-    return EventPattern(text, _nodes(words[0]), event, message, wanted)
+    return EventPattern(text, _nodes(nodes), event, message, wanted)
 
 
 def message_pattern(text: str) -> MessagePattern:
@@ -138,18 +149,19 @@ def message_pattern(text: str) -> MessagePattern:
     Raises:
         PatternError: it names no messages.
     """
-    words = split(text)
-    link = LINK.fullmatch(words[1]) if len(words) > 1 else None
+    kind_list, words = _take_list(split(text))
+    ends, words = _take_list(words)
+    link = LINK.fullmatch(ends)
     if link is None:
         raise PatternError(f'{text!r} does not name messages: write for example "accept L1->A2"')
     kinds: list[type[Any]] = []
-    if words[0] != "*":
-        for word in words[0].split(","):
+    if kind_list != "*":
+        for word in kind_list.lower().split(","):
             if word not in _MESSAGES:
                 raise PatternError(f"there is no message {word!r}{nearest(word, _MESSAGES)}")
             kinds.append(_MESSAGES[word])
     names = {name for kind in kinds or _MESSAGES.values() for name in _names_of(kind)}
-    wanted = _pairs(words[2:], names, f"a message {words[0]!r}")
+    wanted = _pairs(words, names, f"a message {kind_list!r}")
     senders, receivers = _nodes(link["senders"]), _nodes(link["receivers"])
     return MessagePattern(text, frozenset(kinds), senders, receivers, wanted)
 
@@ -163,7 +175,18 @@ def split(text: str) -> list[str]:
     try:
         return shlex.split(text)
     except ValueError as error:
-        raise PatternError(f"{text!r}: {error}".lower()) from error
+        advice = "close the quote, or put a value with an apostrophe in double quotes"
+        raise PatternError(f"{text!r:.80}: {str(error).lower()}: {advice}") from error
+
+
+def _take_list(words: list[str]) -> tuple[str, list[str]]:
+    """Join the first words that form one list or link, as in `L1 -> A1, A2`; add the rest."""
+    end = 1
+    while end < len(words) and (
+        words[end - 1].endswith(_JOINERS) or words[end].startswith(_JOINERS)
+    ):
+        end += 1
+    return "".join(words[:end]).replace("→", "->"), words[end:]
 
 
 def nearest(word: str, words: Iterable[str]) -> str:
@@ -174,15 +197,16 @@ def nearest(word: str, words: Iterable[str]) -> str:
 
 
 def nodes_named(text: str) -> list[str]:
-    """Return the nodes that a list such as `A1,A2` names.
+    """Return the nodes that a list such as `A1,A2` or `a1, a2 and a3` names.
 
     Raises:
         PatternError: one of them is no name of a node.
     """
-    for name in text.split(","):
-        if not NODE.fullmatch(name):
+    names = [word for word in text.replace(",", " ").split() if word.lower() != "and"]
+    for name in names or [text]:
+        if not NODE.fullmatch(name.upper()):
             raise PatternError(f"{name!r} is not the name of a node: write A1, L2 or C1")
-    return text.split(",")
+    return [name.upper() for name in names]
 
 
 def _nodes(text: str) -> frozenset[str]:
@@ -190,12 +214,30 @@ def _nodes(text: str) -> frozenset[str]:
 
 
 def _pairs(words: list[str], names: set[str], of: str) -> Wanted:
-    for name in words[::2]:
+    pairs: list[tuple[str, str]] = []
+    while words:
+        name = words[0].lower()
         if name not in names:
-            raise PatternError(f"{of} has no field {name!r}{nearest(name, names)}")
-    if len(words) % 2:
-        raise PatternError(f"the field {words[-1]!r} has no value")
-    return tuple(zip(words[::2], words[1::2], strict=True))
+            hint = nearest(name, names)
+            if pairs and pairs[-1][0] in _TEXT_FIELDS:
+                hint += " (a value with spaces needs quotes: 'set x 1')"
+            raise PatternError(f"{of} has no field {words[0]!r}{hint}")
+        if len(words) == 1:
+            raise PatternError(f"the field {name!r} has no value")
+        value, words = _take_list(words[1:]) if name in NODE_FIELDS else (words[1], words[2:])
+        pairs.append((name, _field_value(name, value)))
+    return tuple(pairs)
+
+
+def _field_value(name: str, text: str) -> str:
+    """Spell a value as the trace does. Otherwise `from a1` or `instance #3` would never match."""
+    if name in NODE_FIELDS | _PROPOSAL_FIELDS:
+        return re.sub(r"\b[alc]\d+\b", lambda node: node[0].upper(), text)
+    if name == "instance":
+        text = text.removeprefix("#").removesuffix(",")
+        if not text.isdecimal():
+            raise PatternError(f'{text!r} is not an instance: write for example "instance 3"')
+    return text
 
 
 # --- what a field holds ------------------------------------------------------------------

@@ -12,6 +12,7 @@ from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linear import LINEARIZABLE
 from paxos_engine.roles.assembly import names
 from paxos_engine.roles.values import MAX_BATCH
+from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.form import (
     WITHIN,
     Aside,
@@ -27,14 +28,26 @@ from paxos_engine.scenarios.form import (
 from paxos_engine.scenarios.lines import LineIndex
 from paxos_engine.scenarios.patterns import (
     NODE,
+    NODE_FIELDS,
     EventPattern,
+    MessagePattern,
     PatternError,
     event_pattern,
     message_pattern,
     nearest,
 )
 from paxos_engine.scenarios.tables import Table
-from paxos_engine.scenarios.verbs import action
+from paxos_engine.scenarios.textfile import read_text_file
+from paxos_engine.scenarios.verbs import (
+    Befall,
+    Cut,
+    GiveUp,
+    Partition,
+    SlowDisks,
+    Submit,
+    Treat,
+    action,
+)
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.trace.jsonform import no_utf8
 
@@ -44,7 +57,8 @@ MOST: Final = {"acceptors": 9, "leaders": 9, "clients": 9}
 RULES: Final = tuple(rule.name for rule in (*INVARIANTS, LINEARIZABLE))
 """The names of all safety rules."""
 
-_SECONDS_PASS: Final = re.compile(r"(\d+(?:\.\d+)?) s pass(?:es)?")
+MAX_LINE_CHARACTERS: Final = 100_000
+"""The longest action or pattern. It leaves room for the largest value and its quotes."""
 
 T = TypeVar("T")
 
@@ -60,7 +74,7 @@ def read_scenario(path: Path) -> Scenario:
         ScenarioError: the file cannot be read, or is no scenario.
     """
     try:
-        text = path.read_text(encoding="utf-8-sig")  # with the mark that Windows begins a text with
+        text = read_text_file(path)
     except UnicodeDecodeError as error:
         raise ScenarioError(f"{path}: {no_utf8(error)}") from error
     except OSError as error:
@@ -144,7 +158,7 @@ def _start(table: Table) -> Start:
         raise table.error(
             key, f"quorums must overlap: phase1 + phase2 must exceed {counts['acceptors']}"
         )
-    primary = table.text("primary")
+    primary = table.text("primary").upper()
     leaders = names("L", counts["leaders"])
     if primary and primary not in leaders:
         raise table.error("primary", f"there is no leader {primary!r}{nearest(primary, leaders)}")
@@ -168,6 +182,10 @@ def _start(table: Table) -> Start:
 
 def _read(table: Table, key: str, text: str, reader: Callable[[str], T]) -> T:
     """Read one line of the scenario's language, and say where it stands if it means nothing."""
+    if len(text) > MAX_LINE_CHARACTERS:
+        raise table.error(
+            key, f"this has {len(text):,} characters; the limit is {MAX_LINE_CHARACTERS:,}", text
+        )
     try:
         return reader(text)
     except PatternError as error:
@@ -192,7 +210,7 @@ class _Reader:
     def check_start(self, table: Table) -> None:
         """Refuse held messages of nodes that are not there."""
         for pattern in self.start.hold:
-            self._check_nodes(table, "hold", pattern.text)
+            self._check_nodes(table, "hold", pattern.text, pattern)
 
     def step(self, table: Table) -> Step:
         """Return a step."""
@@ -242,27 +260,47 @@ class _Reader:
 
     def _language(self, table: Table, key: str, text: str, reader: Callable[[str], T]) -> T:
         found = _read(table, key, text, reader)
-        self._check_nodes(table, key, text)
+        self._check_nodes(table, key, text, found)
         return found
 
-    def _check_nodes(self, table: Table, key: str, text: str) -> None:
-        for word in re.split(r"[\s,|>-]+", re.sub(r"submit \S+ ", "", _unquoted(text))):
+    def _check_nodes(self, table: Table, key: str, text: str, parsed: object) -> None:
+        for word in sorted(_nodes_in(parsed)):
             if NODE.fullmatch(word) and word not in self._nodes:
                 raise table.error(
                     key, f"there is no node {word!r}{nearest(word, self._nodes)}", text
                 )
 
 
-def _unquoted(text: str) -> str:
-    """Leave out values: a value may look like a node."""
-    return re.sub(r"""(value|command|result) \S+|"[^"]*"|'[^']*'""", "", text)
+def _nodes_in(parsed: object) -> set[str]:
+    """Return the nodes that an action or a pattern names; a value that looks like one is none."""
+    nodes: set[str] = set()
+    match parsed:
+        case Submit(leader=first, client=second) | Cut(sender=first, to=second):
+            nodes = {first, second}
+        case Befall() | SlowDisks() | EventPattern():
+            nodes = {*parsed.nodes}
+        case Partition(groups):
+            nodes.update(*groups)
+        case GiveUp(client):
+            nodes = {client}
+        case Treat(which=messages):
+            nodes = _nodes_in(messages)
+        case MessagePattern():
+            nodes = {*parsed.senders, *parsed.receivers}
+    if isinstance(parsed, EventPattern | MessagePattern):
+        nodes.update(*(text.split(",") for field, text in parsed.wanted if field in NODE_FIELDS))
+    return nodes
 
 
 def _trigger(text: str) -> Trigger:
-    if text == "quiet":
+    if text.lower() == "quiet":
         return Quiet()
-    if passed := _SECONDS_PASS.fullmatch(text):
-        return Passed(float(passed[1]))
+    wait = re.sub(r"^(after|wait( for)?) ", "", text.lower())
+    seconds, rest = split_duration(wait)
+    if seconds is not None and rest in ("", "pass", "passes", "passed", "have passed", "later"):
+        return Passed(seconds)
+    if wait[0].isdigit():
+        raise PatternError(f'{text!r} is not a time to wait: write for example "5 s pass"')
     return event_pattern(text)
 
 

@@ -8,7 +8,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos_engine.roles.client import check_value
+from paxos_engine.roles.typed import parse_value
+from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.patterns import (
+    NODE,
     MessagePattern,
     PatternError,
     message_pattern,
@@ -99,6 +102,9 @@ BEFALLS: Final = {
 }
 """Verbs about nodes, and the acts of the simulator that they stand for."""
 
+MAX_DELAY: Final = 60
+"""Seconds by which a message or a sync can be delayed."""
+
 TREATMENTS: Final = ("hold", "release", "deliver", "drop", "duplicate", "redeliver")
 """Verbs about messages."""
 
@@ -109,21 +115,35 @@ def action(text: str) -> Action:
     Raises:
         PatternError: it is none; the text says what was expected.
     """
-    verb, _, rest = text.strip().partition(" ")
+    verb, rest = _split_verb(text)
+    if verb in ("wait", "sleep"):
+        raise PatternError(f'{verb} is not an action: begin a new step with when = "5 s pass"')
     usage = USAGES.get(verb)
     if usage is None:
         raise PatternError(f"there is no action {verb!r}{nearest(verb, USAGES)}")
     found = _read(verb, rest.strip())
     if found is None:
-        raise PatternError(f'{text!r}: write "{usage}"')
+        limit = _WITH_AMOUNT.get(verb)
+        amount = f" with a number above 0 and up to {limit:g}" if limit else ""
+        raise PatternError(f'{text!r:.200}: write "{usage}"{amount}')
     return found
+
+
+def _split_verb(text: str) -> tuple[str, str]:
+    """Return the verb and the rest. `Power cut` and `power_cut` both give `power-cut`."""
+    for length in (2, 1):
+        words = text.split(maxsplit=length)
+        verb = "-".join(words[:length]).lower().replace("_", "-")
+        if verb in USAGES:
+            break
+    return verb, "".join(words[length:])
 
 
 def _read(verb: str, rest: str) -> Action | None:
     if verb in TREATMENTS:
         return Treat(verb, message_pattern(rest))
     if verb in _WITH_AMOUNT:
-        words = rest.split()
+        words = rest.rsplit(maxsplit=1)
         amount = _number(words[-1]) if len(words) == 2 else None
         if amount is None or not 0 < amount <= _WITH_AMOUNT[verb]:
             return None
@@ -134,23 +154,38 @@ def _read(verb: str, rest: str) -> Action | None:
 
 
 def _submit(rest: str) -> Action | None:
-    match split(rest):
-        case [value, "at", leader]:
-            client = "C1"
-        case [value, "at", leader, "by", client]:
-            pass
-        case _:
-            return None
-    if nodes_named(leader)[0][0] != "L" or nodes_named(client)[0][0] != "C":
+    nodes: dict[str, str] = {}
+    while len(words := rest.rsplit(maxsplit=2)) == 3:
+        keyword, node = words[1].lower(), re.sub(r"^(['\"])(.*)\1$", r"\2", words[2]).upper()
+        role = {"at": "L", "to": "L", "by": "C"}.get(keyword)
+        if role is None or role in nodes or not (NODE.fullmatch(node) and node[0] == role):
+            break
+        rest, nodes[role] = words[0], node
+    if "L" not in nodes:
         return None
     try:
-        check_value(value)
+        return Submit(_value(rest), nodes["L"], nodes.get("C", "C1"))
     except ValueError as error:
         raise PatternError(str(error)) from error
-    return Submit(value, leader, client)
+
+
+def _value(text: str) -> str:
+    """Return one word or quotation verbatim, and read several words as the console does."""
+    try:
+        words = split(text)
+    except PatternError:
+        if text[0] in "'\"":
+            raise
+        words = []  # an apostrophe, as in: pay Ann's bill
+    if len(words) != 1:
+        return parse_value(text)
+    check_value(words[0])
+    return words[0]
 
 
 def _partition(rest: str) -> Action | None:
+    if "|" not in rest and re.search(r"\w\s+\w", rest):
+        return None  # "A1 and A2" could be one group or two
     groups = tuple(tuple(nodes_named(group.strip())) for group in rest.split("|"))
     named = [node for group in groups for node in group]
     return Partition(groups) if len(set(named)) == len(named) else None
@@ -161,32 +196,38 @@ def _heal(rest: str) -> Action | None:
 
 
 def _cut(rest: str) -> Action | None:
-    ends = re.fullmatch(r"(\w+)->(\w+)", rest)
+    ends = re.fullmatch(r"(\w+)\s*(?:->|→)\s*(\w+)", rest)
     return Cut(*(nodes_named(end)[0] for end in ends.groups())) if ends else None
 
 
 def _slow_disks(rest: str) -> Action | None:
-    amount, _, nodes = rest.partition(" ")
-    seconds = _number(amount)
-    if seconds is None or seconds > 60:
+    seconds, nodes = split_duration(rest)
+    if seconds is None:
         return None
+    _check_delay(seconds)
     return SlowDisks(seconds, tuple(nodes_named(nodes)) if nodes else ())
 
 
 def _give_up(rest: str) -> Action | None:
-    return GiveUp(nodes_named(rest)[0]) if rest.startswith("C") else None
+    clients = nodes_named(rest) if rest.upper().startswith("C") else []
+    return GiveUp(clients[0]) if len(clients) == 1 else None
 
 
 def _delay(rest: str) -> Action | None:
-    amount, _, which = rest.partition(" ")
-    seconds = _number(amount)
-    if seconds is None or seconds > 60:
+    seconds, which = split_duration(rest)
+    if seconds is None:
         return None
+    _check_delay(seconds)
     return Treat("delay", message_pattern(which), seconds)
 
 
+def _check_delay(seconds: float) -> None:
+    if seconds > MAX_DELAY:
+        raise PatternError(f"{seconds:g} s is too long: the limit is {MAX_DELAY} s")
+
+
 def _number(text: str) -> float | None:
-    return float(text) if re.fullmatch(r"\d+(\.\d+)?", text) else None
+    return float(text) if re.fullmatch(r"\d+(\.\d+)?|\.\d+", text) else None
 
 
 _WITH_AMOUNT: Final = {"tear": 1.0, "put-back": 1.0, "clock": 1000.0}
