@@ -21,6 +21,8 @@ FORMAT: Final = 1
 NAME: Final = "cluster.json"
 ASIDE: Final = "cluster.json.new"
 
+MAX_BYTES: Final = 1 << 20
+
 State: TypeAlias = Literal["creating", "ready"]
 """Until the state is "ready" no node has spoken, and what is half made may be made anew."""
 
@@ -62,7 +64,13 @@ def read_manifest(directory: Path) -> Manifest | None:
     """
     path = directory / NAME
     try:
-        found = json.loads(path.read_bytes().decode())
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
+        if len(data) > MAX_BYTES:
+            raise DamagedLog(
+                f"{path} is larger than the limit of {MAX_BYTES >> 20} MiB: restore it"
+            )
+        found = json.loads(data.decode())
     except FileNotFoundError:
         return None
     except (ValueError, RecursionError) as error:

@@ -15,6 +15,8 @@ from typing import Any, Final
 from textual.color import Color, ColorParseError
 from textual.theme import Theme
 
+from paxos_engine.scenarios.textfile import read_text_file
+
 DEFAULT_VARIABLES: Final = {
     "state-chosen": "#5fd787",
     "state-accepted": "#ffd75f",
@@ -31,7 +33,7 @@ DEFAULT_VARIABLES: Final = {
     "fault": "#ff8700",
     "dim": "#808890",
 }
-"""Our own colours, for a theme that leaves some of them out."""
+"""Our own colours, for a dark theme that leaves some of them out."""
 
 _COLOURS: Final = (
     *("primary", "secondary", "warning", "error", "success", "accent"),
@@ -59,7 +61,7 @@ def load_theme(path: Path) -> Theme:
         ThemeError: it cannot be read, or something in it is wrong.
     """
     try:
-        text = path.read_text(encoding="utf-8-sig")
+        text = read_text_file(path)
     except OSError as error:
         raise ThemeError(f"theme {path}: cannot be read ({error.strerror})") from error
     except UnicodeDecodeError as error:
@@ -85,7 +87,19 @@ def parse_theme(text: str, source: str) -> Theme:
     variables = _colours(raw.get("variables", {}), tuple(DEFAULT_VARIABLES), f"{source}: variables")
     if "primary" not in colours:
         raise ThemeError(f"theme {source}: colors.primary is missing: give it a colour")
-    return Theme(name=name, dark=dark, variables={**DEFAULT_VARIABLES, **variables}, **colours)
+    on_dark = (
+        Color.parse(colours["background"]).brightness < 0.5 if "background" in colours else dark
+    )
+    defaults = DEFAULT_VARIABLES if on_dark else _light_variables()
+    return Theme(
+        name=name, dark=raw.get("dark", on_dark), variables=defaults | variables, **colours
+    )
+
+
+def _light_variables() -> dict[str, str]:
+    """Return the default colours for a light background: those of the shipped light theme."""
+    text = (_data() / "paxos-light.toml").read_text(encoding="utf-8")
+    return dict(tomllib.loads(text)["variables"])
 
 
 def stylesheet() -> str:

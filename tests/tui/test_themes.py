@@ -72,3 +72,16 @@ def test_a_theme_that_is_not_utf_8_is_one_line(tmp_path: Path) -> None:
     path.write_bytes('name = "Grün"'.encode("latin-1"))
     with pytest.raises(ThemeError, match="is not UTF-8 text"):
         load_theme(path)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [GOOD.replace("true", "false"), GOOD.replace("dark = true", "") + 'background = "white"'],
+)
+def test_a_light_theme_gets_colours_for_a_light_background(tmp_path: Path, text: str) -> None:
+    path = tmp_path / "mine.toml"
+    path.write_text(text + '\n[variables]\ndim = "#333333"')
+    (light,) = [theme for theme in load_shipped() if not theme.dark]
+    theme = load_theme(path)
+    assert not theme.dark
+    assert theme.variables == light.variables | {"dim": "#333333"}
