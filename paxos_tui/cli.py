@@ -14,7 +14,6 @@ import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from types import FrameType
 from typing import Any, Final, NoReturn
 
 import click
@@ -45,7 +44,9 @@ from paxos_tui.commands.options import (
     exhaustive_options,
     node_names,
 )
+from paxos_tui.commands.repeats import check_repeats
 from paxos_tui.commands.workloads import WORKLOADS
+from paxos_tui.signals import handle_signals
 
 PAST_BYTES: Final = 256 << 20
 """What the console's record of its own cluster may take, in a temporary place: some twenty million
@@ -55,6 +56,12 @@ events."""
 class Commands(click.Group):
     """The commands; who names a file in place of one is told which command opens it."""
 
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the options of the console."""
+        if not ctx.resilient_parsing:
+            check_repeats(ctx, args)
+        return super().parse_args(ctx, args)
+
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
@@ -63,7 +70,10 @@ class Commands(click.Group):
         if is_unknown and os.path.isfile(args[0]):
             opens = "play" if args[0].endswith(".toml") else "replay"
             ctx.fail(f"{args[0]!r} is a file. To open it: paxos-tui {opens} {shlex.quote(args[0])}")
-        return super().resolve_command(ctx, args)
+        name, command, rest = super().resolve_command(ctx, args)
+        if command is not None and not ctx.resilient_parsing:
+            check_repeats(click.Context(command, ctx, name), rest)
+        return name, command, rest
 
 
 @click.group(
@@ -95,6 +105,8 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
             " or use paxos-tui run"
         )
     need_terminal("paxos-tui run")
+    if options["record"] == Path("/dev/stdout") and os.isatty(1):
+        fail("--record - would write over the console: redirect standard output, or name a file")
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - Textual, only when it is needed
 
     look = looks(theme, plain)
@@ -109,6 +121,8 @@ def need_terminal(instead: str) -> None:
     """Leave with one line unless there is a terminal; `instead` is what works without."""
     if not (sys.stdin.isatty() and sys.stderr.isatty()):
         fail(f"the console needs a terminal; without one, use: {instead}")
+    if (term := os.environ.get("TERM", "")).lower() in ("dumb", "unknown"):
+        fail(f"the console cannot draw with TERM={term}: set TERM=xterm, or use: {instead}")
 
 
 def looks(theme: str, plain: bool) -> dict[str, Any]:
@@ -178,7 +192,9 @@ def price(config: ClusterConfig) -> str:
     show_default=True,
     help="Values without effect, or commands on a thousand keys (set, incr, cas, del, get).",
 )
-@click.option("--fail", "failing", default="", metavar="NODES", help="Nodes to fail first: A1,A2")
+@click.option(
+    "--fail", "failing", multiple=True, metavar="NODES", help="Nodes to fail first: A1,A2"
+)
 @click.option(
     "--timeout",
     default=60.0,
@@ -193,7 +209,7 @@ def price(config: ClusterConfig) -> str:
 def run(
     commands: int,
     workload: str,
-    failing: str,
+    failing: tuple[str, ...],
     timeout: float,
     as_json: bool,
     full: bool,
@@ -436,17 +452,11 @@ def command_line() -> str:
 @contextlib.contextmanager
 def stopping(cluster: Cluster) -> Iterator[None]:
     """Stop the cluster however this ends: normally, by Ctrl-C, SIGTERM or a dying terminal."""
-
-    def end(number: int, frame: FrameType | None) -> None:
-        sys.exit(128 + number)
-
-    before = {s: signal.signal(s, end) for s in (signal.SIGTERM, signal.SIGHUP)}
-    try:
-        yield
-    finally:
-        cluster.stop()
-        for number, handler in before.items():
-            signal.signal(number, handler)
+    with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
+        try:
+            yield
+        finally:
+            cluster.stop()
 
 
 def fail(text: str) -> NoReturn:
@@ -461,9 +471,9 @@ def main() -> None:
     typed = shlex.join(["paxos-tui", *sys.argv[1:]])
     relax_collector()  # whatever the command is: this process runs, plays or checks a cluster
     try:
-        cli.main(prog_name="paxos-tui", standalone_mode=False, obj=typed)
-    except click.exceptions.Exit as leaving:
-        sys.exit(leaving.exit_code)
+        # Outside standalone mode, click returns the code of an Exit instead of raising it.
+        if code := cli.main(prog_name="paxos-tui", standalone_mode=False, obj=typed):
+            sys.exit(code)
     except click.ClickException as error:
         fail(plain(error.format_message()))
     except (click.Abort, KeyboardInterrupt):

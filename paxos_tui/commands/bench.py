@@ -7,22 +7,25 @@ from __future__ import annotations
 
 import importlib.util
 import sys
-from collections.abc import Sequence
 from pathlib import Path
 
 import click
+
+from paxos_tui.commands.repeats import merge_lists
 
 HOME = Path(__file__).resolve().parents[2] / "benchmarks"
 
 
 @click.command()
-@click.option("--only", default="", metavar="NAMES", help="Run only these: latency,throughput")
+@click.option("--only", multiple=True, metavar="NAMES", help="Run only these: latency,throughput")
 @click.option("--quick", "scale", flag_value="quick", help="One short round, as a test.")
 @click.option("--long", "scale", flag_value="long", help="More rounds and every combination.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 @click.option("--aims", "with_aims", is_flag=True, help="Say which aims are met.")
 @click.option("--list", "listing", is_flag=True, help="List the benchmarks, and run none.")
-def bench(only: str, scale: str | None, as_json: bool, with_aims: bool, listing: bool) -> None:
+def bench(
+    only: tuple[str, ...], scale: str | None, as_json: bool, with_aims: bool, listing: bool
+) -> None:
     """Measure latency, throughput, takeover and others, and compare them with references.
 
     Compare ratios: absolute figures depend on the machine. This needs a checkout of the program.
@@ -39,7 +42,7 @@ def bench(only: str, scale: str | None, as_json: bool, with_aims: bool, listing:
         for name, each in suite.BENCHMARKS.items():
             click.echo(f"{name:12}{each.about}")
         return
-    names = chosen(only)
+    names = merge_lists(only)
     if wrong := entry.unknown(names):
         raise click.ClickException(f"--only: {wrong}")
     wish = entry.Wish(names, scale or "usual", as_json, with_aims)
@@ -51,8 +54,3 @@ def is_here() -> bool:
     """Say whether the benchmarks lie beside this package, and nobody else's would be run."""
     found = importlib.util.find_spec("benchmarks")
     return found is not None and found.origin == str(HOME / "__init__.py")
-
-
-def chosen(only: str) -> Sequence[str]:
-    """Return the names that were given, each once and in order."""
-    return tuple(dict.fromkeys(name.strip() for name in only.split(",") if name.strip()))

@@ -10,6 +10,7 @@ import click
 
 from paxos_engine import PROFILES, TraceLevel
 from paxos_tui.commands.files import record_option
+from paxos_tui.commands.repeats import merge_lists
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -50,7 +51,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
         click.option(
             "--write-off",
             "written_off",
-            default="",
+            multiple=True,
             metavar="LEADERS",
             callback=lambda context, parameter, names: node_names(names),
             help="Do not wait for snapshots of these, whose disks are gone for good: L1",
@@ -89,9 +90,9 @@ def speed_options() -> list[Callable[[F], F]]:
     ]
 
 
-def node_names(text: str) -> tuple[str, ...]:
-    """Return the names in a list like `L1,A2`."""
-    return tuple(name.strip().upper() for name in text.split(",") if name.strip())
+def node_names(lists: Sequence[str]) -> tuple[str, ...]:
+    """Return the distinct names in lists like `L1,A2`."""
+    return merge_lists(names.upper() for names in lists)
 
 
 def known_rule(name: str) -> str:

@@ -29,6 +29,7 @@ WITH_A_CLUSTER = {
     "test_pages.py": "a page in a pager",
     "test_replay_cli.py": "a replay on a terminal",
     "test_report.py": "what a run comes to",
+    "test_repeats.py": "runs with repeated options",
     "test_run.py": "what a run comes to",
     "test_terminal.py": "the console on a terminal",
     "test_timeline.py": "what a running cluster remembers",
@@ -109,3 +110,11 @@ def a_key_waits_for_its_effect_alone(monkeypatch: pytest.MonkeyPatch) -> None:
 def clock() -> Clock:
     """Return a clock that the test sets by hand."""
     return Clock()
+
+
+@pytest.fixture(autouse=True, scope="session")
+def children_receive_signals() -> None:
+    """Under `nohup`, children would inherit ignored signals; handlers are reset."""
+    for number in (signal.SIGHUP, signal.SIGINT):
+        if signal.getsignal(number) is signal.SIG_IGN:
+            signal.signal(number, lambda *_: None)

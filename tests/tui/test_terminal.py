@@ -13,6 +13,7 @@ from itertools import product
 from pathlib import Path
 from types import SimpleNamespace
 
+import psutil
 import pytest
 from textual import events
 from textual.drivers.linux_driver import LinuxDriver
@@ -145,6 +146,62 @@ def test_ctrl_z_gives_the_shell_back_and_fg_returns_to_the_console() -> None:
         terminal.see("── messages")
         terminal.type("q")
         assert terminal.end() == 0
+
+
+@pytest.mark.parametrize(
+    "how",
+    ["ctrl-z", *(pytest.param(how, marks=pytest.mark.soak) for how in ("bg", "SIGSTOP", "&"))],
+)
+def test_kill_ends_a_suspended_console_in_order(how: str, tmp_path: Path) -> None:
+    left = tmp_path / "left"
+    script = tmp_path / "console.py"
+    script.write_text(LEFT_BEHIND)
+    environment = {"LEFT_BEHIND": str(left), "HISTFILE": ""}
+    with Terminal(["bash", "--norc", "-ib"], environment=environment) as terminal:
+        terminal.type(f"{shlex.join([sys.executable, str(script)])} {'&' * (how == '&')}\n")
+        terminal.see("Stopped" if how == "&" else " is primary.")
+        (process,) = psutil.Process(terminal.child.pid).children()
+        if how == "SIGSTOP":
+            process.suspend()
+            terminal.see("Stopped")
+        elif how != "&":
+            terminal.type("\x1a")
+            terminal.see("Stopped")
+        if how == "bg":
+            terminal.type("bg\n")
+            terminal.see("Stopped")
+        screens = terminal.raw.count(BEGINS)
+        process.terminate()
+        process.resume()  # as `kill %1` does
+        terminal.see(" 143 ")
+        assert terminal.raw.count(BEGINS) == screens
+    assert json.loads(left.read_text()) == {"threads": ["MainThread"], "sockets": []}
+
+
+def test_the_console_works_with_redirected_output_and_survives_bad_input(tmp_path: Path) -> None:
+    with (
+        (tmp_path / "output").open("wb") as output,
+        Terminal(PROGRAM, size=(160, 48), output=output) as terminal,
+    ):
+        terminal.see(" is primary.", "[node]")  # only the wide layout has this tab
+        terminal.type("scaf\udce9 au lait\r\x1b[99999999u")
+        terminal.see("caf\ufffd au lait")
+        terminal.resize(40, 10)
+        terminal.see("The terminal is 40x10.")
+        terminal.resize(0, 0)
+        terminal.see("── messages")
+        terminal.type("\x11")
+        assert terminal.end() == 0
+
+
+@pytest.mark.parametrize(
+    ("term", "arguments", "reason"),
+    [("dumb", [], "TERM=dumb"), ("xterm", ["--record", "-"], "would write over the console")],
+)
+def test_a_console_that_could_not_be_read_is_refused(term, arguments, reason) -> None:
+    with Terminal([*PROGRAM, *arguments], environment={"TERM": term}) as terminal:
+        assert terminal.end() == 2
+        assert reason in terminal.text
 
 
 OLD_LOCALE = {"LC_ALL": "C", "PYTHONCOERCECLOCALE": "0", "PYTHONUTF8": "0"}

@@ -1,0 +1,43 @@
+"""Options that are given more than once. Click alone would silently keep the last."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+import click
+
+NO_OVERRIDE: Final = frozenset(
+    {"--record", "--data-dir", "--faults", "--workload", "--rule"}
+    | {"--instance", "--node", "--command", "--event", "--at", "--word"}
+)
+"""Options for which a second value reads as "this one too", not as "this one instead"."""
+
+
+def merge_lists(lists: Iterable[str]) -> tuple[str, ...]:
+    """Return the distinct items of lists such as `A1,A2` or `A1 A2`, in order."""
+    return tuple(dict.fromkeys(" ".join(lists).replace(",", " ").split()))
+
+
+def check_repeats(context: click.Context, arguments: Sequence[str]) -> None:
+    """Warn of each setting that a later one overrides, as may happen behind a shell alias.
+
+    Raises:
+        click.UsageError: an option of `NO_OVERRIDE` is repeated.
+    """
+    _, _, parameters = context.command.make_parser(context).parse_args([*arguments])
+    uses: dict[str | None, list[click.Option]] = defaultdict(list)
+    for parameter in parameters:
+        if isinstance(parameter, click.Option) and not parameter.multiple:
+            uses[parameter.name].append(parameter)
+    for options in uses.values():
+        flags = merge_lists(
+            flag for each in options for flag in (each.opts[0], *each.secondary_opts)
+        )
+        if len(options) == 1 or (options[0].is_flag and len(flags) == 1):
+            continue
+        problem = f"{' or '.join(flags)} is given {len(options)} times"
+        if flags[0] in NO_OVERRIDE:
+            raise click.UsageError(f"{problem}, but it takes one value: choose one")
+        click.echo(f"paxos-tui: {problem}; the last one counts", err=True)

@@ -1,0 +1,36 @@
+"""A signal that `nohup` ignores stays ignored."""
+
+from __future__ import annotations
+
+import signal
+from collections.abc import Iterator
+from unittest.mock import Mock
+
+import pytest
+
+from paxos_tui.cli import stopping
+from paxos_tui.commands.explore import _stopping
+
+
+@pytest.fixture(autouse=True)
+def nohup() -> Iterator[None]:
+    previous = signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    yield
+    signal.signal(signal.SIGHUP, previous)
+
+
+def test_run_survives_a_hang_up_but_not_kill() -> None:
+    with stopping(Mock()):
+        signal.raise_signal(signal.SIGHUP)
+        with pytest.raises(SystemExit, match="143"):
+            signal.raise_signal(signal.SIGTERM)
+
+
+def test_explore_survives_a_hang_up_but_not_kill() -> None:
+    previous = signal.getsignal(signal.SIGTERM)
+    with _stopping() as stop:
+        signal.raise_signal(signal.SIGHUP)
+        assert not stop.number
+        signal.raise_signal(signal.SIGTERM)
+        assert stop.number == signal.SIGTERM
+        assert signal.getsignal(signal.SIGTERM) == previous, "a second one ends it at once"
