@@ -11,10 +11,11 @@ from textual.message import Message
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
+from paxos_tui.console.screens.resizing import UsesLatestSize
 from paxos_tui.console.widgets.quoting import Quoting
 
 
-class ClosesOnce(Quoting):
+class ClosesOnce(UsesLatestSize, Quoting):
     """Put before the base of a screen: only the screen on top can be taken away, and by itself.
 
     What closes a screen comes as a message. A second one may be under way when the first is heard,

@@ -14,6 +14,7 @@ from textual.widgets import Input, Static
 
 from paxos_engine import ClusterView, Explanation
 from paxos_tui.console.screens.offers import offered
+from paxos_tui.console.screens.resizing import UsesLatestSize
 from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.do import Do
@@ -65,7 +66,7 @@ PANES: Final = ("ladder", "instances", *SIDE)
 """In the order in which tab goes through them."""
 
 
-class MainScreen(Screen[None]):
+class MainScreen(UsesLatestSize, Screen[None]):
     """The console's one big screen.
 
     Args:

@@ -1,0 +1,18 @@
+"""Keeps a screen from switching between two sizes for ever."""
+
+from __future__ import annotations
+
+from textual.geometry import Size
+from textual.screen import Screen
+
+
+class UsesLatestSize:
+    """Mixin for a screen: lay it out for the terminal's current size, not for that of an event.
+
+    Textual sends a screen another Resize whenever a layout changes its size. So two waiting events
+    with different sizes would cause each other without end.
+    """
+
+    def _screen_resized(self, size: Size) -> None:
+        assert isinstance(self, Screen)
+        Screen._screen_resized(self, self.app.size)  # noqa: SLF001 - the overridden method
