@@ -9,6 +9,7 @@ from textual.pilot import Pilot
 
 from paxos_engine import Cluster, ClusterConfig
 from paxos_tui.console.app import PaxosApp
+from paxos_tui.console.screenshot import screenshot
 
 SIZE = (120, 36)
 PICTURE = Path(__file__).parent / "console.svg"
@@ -46,7 +47,7 @@ async def main() -> None:
     async with app.run_test(size=SIZE) as pilot:
         await play(pilot, app, cluster)
         await pilot.pause(1.0)
-        PICTURE.write_text(app.export_screenshot(title="paxos-tui"), encoding="utf-8")
+        PICTURE.write_text(screenshot(app), encoding="utf-8")
 
 
 if __name__ == "__main__":

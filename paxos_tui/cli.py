@@ -46,6 +46,7 @@ from paxos_tui.commands.options import (
 )
 from paxos_tui.commands.repeats import check_repeats
 from paxos_tui.commands.workloads import WORKLOADS
+from paxos_tui.picture.selection import Span, parse_span
 from paxos_tui.signals import handle_signals
 
 PAST_BYTES: Final = 256 << 20
@@ -171,6 +172,13 @@ def _finite(context: click.Context, parameter: click.Parameter, seconds: float) 
     return seconds
 
 
+def _span(context: click.Context, parameter: click.Parameter, text: str | None) -> Span | None:
+    try:
+        return None if text is None else parse_span(text)
+    except ValueError as error:
+        raise click.BadParameter(str(error)) from error
+
+
 def price(config: ClusterConfig) -> str:
     """Say what an even number of acceptors costs; empty for an odd one."""
     return config.explain() if config.acceptors % 2 == 0 else ""
@@ -270,12 +278,24 @@ def check(file: Path, as_json: bool) -> None:
     type=click.IntRange(40, 500),
     help="With --ladder: columns of the text; by default, those of the terminal.",
 )
+@click.option(
+    "--instance",
+    "instances",
+    metavar="N[-M]",
+    callback=_span,
+    help="Print only the rows about this instance, or this range of instances.",
+)
+@click.option(
+    "--events", metavar="N-M", callback=_span, help="Print only the rows of this range of events."
+)
 @console_options
 def replay(
     file: Path,
     ladder: bool,
     mermaid: bool,
     width: int | None,
+    instances: Span | None,
+    events: Span | None,
     theme: str,
     no_mouse: bool,
     plain: bool,
@@ -293,12 +313,16 @@ def replay(
     if ladder and mermaid:
         fail("--ladder prints text and --mermaid a diagram: choose one")
     if not (ladder or mermaid):
+        if instances or events:
+            fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
         need_terminal(f"paxos-tui replay {file} --ladder")
     try:
         if ladder or mermaid:
             from paxos_tui.commands.ladder import show  # noqa: PLC0415 - as above
 
-            show(file, mermaid=mermaid, width=width, plain=plain)
+            show(
+                file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
+            )
             return
         trace = TraceFile(file)
     except TraceFormatError as error:

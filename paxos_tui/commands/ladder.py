@@ -9,15 +9,24 @@ from typing import Final
 import click
 
 from paxos_engine import read_trace
-from paxos_tui.picture.mermaid import diagram
+from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.parts import signs_for
 from paxos_tui.picture.plain import lines, rows_of
+from paxos_tui.picture.selection import Span, select_events, select_instances
 
 WIDTH: Final = 120
 """Cells where nobody says how wide the text may be."""
 
 
-def show(file: Path, *, mermaid: bool, width: int | None, plain: bool) -> None:
+def show(
+    file: Path,
+    *,
+    mermaid: bool,
+    width: int | None,
+    plain: bool,
+    instances: Span | None = None,
+    events: Span | None = None,
+) -> None:
     """Print the rows of a recording.
 
     Args:
@@ -25,15 +34,31 @@ def show(file: Path, *, mermaid: bool, width: int | None, plain: bool) -> None:
         mermaid: as a sequence diagram in place of text.
         width: cells of a line; None for those of the terminal.
         plain: whether only signs are drawn that every terminal has.
+        instances: print only the rows about these.
+        events: print only the rows of these.
 
     Raises:
         TraceFormatError: it is no trace.
         OSError: it cannot be read.
+        click.UsageError: no row is selected.
     """
     recording = read_trace(file)
     header, rows = recording.header, rows_of(recording)
+    if instances or events:
+        rows = select_events(rows, events) if events else rows
+        selected = select_instances(rows, instances) if instances else [*rows]
+        if not selected:
+            spans = {"--instance": instances, "--events": events}
+            wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
+            raise click.UsageError(f"{file}: no rows found for {wanted}")
+        rows = iter(selected)
     cells = width or shutil.get_terminal_size((WIDTH, 0)).columns
     signs = signs_for(plain=plain)
-    told = diagram(header, [*rows]) if mermaid else lines(header, rows, cells, signs)
-    for line in told:
-        click.echo(line)
+    if mermaid:
+        text = "\n".join(diagram(header, [*rows])) + "\n"
+        click.echo(text, nl=False)
+        if warning := length_warning(text):
+            click.echo(f"paxos-tui: {warning}: choose a part with --instance or --events", err=True)
+    else:
+        for line in lines(header, rows, cells, signs):
+            click.echo(line)

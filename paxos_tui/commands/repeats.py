@@ -10,7 +10,7 @@ import click
 
 NO_OVERRIDE: Final = frozenset(
     {"--record", "--data-dir", "--faults", "--workload", "--rule"}
-    | {"--instance", "--node", "--command", "--event", "--at", "--word"}
+    | {"--instance", "--node", "--command", "--event", "--events", "--at", "--word"}
 )
 """Options for which a second value reads as "this one too", not as "this one instead"."""
 

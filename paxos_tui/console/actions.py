@@ -227,6 +227,10 @@ _LOOKING: Final = (
         *("look.take_along", "y", "y", "save as text"),
         "Save the rows as text and as a Mermaid diagram, and copy the text",
     ),
+    Action(
+        *("look.save_range", "Y", "Y", "save a range"),
+        "Save only the rows of one instance, or of a range of instances or events",
+    ),
     Action("look.picture", "P", "P", "screenshot", "Save the screen as an SVG file"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
     Action(

@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import os
+import re
+from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from paxos_engine import Rung
 from paxos_tui.console.screens.about import AboutScreen
 from paxos_tui.console.screens.closing import OneCommandPalette
 from paxos_tui.console.screens.help import HelpScreen
 from paxos_tui.console.screens.scenarios import ScenariosScreen
-from paxos_tui.picture.mermaid import diagram
+from paxos_tui.console.screenshot import screenshot
+from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.plain import lines
+from paxos_tui.picture.selection import parse_span, select_events, select_instances
+from paxos_tui.telling.text import sentence
 
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
@@ -74,16 +80,42 @@ class Looking:
     def take_along(self) -> None:
         """Save the rows that are shown as text and as a diagram, and copy the text."""
         timeline = self._app.timeline
-        header = timeline.playback.source.header
         rungs = [rung for rung in self._app.main.ladder.rows(timeline) if rung.seq <= timeline.seq]
         if not rungs:
             self._app.talk.say("There are no rows to save.", wrong=True)
             return
+        self._save_rows(rungs, str(timeline.seq))
+
+    def save_range(self) -> None:
+        """Ask for instances or events, and save their rows."""
+        playback = self._app.timeline.playback
+        ladder = playback.rows()
+        rungs = [*ladder.rungs]
+        if not rungs:
+            self._app.talk.say("There are no rows to save.", wrong=True)
+            return
+        question = "Save which instances (4, 4-9) or events (events 100-400)?"
+        if ladder.dropped or ladder is not playback.survey.ladder or not playback.survey.at_end:
+            question += f"\nOnly events {rungs[0].seq} to {rungs[-1].end} can be saved from here."
+
+        def refuse(text: str) -> str:
+            try:
+                _select(rungs, text)
+            except ValueError as error:
+                return sentence(error)
+            return ""
+
+        self._app.talk.ask(
+            question, lambda text: self._save_rows(*_select(rungs, text)), refuse=refuse
+        )
+
+    def _save_rows(self, rungs: list[Rung], name: str) -> None:
+        header = self._app.timeline.playback.source.header
         # A file has room for the words that a small screen cuts.
         width, signs = max(160, self._app.size.width), self._app.main.signs
         opened = self._app.main.ladder.opened
         text = "\n".join(lines(header, rungs, width, signs, opened)) + "\n"
-        stem = _folder() / f"paxos-tui-ladder-{timeline.seq}"
+        stem = _folder() / f"paxos-tui-ladder-{name}"
         try:
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
             drawn = "\n".join(diagram(header, rungs)) + "\n"
@@ -92,16 +124,21 @@ class Looking:
             self._app.talk.say(f"The rows cannot be saved: {error.strerror}.", wrong=True)
             return
         self._app.copy_to_clipboard(text)
-        self._app.talk.say(f"Saved {stem.resolve()}.txt and .mmd, and copied the text.")
+        saved = f"Saved {stem.resolve()}.txt and .mmd, and copied the text."
+        if length_warning(drawn):
+            self._app.talk.say(f"Too long for Mermaid: Y saves a range. {saved}", wrong=True)
+        else:
+            self._app.talk.say(saved)
 
     def picture(self) -> None:
         """Save the screen as an SVG file in the present folder."""
+        path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
         try:
-            path = self._app.save_screenshot(path=str(_folder()))
+            path.write_text(screenshot(self._app), encoding="utf-8")
         except OSError as error:
             self._app.talk.say(f"The screenshot cannot be saved: {error.strerror}.", wrong=True)
             return
-        self._app.talk.say(f"Saved {Path(path).resolve()}")
+        self._app.talk.say(f"Saved {path.resolve()}")
 
     def next_theme(self) -> None:
         """Change to the next theme."""
@@ -124,5 +161,18 @@ class Looking:
         self._app.exit()
 
 
+def _select(rungs: list[Rung], text: str) -> tuple[list[Rung], str]:
+    """Return the rows that `text` asks for and a name for their file, or raise ValueError."""
+    text = text.strip().lower()
+    span = parse_span(re.sub(r"^(event|instance)s?", "", text))
+    if text.startswith("event"):
+        kind, selected = "events", [*select_events(rungs, span)]
+    else:
+        kind, selected = "instance", select_instances(rungs, span)
+    if not selected:
+        raise ValueError(f"there are no rows for {kind} {span}")
+    return selected, f"{kind}-{span}"
+
+
 def _folder() -> Path:
-    return Path(os.environ.get("PAXOS_TUI_SCREENSHOTS", "."))
+    return Path(os.path.expanduser(os.environ.get("PAXOS_TUI_SCREENSHOTS", ".")))

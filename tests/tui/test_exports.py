@@ -1,0 +1,104 @@
+"""Exports of a part of a run, and screenshots."""
+
+from __future__ import annotations
+
+import random
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from textual.app import App
+from textual.widgets import Static
+
+from paxos_tui.console.screenshot import screenshot
+from paxos_tui.picture import mermaid
+from paxos_tui.picture.plain import rows_of
+from paxos_tui.picture.selection import Span, parse_span, select_events, select_instances
+from tests.canon import played
+from tests.tui.command import call
+from tests.tui.driving import open_trace
+
+GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")
+
+
+def test_a_range_can_be_written_in_many_ways() -> None:
+    rng = random.Random(1)
+    for _ in range(200):
+        first, last = sorted(rng.randrange(10 ** rng.randint(1, 9)) for _ in range(2))
+        form = rng.choice(["{}-{}", " #{} to #{} ", "{}..{}", "{:,} - {:,}"])
+        assert parse_span(form.format(first, last)) == (first, last)
+        assert parse_span(f"#{first}") == (first, first)
+
+
+def test_an_instance_comes_with_its_request_its_phase_one_and_the_failures_in_between() -> None:
+    rows = [*rows_of(played("S04").entries)]
+    third, fourth = (select_instances(rows, Span(n, n)) for n in (3, 4))
+    for selected, value in ((third, "X"), (fourth, "Y")):
+        assert {row.subject for row in selected if row.what in ("request", "accept")} == {value}
+        assert {"request", "prepare", "promise", "accepted"} <= {row.what for row in selected}
+    assert "fails" in [row.what for row in third]
+    assert "fails" not in [row.what for row in fourth]
+
+
+def test_a_range_of_events_has_the_rows_in_progress() -> None:
+    rows = [*rows_of(played("S04").entries)]
+    selected = [*select_events(rows, Span(rows[5].end, rows[8].seq))]
+    assert selected[-4:] == rows[5:9]
+    assert rows[0] not in selected
+
+
+def test_replay_warns_of_a_long_diagram_and_prints_a_part(monkeypatch) -> None:
+    whole = call("replay", GAP, "--mermaid").stdout
+    monkeypatch.setattr(mermaid, "MAX_CHARACTERS", len(whole) - 1)
+    done = call("replay", GAP, "--mermaid")
+    assert done.stdout == whole
+    assert "choose a part with --instance or --events" in done.stderr
+    for part in ("--instance=1", "--events=1-150"):
+        done = call("replay", GAP, "--mermaid", part)
+        assert "accept #35;1 " in done.stdout
+        assert "Mermaid" not in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("options", "reason"),
+    [
+        ("--instance 3", "needs --ladder or --mermaid"),
+        ("--ladder --instance 999", "no rows found for --instance 999"),
+        ("--ladder --events 9-4", "lower number first: 4-9"),
+        ("--ladder --instance 3,4", "such as 4 or 4-9"),
+    ],
+)
+def test_a_bad_selection_is_refused(options: str, reason: str) -> None:
+    done = call("replay", GAP, *options.split())
+    assert (done.returncode, done.stdout) == (2, "")
+    assert reason in done.stderr
+
+
+async def test_the_console_warns_of_a_long_diagram_and_saves_a_part(tmp_path, monkeypatch) -> None:
+    part = call("replay", GAP, "--mermaid", "--instance", "1").stdout
+    monkeypatch.setattr(mermaid, "MAX_CHARACTERS", len(part))
+    async with open_trace("gap") as console:
+        await console.press("y")
+        await console.says("Too long for Mermaid")
+        await console.press("Y", "1", "9", "9", "enter")
+        await console.asks("There are no rows for instance 199.")
+        await console.press("backspace", "backspace", "enter")
+        await console.says("Saved ")
+        assert "Too long" not in console.said()
+    assert (tmp_path / "paxos-tui-ladder-instance-1.mmd").read_text(encoding="utf-8") == part
+
+
+async def test_a_screenshot_keeps_the_cells_of_the_screen_and_links_nothing() -> None:
+    app: App[None] = App()
+    async with app.run_test(size=(20, 2)) as pilot:
+        await app.mount(Static("a<&b東京cd", markup=False))
+        await pilot.pause()
+        svg = screenshot(app)
+    assert "https:" not in svg.partition("<style>")[2]
+    places = {
+        text.text: (float(text.attrib["x"]), float(text.attrib["textLength"]))
+        for text in ElementTree.fromstring(svg).iterfind(".//*[@textLength]")
+    }
+    four_cells = places["a<&b"][1]
+    assert places["東京"] == (four_cells, four_cells)
+    assert places["cd"][0] == 2 * four_cells
