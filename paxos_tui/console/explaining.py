@@ -93,7 +93,9 @@ class Explaining:
         timeline = self._app.timeline
         rungs = self._app.main.ladder.rows(timeline)
         here = timeline.row_here(rungs)
-        if here < 0:
+        if instance := self._app.time.sought_instance:  # a row may cover many instances
+            self._instance(instance)
+        elif here < 0:
             self._app.talk.say("There is no row to explain.", wrong=True)
         elif (row := rungs[here]).violation is not None:
             self._broken(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)

@@ -7,7 +7,9 @@ import re
 import time
 from typing import TYPE_CHECKING, Final
 
+from paxos_engine import Entry
 from paxos_tui.console.screens.help import ViolationScreen
+from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.telling.text import visible
 from paxos_tui.timeline.timeline import Timeline, Told
 
@@ -44,11 +46,19 @@ class Travel:
         self._works_on = False  # a slice of work is due
         self._to_tell = False  # a violation is told once the cursor has reached it
         self._has_told = False  # playing began behind it
+        self._seeking: int | None = None  # the instance that the cursor is on its way to
+        self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
 
     @property
     def timeline(self) -> Timeline:
         """What is looked at."""
         return self._app.timeline
+
+    @property
+    def sought_instance(self) -> int | None:
+        """The instance that the user went to, while the cursor is still there."""
+        entry, instance = self._sought or (None, None)
+        return instance if entry is self.timeline.playback.place.entry else None
 
     # --- keys ----------------------------------------------------------------------------
 
@@ -115,7 +125,13 @@ class Travel:
         """Play faster or slower."""
         player = self.timeline.player
         player.change_speed(steps)
-        self._app.talk.say(f"Playing at {player.speed:g} times the original speed.")
+        speed = f"{player.speed:g}x speed"
+        if self.timeline.playback.follows:
+            self._app.talk.say(f"The present runs in real time. The past will play at {speed}.")
+        elif player.playing:
+            self._app.talk.say(f"Playing at {speed}.")
+        else:
+            self._app.talk.say(f"Paused. Space will play at {speed}.")
         self._arrive_soon()
 
     def violation(self) -> None:
@@ -137,12 +153,22 @@ class Travel:
         assert found is not None, "the prompt refuses what is no place"
         self._begin()
         if found["instance"]:
-            playback.go_to_instance(_number(found["instance"]))
+            instance = _number(found["instance"])
+            playback.go_to_instance(instance)
+            self._seeking = instance
         elif found["event"]:
             playback.go_to_event(_number(found["event"]))
         else:
             playback.go_to_time(float(found["time"]))
         self._arrive_soon()
+
+    def _find_row(self, instance: int) -> None:
+        self.timeline.go_to_row_of_instance(instance)
+        self.timeline.playback.settle()  # the row is near
+        self._sought = self.timeline.playback.place.entry, instance
+        for table in self._app.main.query(InstanceTable):
+            if table.is_on_screen and table.size:
+                table.show(self.timeline.view).select(instance)
 
     def other_rules(self) -> None:
         """Play the scenario under its wrong rule, or under the right ones again."""
@@ -180,6 +206,7 @@ class Travel:
     def _begin(self) -> None:
         """Let the person choose the place from now on."""
         self._to_tell = False
+        self._seeking = self._sought = None
         self.timeline.halt()
 
     def _arrive_soon(self) -> None:
@@ -226,10 +253,13 @@ class Travel:
 
     def _arrive(self) -> None:
         playback = self.timeline.playback
+        instance, self._seeking = self._seeking, None
         if playback.missed:
             missed = playback.missed.removeprefix("a ")
             self._app.talk.say(f"There is no {missed} here.", wrong=True)
             self._to_tell, playback.missed = False, ""
+        elif instance is not None:
+            self._find_row(instance)
         elif self._to_tell:
             self.tell_violation()
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Final
 
 from paxos_engine import Cluster, ClusterView, Rung, Violation
-from paxos_tui.timeline.playback import Playback
+from paxos_tui.timeline.playback import AHEAD, Playback
 from paxos_tui.timeline.player import Narration, Player
 from paxos_tui.timeline.sources import ListedTrace, Source
 from paxos_tui.timeline.story import Story
@@ -187,17 +187,31 @@ class Timeline:
         rungs = [*self.playback.rows().rungs]
         self._go_to(rungs, row_at(rungs, seq))
 
+    def go_to_row_of_instance(self, instance: int) -> None:
+        """Move from the first event of an instance to the row that proposes it, or names it."""
+        self.playback.survey.go(AHEAD)
+        rungs = [*self.playback.rows().rungs]
+        found = [
+            at
+            for at, row in enumerate(rungs)
+            if any(low <= instance <= high for low, high in row.instances) and row.end >= self.seq
+        ]
+        if found:
+            at = next((at for at in found if rungs[at].what == "accept"), found[0])
+            self._go_to(rungs, at, earliest=self.seq)
+
     def row_here(self, rungs: list[Rung]) -> int:
         """Return which row is looked at; -1 before the first."""
         return row_at(rungs, self.cursor)
 
-    def _go_to(self, rungs: list[Rung], at: int) -> None:
+    def _go_to(self, rungs: list[Rung], at: int, earliest: int = 0) -> None:
         row = rungs[at]
         moment = row.end
         if at + 1 < len(rungs):
             moment = max(row.settled, min(moment, rungs[at + 1].seq - 1))
         if row.violation is not None and at:  # it may stand among the votes of the row above
             moment = max(moment, rungs[at - 1].chosen)
+        moment = max(moment, earliest)
         self._picked = row.seq, moment
         self.playback.go_to_event(moment)
 

@@ -39,7 +39,7 @@ async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet
     async with open_run("gap") as console:
         assert console.position == 0
         assert f"‖ paused  event 0 of {LAST}" in console.progress()
-        assert "cluster has 5 acceptors" in console.progress()
+        assert "cluster starts with 5 acceptors" in console.progress()
         assert console.top().endswith(" SAFE ")
         later, first, *_ = console.ladder()
         assert later.startswith("── later ")
@@ -102,7 +102,7 @@ async def test_keys_go_event_by_event_to_what_is_worth_seeing_and_to_both_ends()
     async with open_run("gap") as console:
         await console.press("full_stop", "right", "full_stop")
         assert console.position == 3
-        assert "L2 has its records up to 1 on disk" in console.progress()
+        assert "L2 has synced 1 record to disk" in console.progress()
         await console.press("comma", "left", "comma")
         assert console.position == 0
         await console.press("left")
@@ -127,7 +127,7 @@ async def test_keys_go_event_by_event_to_what_is_worth_seeing_and_to_both_ends()
 
 async def test_one_goes_to_an_event_an_instance_or_a_time_that_there_is() -> None:
     async with open_run("gap") as console:
-        for asked, position in (("event 48", 48), ("#1", 115), ("1", 115), ("0.5 s", 94)):
+        for asked, position in (("event 48", 48), ("#1", 121), ("1", 121), ("0.5 s", 94)):
             await console.press("number_sign")
             await console.type(asked)
             await console.until(lambda position=position: console.position == position)

@@ -9,6 +9,7 @@ import pytest
 
 from paxos_tui.console.screens.about import AboutText
 from paxos_tui.console.screens.help import ViolationScreen
+from paxos_tui.console.widgets.instances import Instances
 from paxos_tui.timeline import player
 from paxos_tui.timeline.story import Story
 from tests.canon import CANON, played
@@ -57,7 +58,7 @@ async def test_a_line_stands_where_what_its_step_does_has_happened() -> None:
     run = story()
     dies = next(told for told in run.performance.narration if told.text.startswith("L1 fails."))
     async with open_run(run) as console:
-        while "L1 fails. L2 takes over" not in console.told():
+        while "L1 fails. L2 starts" not in console.told():
             assert "L1 is primary." in console.status()
             await console.press("greater_than_sign")
         assert dies.seq < console.position <= dies.done
@@ -189,3 +190,26 @@ async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_small
             assert " ".join(told).startswith(line.text)
             assert all(len(each) <= 58 for each in (title, *told))
             assert len([row for row in console.ladder() if row.strip()]) >= 3
+
+
+@pytest.mark.parametrize(("name", "instance"), [("S08", 4), ("S01", 4)])
+async def test_going_to_an_instance_selects_and_explains_it(name: str, instance: int) -> None:
+    """In S01 the instance is in the middle of a row that covers five."""
+    async with open_run(story(name)) as console:
+        await console.press("number_sign")
+        await console.type(f"#{instance}")
+        await console.until(lambda: console.app.time.sought_instance == instance)
+        assert "accept #" in console.here()
+        assert console.app.main.query_one(Instances).instance_at_cursor == instance
+        assert (await console.why("enter")).startswith(f"#{instance} ")
+        await console.press("escape", "comma")
+        assert console.app.time.sought_instance is None
+
+
+async def test_a_speed_key_claims_no_playback_while_paused_or_in_the_present() -> None:
+    async with open_run("fresh") as console:
+        await console.press("minus")
+        assert console.said() == "Paused. Space will play at 0.5x speed."
+        console.app.timeline.playback.follow()
+        await console.press("minus")
+        assert console.said() == "The present runs in real time. The past will play at 0.25x speed."

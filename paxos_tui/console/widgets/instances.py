@@ -40,6 +40,13 @@ class InstanceTable(LineTable):
         """The instance under the cursor; 0 while there is none."""
         return self.place_of(self.cursor)[0] if self.row_count() else 0
 
+    def select(self, instance: int) -> None:
+        """Put the cursor on an instance, and scroll to it."""
+        for row in range(self.row_count()):
+            if self.place_of(row)[0] == instance:
+                self.action_move(self.cursor - row)
+                return
+
     def on_click(self, event: events.Click) -> None:
         """Read the instance under the mouse at the second click."""
         place = event.get_content_offset(self)
