@@ -159,6 +159,11 @@ class MessageLog:
             self._by_id.pop(self.lines.popleft().message, None)
         self.version += 1
 
+    def body_of(self, message: str) -> Message | None:
+        """Return the message with this id; None if it is not in the log."""
+        line = self._by_id.get(message)
+        return line.body if line is not None else None
+
     def fate(self, event: Delivered | Lost | Duplicated | Delayed | Refused) -> None:
         """Take what became of a message; several things can happen to one."""
         line = self._by_id.get(event.message)

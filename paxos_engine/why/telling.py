@@ -6,10 +6,31 @@ from collections.abc import Iterable
 from typing import Final
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import AcceptedReport, Promise, span
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.words import brief
+from paxos_engine.why.reason import listed
 
 REPORTS_TOLD: Final = 3
+
+MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
+    msg.Accept: "an accept",
+    msg.Accepts: "accepts",
+    msg.Accepted: "a vote",
+    msg.Nack: "a refusal",
+    msg.Compacted: "a notice of dropped instances",
+    msg.HeartbeatReply: "a heartbeat reply",
+    msg.PreVoteReply: "a pre-vote reply",
+    msg.CatchUpRequest: "a request for chosen values",
+    msg.CatchUpReply: "a list of chosen values",
+    msg.SnapshotRequest: "a snapshot request",
+    msg.SnapshotChunk: "part of a snapshot",
+    msg.Requests: "requests",
+    msg.Replies: "replies",
+}
+"""How a sentence names a message, where "a" and its kind would not read well."""
+
+CRASH_CAUSES: Final = {"crash": "a crash", "power cut": "a power cut", "wipe": "a disk wipe"}
 
 
 def tell(event: ev.Event, about: int | None = None) -> str:
@@ -23,25 +44,52 @@ def tell(event: ev.Event, about: int | None = None) -> str:
     return " ".join(told.splitlines())
 
 
+def message_name(body: msg.Message) -> str:
+    """Return the kind of a message as a noun phrase: "an accept"."""
+    return MESSAGE_NAMES.get(type(body), f"a {msg.KINDS[type(body)]}")
+
+
+def _message_details(body: msg.Message, about: int | None) -> str:
+    match body:
+        case msg.Prepare(number, first, last):
+            return f" under {number} for {instance_range(first, last)}"
+        case msg.Promise(number, first, last):
+            reports = _reports(body.reported, about)
+            return f" of {number} for {instance_range(first, last)}, and reports {reports}"
+        case msg.Accept(number, instance, value):
+            return f" for instance {instance} under {number}: {brief(value)}"
+        case msg.Accepts(number, first):
+            return f" for {instance_range(first, body.last)} under {number}"
+        case msg.Accepted(number, intervals) | msg.Decision(number, intervals):
+            return f" for {listed(instance_range(*each) for each in intervals)} under {number}"
+        case msg.Nack(number, _, promised):
+            return f" of {number}, because it has promised {promised}"
+        case msg.Request(command):
+            return f": {brief(command)}"
+        case msg.Reply(_, sequence, _, result):
+            return f" to command {sequence}: {result!r:.60}"
+        case msg.Redirect(primary=str(primary)):
+            return f" to {primary}"
+    return ""
+
+
 def _phases(event: ev.Event, about: int | None) -> str:
     match event:
-        case ev.Sent(message, to, Promise() as body, after):
-            what = f"promise of {body.number} for {_range(body.first, body.last)}"
-            told = f"which reports {_reports(body.reported, about)}"
-            return f"sends {to} its {what} ({message}, resting on record {after}), {told}"
+        case ev.Sent(_, to, body):
+            return f"sends {to} {message_name(body)}{_message_details(body, about)}"
         case ev.Prepared(number, first, last, reason):
-            return f"begins phase 1 under {number} for {_range(first, last)} ({reason})"
+            return f"begins phase 1 under {number} for {instance_range(first, last)} ({reason})"
         case ev.Promised(number, first, last, reported):
             has = _reports(reported, about)
-            return f"promises {number} for {_range(first, last)}; there it has accepted {has}"
+            return f"promises {number} for {instance_range(first, last)}, and reports {has}"
         case ev.Proposed(instance, number, value, promises):
-            named = ", ".join(promises) or "no promises"
-            return f"proposes {brief(value)} for instance {instance} under {number}, on {named:.80}"
-        case ev.AcceptedValue(instance, number, value, mark):
+            acceptors = listed(dict.fromkeys(each.partition(".")[0] for each in promises))
             what = f"{brief(value)} for instance {instance} under {number}"
-            return f"accepts {what} (its record {mark})"
+            return f"proposes {what}, with promises from {acceptors:.80}"
+        case ev.AcceptedValue(instance, number, value):
+            return f"accepts {brief(value)} for instance {instance} under {number}"
         case ev.Rejected(instance, number, promised):
-            return f"refuses {number} for instance {instance}, having promised {promised}"
+            return f"refuses {number} for instance {instance}, because it has promised {promised}"
         case ev.BecamePrimary(number, reason):
             return f"leads under {number} ({reason})"
         case ev.Yielded(number, reason):
@@ -52,24 +100,29 @@ def _phases(event: ev.Event, about: int | None) -> str:
 def _history(event: ev.Event) -> str:
     match event:
         case ev.Learned(instance, number, value, source, voters, peer):
-            whom = f"from {', '.join(voters) or 'nobody'}" if source == "votes" else f"from {peer}"
+            how = f"votes from {listed(voters)}" if source == "votes" else f"told by {peer}"
             what = f"{brief(value)} is chosen for instance {instance} under {number}"
-            return f"learns that {what} ({source}, {whom})"
+            return f"learns that {what} ({how})"
         case ev.Applied(instance, command, result, state, duplicate_of):
             what = brief(command) if command else "the no-op"
-            again = f", a duplicate of {duplicate_of}" if duplicate_of is not None else ""
+            if duplicate_of is not None or event.expired:
+                why = "its session has expired" if event.expired else "it counts as a duplicate"
+                return f"skips {what} in instance {instance}, because {why}"
             came = f" with result {result!r}" if result is not None else ""
-            return f"applies {what} in instance {instance}{came}{again}; its state is {state}"
+            return f"applies {what} in instance {instance}{came} (state hash {state})"
         case ev.SnapshotMade(kind, applied, state):
             verb = "installs" if kind == "installed" else "takes"
-            return f"{verb} a snapshot after instance {applied}; its state is {state}"
+            return f"{verb} a snapshot after instance {applied} (state hash {state})"
         case ev.Dropped(up_to):
             return f"drops everything up to instance {up_to}"
         case ev.Submitted(_, sequence, command):
-            return f"is given command {sequence}, {command.value!r:.60}"
+            return f"submits command {sequence}, {command.value!r:.60}"
         case ev.Answered(_, sequence, instance, result, outcome):
-            said = f"{result!r:.60}, {outcome}"
-            return f"gets the answer {said}, to command {sequence}, naming instance {instance}"
+            if outcome != "chosen":
+                return (
+                    f"stops waiting for command {sequence}: its outcome is unknown ({result:.60})"
+                )
+            return f"gets the answer {result!r:.60} to command {sequence}, from instance {instance}"
     return ""
 
 
@@ -77,21 +130,22 @@ def _circumstances(event: ev.Event) -> str:
     match event:
         case ev.Header(acceptors, _, quorum):
             return (
-                f"has {counted(len(acceptors), 'acceptor')}, {quorum[0]} for a quorum of phase 1,"
-                f" {quorum[1]} for one of phase 2"
+                f"starts with {counted(len(acceptors), 'acceptor')}: phase 1 needs {quorum[0]},"
+                f" and phase 2 needs {quorum[1]}"
             )
-        case ev.Sent(message, to, body, after):
-            return f"sends {to} {body.describe()} ({message}, resting on record {after})"
-        case ev.Delivered(message, from_):
-            return f"receives {message} from {from_}"
+        case ev.Delivered(_, from_):
+            return f"receives a message from {from_}"
         case ev.Synced(mark):
-            return f"has its records up to {mark} on disk"
-        case ev.Crashed(kind, forgotten):
-            return f"crashes ({kind}) and loses {forgotten}"
-        case ev.Restarted(promised, accepted, applied, mark, note):
-            held = f"votes in {counted(accepted, 'instance')}, the promise of {promised}"
-            held = held if promised is not None else f"the history applied up to {applied}"
-            return f"is back with {counted(mark, 'record')}: {held}{f' ({note})' if note else ''}"
+            return f"has synced {counted(mark, 'record')} to disk so far"
+        case ev.Crashed(kind, forgotten) if kind in CRASH_CAUSES:
+            return f"goes down in {CRASH_CAUSES[kind]}, and loses {forgotten}"
+        case ev.Crashed(kind):
+            return f"stops because of an error ({kind})"
+        case ev.Restarted(promised, accepted, applied, _, note):
+            promise = "no promise" if promised == ZERO else f"a promise of {promised}"
+            held = f"{promise} and votes in {counted(accepted, 'instance')}"
+            held = held if promised is not None else f"{counted(applied, 'instance')} applied"
+            return f"restarts with {held}{f' ({note})' if note else ''}"
     return ""
 
 
@@ -100,20 +154,21 @@ def counted(number: int, noun: str) -> str:
     return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
-def _range(first: int, last: int | None) -> str:
+def instance_range(first: int, last: int | None) -> str:
+    """Return a range of instances in words; None leaves it open."""
     if last is None:
         return f"every instance from {first} on"
-    return f"instance {first}" if first == last else f"instances {span(first, last)}"
+    return f"instance {first}" if first == last else f"instances {first} to {last}"
 
 
-def _reports(reported: Iterable[AcceptedReport], about: int | None) -> str:
+def _reports(reported: Iterable[msg.AcceptedReport], about: int | None) -> str:
     said = list(reported)
     if about is not None and len(said) > REPORTS_TOLD:
         said = [report for report in said if report.instance == about]
         if not said:
-            return f"nothing for {about}"
+            return f"nothing for #{about}"
     if not said:
         return "nothing"
-    shown = [f"{r.instance}: {r.number} {brief(r.value)}" for r in said[:REPORTS_TOLD]]
+    shown = [f"{brief(r.value)} for #{r.instance} under {r.number}" for r in said[:REPORTS_TOLD]]
     more = f" and {len(said) - REPORTS_TOLD} more" if len(said) > REPORTS_TOLD else ""
     return ", ".join(shown) + more

@@ -5,10 +5,13 @@ For a person who knows Paxos and has never seen this program.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.events import Entry, Violation
+from paxos_engine.trace.view import ClusterView
+from paxos_engine.why.broken import broken_rules
+from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.telling import tell
 
 if TYPE_CHECKING:
@@ -17,9 +20,16 @@ if TYPE_CHECKING:
 MOST_LINES: Final = 12
 """An explanation fits a screen, and one look."""
 
+MAX_CAUSES: Final = 3
+"""Sentences about what led to a violation; the other lines are left for its events."""
+
 
 def explain_violation(
-    violation: Violation, rule: Invariant | None, entries: Iterable[Entry], hole: str = ""
+    violation: Violation,
+    rule: Invariant | None,
+    entries: Iterable[Entry],
+    hole: str = "",
+    causes: Sequence[str] = (),
 ) -> list[str]:
     """Return at most `MOST_LINES` lines that say what was broken and what shows it.
 
@@ -28,22 +38,33 @@ def explain_violation(
         rule: the rule that was broken; None for one that is not known here.
         entries: a trace, or what is left of it; those that are evidence are told.
         hole: what is missing in the trace before that; empty if nothing is.
+        causes: the sentences of `find_causes`.
     """
     wanted = set(violation.evidence)
     told = {entry.seq: entry for entry in entries if entry.seq in wanted}
     found = [told[seq] for seq in sorted(told)]
-    lines = [*_rule(violation, rule), f"Here, {violation.text}."]
+    lines = [*_rule(violation, rule), f"Here, {violation.text}.", *causes]
     if hole:
         lines.append(warn_of(hole))
     missing = sorted(wanted - told.keys())
     if missing:
-        numbers = ", ".join(f"{seq:,}" for seq in missing[:5])
+        numbers = ", ".join(map(str, missing[:5]))
         more = f" and {len(missing) - 5} more" if len(missing) > 5 else ""
         events = "event" if len(missing) == 1 else "events"
         lines.append(f"(Too long ago to be shown here: {events} {numbers}{more}.)")
     about = _about(found)
     told_lines = [_line(entry, about) for entry in found]
     return [*lines, *_clipped(told_lines, MOST_LINES - len(lines))]
+
+
+def find_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
+    """Return the wrong steps that led to a violation, given the run from its start."""
+    instance = _about([entry for entry in run if entry.seq in violation.evidence])
+    if instance is None:
+        return []
+    view = ClusterView()
+    view.apply_all(run)
+    return [reason.text for reason in broken_rules(Evidence(view, run), instance)[:MAX_CAUSES]]
 
 
 def warn_of(hole: str) -> str:
@@ -64,7 +85,7 @@ def _about(found: list[Entry]) -> int | None:
 
 
 def _line(entry: Entry, about: int | None) -> str:
-    return f"Event {entry.seq:,}, {entry.t:.3f} s: {entry.node} {tell(entry.event, about)}"
+    return f"Event {entry.seq}, {entry.t:.3f} s: {entry.node} {tell(entry.event, about)}"
 
 
 def _clipped(lines: list[str], most: int) -> list[str]:

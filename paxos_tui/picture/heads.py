@@ -8,6 +8,7 @@ from itertools import pairwise
 from typing import Final
 
 from paxos_engine import ClusterView, NodeView
+from paxos_engine.roles.values import ZERO
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import SIGNS, Canvas, Part, Signs
 from paxos_tui.telling.text import counted
@@ -75,7 +76,7 @@ def heads(
         standing.centre(x, _fitting(columns, *words), paint)
         words, paint = _beat(node, view.now, signs)
         beat.centre(x, _fitting(columns, *words), paint)
-        proposal = str(node.number or "-")
+        proposal = "-" if node.number in (None, ZERO) else str(node.number)
         number.centre(x, proposal, "plain" if node.status == "up" else "dim")
     lines = [names, standing]
     sides = _sides(view, columns)
@@ -126,15 +127,15 @@ def _stands(node: NodeView) -> tuple[tuple[str, ...], str]:
 
 
 def _beat(node: NodeView, now: float, signs: Signs) -> tuple[tuple[str, ...], str]:
-    """Return a sign for a heart that beats as usual, and how long it is silent if it does not."""
-    if node.heartbeat_at is None:
+    """Return a heart while heartbeats come on time, or else the time since the last one."""
+    if node.heartbeat_at is None or node.status != "up":
         return ("-",), "dim"
     silent = now - node.heartbeat_at
     if silent <= max(LEAST_LATE, LATE * _usual(node.heartbeats)):
         return (signs.beat,), "dim"
     exact, seconds, minutes = f"{silent:.1f}s", f"{silent:.0f}s", f"{silent / 60:.0f}m"
-    said = (f"{signs.beat} {exact}", exact, seconds, minutes, f"{silent / 3600:.0f}h")
-    return said, "fault" if node.status == "up" else "dim"
+    said = (f"{exact} ago", exact, seconds, minutes, f"{silent / 3600:.0f}h")
+    return said, "fault"
 
 
 def _usual(beats: Iterable[float]) -> float:

@@ -48,9 +48,9 @@ def unusual(view: ClusterView) -> Iterator[str]:
     if sides:
         acceptors = {node.name for node in view.acceptors}
         together = len(acceptors.intersection(sides[0]))
-        yield f"SPLIT: {together} of {len(acceptors)} are together"
+        yield f"SPLIT: {together} of {len(acceptors)} acceptors connected"
     if cuts := view.faults.get("cuts"):
-        yield f"{counted(len(cuts), 'LINK')} CUT"
+        yield f"{counted(len(cuts), 'link')} cut".upper()
     slow = view.faults.get("disk_delays") or {}
     if view.faults.get("disk_delay"):
         yield "DISKS SLOW"
@@ -98,7 +98,7 @@ def _waiting(view: ClusterView, *, is_over: bool) -> Iterator[Part]:
     if waited < SOON:
         yield Part(f"{counted(waiting, 'command')} in progress.", "plain")
         return
-    said = f"{waiting:,} commands have waited {waited:.1f} s"
+    said = f"{waiting:,} commands have waited up to {waited:.1f} s"
     if waiting == 1:
         said = f"'{visible(oldest.value, VALUE_SHOWN)}' has waited {waited:.1f} s"
     yield Part(f"{said}: {why_pending(view)}.", "fault")
@@ -123,7 +123,8 @@ def _down(view: ClusterView) -> Iterator[Part]:
     if view.header is None:
         return
     up = sum(node.status == "up" for node in view.acceptors)
-    spare = up - view.header.quorum[1]
-    if down and spare >= 0:
+    spare = up - max(view.header.quorum)
+    is_connected = not (cut_off(view) or view.faults.get("cuts"))
+    if down and spare >= 0 and is_connected:
         more = f"{spare} more" if spare else "No further"
         yield Part(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")

@@ -68,10 +68,7 @@ def test_reading_the_old_content_after_a_write_was_answered_is_caught() -> None:
     assert violation.evidence == (1, 2, 3, 4, 5, 6)
     lines = explain(violation, history.entries)
     assert len(lines) <= MOST_LINES
-    assert (
-        lines[-1]
-        == "Event 6, 0.006 s: C1 gets the answer '1', chosen, to command 3, naming instance 3"
-    )
+    assert lines[-1] == "Event 6, 0.006 s: C1 gets the answer '1' to command 3, from instance 3"
 
 
 def test_reading_the_old_content_while_a_write_is_under_way_is_right() -> None:

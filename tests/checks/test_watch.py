@@ -41,10 +41,8 @@ def test_a_violation_is_told_once_with_its_evidence() -> None:
     assert [violation.evidence for violation in told] == [(1, 3)]
     assert watch.explanation[2:] == [
         "Here, A1 promised 1.L1 for #1 and later, although it had promised 2.L1.",
-        "Event 1, 0.000 s: A1 promises 2.L1 for every instance from 1 on; there it has"
-        " accepted nothing",
-        "Event 3, 0.000 s: A1 promises 1.L1 for every instance from 1 on; there it has"
-        " accepted nothing",
+        "Event 1, 0.000 s: A1 promises 2.L1 for every instance from 1 on, and reports nothing",
+        "Event 3, 0.000 s: A1 promises 1.L1 for every instance from 1 on, and reports nothing",
     ]
 
 

@@ -19,7 +19,7 @@ def heard(trace: str) -> dict[str, str]:
 
 def test_every_node_says_whom_it_hears_also_where_two_believe_that_they_lead() -> None:
     ours, theirs = dict.fromkeys(("A1", "A2"), "L2"), dict.fromkeys(("A3", "A4", "A5"), "L1")
-    assert heard("two_primaries") == {"★ L1": "sends", "★ L2": "sends", **ours, **theirs}
+    assert heard("two_primaries") == {"★ L1": "(primary)", "★ L2": "(primary)", **ours, **theirs}
     assert heard("gap")["L2"] == "FAILED"
 
 

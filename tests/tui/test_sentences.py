@@ -15,25 +15,25 @@ from tests.tui.record_traces import STATES
 NUMBER = ProposalNumber(3, 2)
 
 EVENTS = (
-    (ev.Lost("L1.4", "L1", "cut"), "never receives L1.4 from L1 (cut)"),
-    (ev.Refused("L1.4", "L1", "no role"), "refuses L1.4 from L1 (no role)"),
-    (ev.Duplicated("L1.4", "L1", "lossy"), "will receive L1.4 from L1 twice (lossy)"),
+    (ev.Lost("L1.4", "L1", "cut"), "never receives a message from L1: the link is cut"),
+    (ev.Refused("L1.4", "L1", "no role"), "refuses a message from L1 (no role)"),
+    (ev.Duplicated("L1.4", "L1", "lossy"), "will receive a message from L1 twice"),
     (
         ev.Delayed("L1.4", "L1", "jitter", 0.02),
-        "waits for L1.4 from L1, which is delayed (jitter, 0.020 s)",
+        "has not received a message from L1 yet: it is delayed by 0.020 s",
     ),
     (ev.HeartbeatHeard(NUMBER, "L2"), "receives a heartbeat from L2, which is primary under 3.L2"),
-    (ev.GapFound(1, "takeover"), "finds a gap in instance 1 (takeover)"),
+    (ev.GapFound(1, "takeover"), "finds a gap in instance 1"),
     (
         ev.GapFilled(1, "takeover", "found", Command("C1", 1, "x")),
-        "fills the gap in instance 1 (takeover): found",
+        "fills the gap in instance 1 with a value that a promise reported",
     ),
     (ev.CatchUpAsked("L2", 3, 9), "asks L2 for what was chosen in instances 3 to 9"),
-    (ev.SessionOpened("C1", 1), "has a session, which instance 1 opened"),
+    (ev.SessionOpened("C1", 1), "now has a session, opened in instance 1"),
     (ev.Retried("C1", 4, "L2", "late"), "sends command 4 again, to L2 (late)"),
     (
         ev.Suspected(NUMBER, "silence"),
-        "hears no primary, and will ask for promises under 3.L2 (silence)",
+        "hears no primary, and tries to take over",
     ),
     (ev.Failed(), "fails: it neither sends nor receives, but keeps its memory"),
     (ev.Recovered(), "recovers: it sends and receives again"),
@@ -44,7 +44,7 @@ EVENTS = (
         ev.WrittenOff(("L1",), "L1 is gone for good"),
         "changes which leaders are written off: L1 is gone for good",
     ),
-    (ev.Skipped(1), "lacks events here: 1"),
+    (ev.Skipped(1), "is missing 1 event here"),
     (ev.Violation("agreement", (1, 2)), "finds an invariant violated: agreement"),
 )
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine import ClusterView, Entry, Event
+from paxos_engine import ClusterView, Entry, Event, ProposalNumber
 from paxos_engine.roles import events as ev
 from paxos_tui.console.widgets.lines import whole
 from paxos_tui.console.widgets.state_pane import progress
@@ -94,3 +94,20 @@ def test_the_status_line_has_whole_sentences_and_first_leaves_out_what_stands_ab
     assert whole([], [primary], others, 60) == others
     assert whole([], [primary], others, 45) == [waits, hint]
     assert whole([], [primary], others, 10) == [waits], "which is then cut"
+
+
+@pytest.mark.parametrize("event", [ev.Failed(), ev.Paused(), ev.Crashed("power cut", "")])
+def test_a_node_that_is_down_has_no_heart(event: Event) -> None:
+    beats = [(0.0, name, ev.HeartbeatHeard(ProposalNumber(1, 1), "L1")) for name in ("A1", "A2")]
+    view = view_of((0.0, "cluster", HEADER), *beats, (0.0, "A1", event))
+    line = heads(view, lay_out(["A1", "A2"], 120))[2]
+    assert text_of(line).split() == ["beat", "-", "♥"]
+
+
+def test_no_spare_acceptor_is_claimed_while_links_are_cut() -> None:
+    events = [(0.0, "cluster", HEADER), (0.0, "L2", ev.Failed())]
+    assert "1 more acceptor may fail." in said(view_of(*events))
+    cuts = ev.FaultsChanged({"cuts": [["L1", "A1"], ["L1", "A2"]]}, "cut")
+    view = view_of(*events, (0.0, "network", cuts))
+    assert "may fail" not in said(view)
+    assert [*unusual(view)] == ["2 LINKS CUT"]

@@ -27,9 +27,8 @@ def test_a_vote_below_a_promise_is_told_with_the_promise() -> None:
         "An acceptor accepts a proposal only if it has promised no higher number for that"
         " instance, crashes or not.",
         "Here, A1 accepted 1.L1 for #7, although it had promised 2.L2.",
-        "Event 12, 0.012 s: A1 promises 2.L2 for every instance from 1 on; there it has accepted"
-        " nothing",
-        "Event 14, 0.014 s: A1 accepts C1#1 'x' for instance 7 under 1.L1 (its record 3)",
+        "Event 12, 0.012 s: A1 promises 2.L2 for every instance from 1 on, and reports nothing",
+        "Event 14, 0.014 s: A1 accepts C1#1 'x' for instance 7 under 1.L1",
     ]
 
 
@@ -42,11 +41,12 @@ def test_a_value_that_the_promises_forbid_is_told_with_what_they_report() -> Non
     assert judge(history).explanation[2:] == [
         "Here, L2 proposes C1#2 'y' for #1 under 2.L2, although its promises report 1.L1 C1#1 'x'"
         " there.",
-        "Event 17, 0.017 s: A1 sends L2 its promise of 2.L2 for every instance from 1 on (A1.2,"
-        " resting on record 3), which reports 1: 1.L1 C1#1 'x'",
-        "Event 21, 0.021 s: A3 sends L2 its promise of 2.L2 for every instance from 1 on (A3.1,"
-        " resting on record 1), which reports nothing",
-        "Event 23, 0.023 s: L2 proposes C1#2 'y' for instance 1 under 2.L2, on A1.2, A3.1",
+        "Event 17, 0.017 s: A1 sends L2 a promise of 2.L2 for every instance from 1 on, and"
+        " reports C1#1 'x' for #1 under 1.L1",
+        "Event 21, 0.021 s: A3 sends L2 a promise of 2.L2 for every instance from 1 on, and"
+        " reports nothing",
+        "Event 23, 0.023 s: L2 proposes C1#2 'y' for instance 1 under 2.L2, with promises from"
+        " A1 and A3",
     ]
 
 
@@ -86,9 +86,9 @@ def test_a_rule_that_is_none_of_ours_is_told_as_far_as_it_goes() -> None:
 def test_of_a_long_report_only_what_is_asked_about_is_told() -> None:
     reported = tuple(report(i, n(1), cmd("x", i)) for i in range(1, 9))
     event = ev.Promised(n(2), 1, None, reported, 0, 1)
-    assert tell(event).endswith("3: 1.L1 C1#3 'x' and 5 more")
-    assert tell(event, 7).endswith("has accepted 7: 1.L1 C1#7 'x'")
-    assert tell(event, 99).endswith("has accepted nothing for 99")
+    assert tell(event).endswith("C1#3 'x' for #3 under 1.L1 and 5 more")
+    assert tell(event, 7).endswith("reports C1#7 'x' for #7 under 1.L1")
+    assert tell(event, 99).endswith("reports nothing for #99")
 
 
 @settings(max_examples=settings.default.max_examples // 5)  # each has one event of every kind
@@ -121,9 +121,7 @@ def test_messages_are_not_kept_but_for_promises() -> None:
 def test_an_explanation_of_a_violation_in_a_message_shows_that_message() -> None:
     history = History().send("L1", "A1", Heartbeat(n(1), 0), after=3)
     [*_, last] = judge(history).explanation
-    assert last == (
-        "Event 1, 0.001 s: L1 sends A1 heartbeat 1.L1 chosen up to 0 (L1.1, resting on record 3)"
-    )
+    assert last == "Event 1, 0.001 s: L1 sends A1 a heartbeat"
 
 
 def test_a_header_is_no_obstacle_to_an_explanation() -> None:

@@ -49,5 +49,5 @@ class ClientPane(LineTable):
             ("outcome unknown", view.unknown, "fault" if view.unknown else "plain"),
             ("retried", view.retried, "plain"),
             ("duplicates suppressed", view.duplicates_suppressed, "plain"),
-            (f"latency, full {SLOWEST:g} s", None, "chosen"),
+            (f"latency, 0 to {SLOWEST:g} s", None, "chosen"),
         ]

@@ -17,9 +17,9 @@ def outcome_text(gap: GapLine) -> str:
         case "found":
             return f"{value_text(gap.value, 24)}, found under {gap.found_number}"
         case "own":
-            return f"{value_text(gap.value, 24)}, its own, proposed again"
+            return f"{value_text(gap.value, 24)}, proposed again"
         case "catch-up":
-            return f"{value_text(gap.value, 24)}, from a peer"
+            return f"{value_text(gap.value, 24)}, from another leader"
         case "learned":
             return f"{value_text(gap.value, 24)}, learned"
         case other:

@@ -47,7 +47,9 @@ class HeartbeatPane(LineTable):
         failed = node.status != "up"
         name = f"{SIGNS.leads if node.leads else ' '} {node.name}"
         since = "never" if node.heartbeat_at is None else f"{self._age(node):.1f} s"
-        heard = "sends" if node.heartbeat_from == node.name else node.heartbeat_from
+        heard = node.heartbeat_from
+        if heard in ("", node.name):
+            heard = "(primary)" if node.leads else "nobody"
         parts = [
             column(name, 5, "primary" if node.leads else "strong"),
             column(node.standing.upper() if failed else heard, 11, "plain"),

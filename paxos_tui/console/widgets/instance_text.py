@@ -135,7 +135,9 @@ class InstanceText(Quoting, Painter, Static):
 
     def _value(self, text: Text, value: Value, count: int, facts: Facts) -> None:
         chosen, name = count <= facts.chosen, f" {count}" if len(facts.values) > 1 else ""
-        standing = "chosen" if chosen else "highest vote" if count == 1 else "not chosen"
+        has_votes = any(not h.is_leader and h.cell.value == value for h in facts.holders)
+        leads = count == 1 and has_votes
+        standing = "chosen" if chosen else "highest vote" if leads else "not chosen"
         self._head(text, f"value{name}, {standing}", _kind(value))
         for line in lines_of(value, facts.again):
             text.append(f"  {line}\n", self.paint("chosen" if chosen else "accepted"))

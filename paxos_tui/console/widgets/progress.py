@@ -38,7 +38,8 @@ class Progress(Line):
         head = [Part(state, "primary" if playing else "strong"), Part(count)]
         free = width - width_of([*head, Part(foot)])
         bar = _bar(playback.position, playback.count, min(MOST_BAR, free - WORDS))
-        told = brief(f"{entry.node} {sentence(entry.event)}", free - width_of(bar))
+        event = sentence(entry.event, playback.view.messages)
+        told = brief(f"{entry.node} {event}", free - width_of(bar))
         self.say([*head, *bar, Part(foot, "plain"), Part(visible(told), "dim")])
 
 

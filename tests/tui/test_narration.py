@@ -1,0 +1,59 @@
+"""The narration and the event line of each scenario agree with its events."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from paxos_engine import MessageLog
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Accept
+from paxos_tui.telling.sentences import sentence
+from paxos_tui.timeline.story import Story
+from tests.canon import CANON, played
+
+PLAYS = [(name, False) for name in CANON] + [(s.id, True) for s in CANON.values() if s.wrong_rule]
+
+VERBS = {
+    ev.Failed: "fail|is down",
+    ev.Recovered: "recovers",
+    ev.Crashed: "crashes|loses power",
+    ev.Restarted: "restarts",
+    ev.Paused: "is paused",
+    ev.Resumed: "resumes",
+}
+
+
+@pytest.mark.parametrize(("name", "wrong"), PLAYS)
+def test_a_line_mentions_each_failure_and_recovery_that_it_waits_for(
+    name: str, wrong: bool
+) -> None:
+    performance = played(name, wrong)
+    shown = Story(performance).narration.lines
+    for told in performance.narration:
+        line = next(line for line in shown if told.text in line.text)
+        for entry in performance.entries[told.seq + 1 : line.seq + 1]:
+            if verbs := VERBS.get(type(entry.event)):
+                assert re.search(rf"{entry.node}[^.]* ({verbs})", line.text), entry
+
+
+@pytest.mark.parametrize("wrong", [False, True])
+def test_the_first_refusal_of_the_duel_is_narrated_as_a_prepare(wrong: bool) -> None:
+    performance = played("S03", wrong)
+    events = [entry.event for entry in performance.entries]
+    refused = next(event.number for event in events if isinstance(event, ev.Rejected))
+    sent = [event.body for event in events if isinstance(event, ev.Sent)]
+    assert refused not in {body.number for body in sent if isinstance(body, Accept)}
+    line = next(told.text for told in performance.narration if "refuse" in told.text)
+    assert f"a prepare for {refused}" in line
+
+
+def test_the_event_line_names_messages_by_their_kind() -> None:
+    log, lines = MessageLog(), []
+    for entry in played("S05", False).entries:
+        if isinstance(entry.event, ev.Sent):
+            log.sent(entry.seq, entry.t, entry.node, entry.event)
+        lines.append(f"{entry.node} {sentence(entry.event, log)}")
+    assert "A5 has not received a prepare from L3 yet: it is held back" in lines
+    assert not [line for line in lines if re.search(r"[ALC]\d\.\d|0\.L0", line)]
