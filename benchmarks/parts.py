@@ -40,6 +40,7 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
         "paxos_engine/runtime/cluster.py",
         "paxos_engine/runtime/config.py",
         "paxos_engine/runtime/disks.py",
+        "paxos_engine/runtime/failures.py",
         "paxos_engine/runtime/histories.py",
         "paxos_engine/runtime/life.py",
         "paxos_engine/runtime/loop.py",

@@ -34,12 +34,13 @@ from paxos_engine.ladder.words import tell as tell_rung
 from paxos_engine.roles.assembly import RIGHT, Rules
 from paxos_engine.roles.client import check_value
 from paxos_engine.roles.events import Entry, Event, Header, Skipped, Violation
+from paxos_engine.roles.machine import Outcome, StateMachine, StateMachineError
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.runtime.cluster import Cluster
 from paxos_engine.runtime.config import ClusterConfig, ConfigError
+from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
 from paxos_engine.runtime.process import relax_collector
-from paxos_engine.runtime.submissions import OutcomeUnknown
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.jsonform import TraceFormatError
@@ -78,6 +79,7 @@ __all__ = [
     "ChosenCommand",
     "Cluster",
     "ClusterConfig",
+    "ClusterFailed",
     "ClusterView",
     "Command",
     "ConfigError",
@@ -101,6 +103,7 @@ __all__ = [
     "NoOp",
     "NodeView",
     "NotDecided",
+    "Outcome",
     "OutcomeUnknown",
     "Past",
     "Piece",
@@ -116,6 +119,8 @@ __all__ = [
     "SafetyChecker",
     "Seldom",
     "Skipped",
+    "StateMachine",
+    "StateMachineError",
     "StateReached",
     "StorageError",
     "Subscription",

@@ -87,6 +87,7 @@ class Node:
         self._in_turn = False
         self.standing: Status = "up"
         self.defect = ""  # why it is broken
+        self.error: BaseException | None = None  # the exception behind `defect`
         self.disk = disk
         self.lives = 1  # how often its role was made
         self.role = make()
@@ -132,7 +133,7 @@ class Node:
             else:
                 self._lose(envelopes)
         except DiskFailure as error:
-            failure = str(error)
+            failure, self.error = str(error), error
         finally:
             self._in_turn = False
             self._write_turn(now, failure)
@@ -204,6 +205,7 @@ class Node:
                 self.disk.wipe()
             except StorageError as error:
                 self._note(Order(kind, failure=str(error)))
+                self.error = error
                 self._break(f"disk: {error}")
                 return
         elif kind == "power cut":
@@ -252,7 +254,7 @@ class Node:
             held = disk.records()
             role.restore(held, disk.mark)
         except StorageError as error:
-            failure = str(error)
+            failure, self.error = str(error), error
         self._note(Order("restore", note, is_first, mark, held, (), answers, failure))
         if failure:
             self._break(f"disk: {failure}")

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable, Sequence
 from typing import Protocol
 
 from paxos_engine.roles.events import Entry, Violation
+from paxos_engine.roles.machine import error_text
 from paxos_engine.trace.hub import TraceReader
+from paxos_engine.trace.poller import Poller
 
 POLL_SECONDS = 0.1
 
@@ -66,9 +67,8 @@ class SafetyWatch:
         self.pass_on: Callable[[Sequence[Entry]], object] = len  # gets what was looked at
         self.rest: Callable[[], object] = bool  # called now and then, to let others go first
         self._told = False
-        self._failed = ""  # why nothing is looked at any more
-        self._stopping = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="paxos-watch", daemon=True)
+        self.error = ""  # why nothing is looked at any more
+        self._poller = Poller("paxos-watch", POLL_SECONDS, self._look, self._on_failure)
 
     @property
     def agreed(self) -> int:
@@ -78,7 +78,7 @@ class SafetyWatch:
     @property
     def unchecked(self) -> str:
         """Why "safe" cannot be said; empty while everything was seen."""
-        return self._failed or self._checker.unchecked
+        return self.error or self._checker.unchecked
 
     @property
     def events(self) -> int:
@@ -97,19 +97,15 @@ class SafetyWatch:
 
     def start(self) -> None:
         """Begin to watch."""
-        self._thread.start()
+        self._poller.start()
 
     def stop(self) -> None:
         """Look at what is left and end; a second time is harmless."""
-        self._stopping.set()
-        if self._thread.ident is not None:
-            self._thread.join()
+        self._poller.stop()
         self._reader.close()
 
-    def _run(self) -> None:
-        while not self._stopping.wait(POLL_SECONDS):
-            self._look()
-        self._look()
+    def _on_failure(self, error: Exception) -> None:
+        self.error = f"the checker stopped: {error_text(error)}"
 
     def _look(self) -> None:
         while entries := self._reader.drain(CHUNK):
@@ -125,7 +121,7 @@ class SafetyWatch:
 
         Entries are drained all the same: what nobody looks at must not hold commands back.
         """
-        if self._failed:
+        if self.error:
             return
         try:
             for at in range(0, len(entries), FEW):
@@ -133,4 +129,4 @@ class SafetyWatch:
                 for entry in entries[at : at + FEW]:
                     self._checker.observe(entry)
         except Exception as error:
-            self._failed = f"the checker stopped: {type(error).__name__}: {error}"
+            self._poller.fail(error)

@@ -255,7 +255,8 @@ class Learner:
             case ChosenRecord(instance, number, value):
                 self.log.learn(instance, number, value)
             case SnapshotRecord(snapshot):
-                self.log.install(snapshot)
+                if not self.log.install(snapshot) and self.log.restore_error is not None:
+                    raise self.log.restore_error  # the commands that it covers may be gone
                 self.log.snapshot = snapshot
             case CompactedRecord(up_to):
                 self.log.compact(up_to)

@@ -9,13 +9,21 @@ from __future__ import annotations
 
 import base64
 import json
+import reprlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from hashlib import blake2b, sha256
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.events import Applied
-from paxos_engine.roles.machine import KeyValueStore, StateMachine
+from paxos_engine.roles.machine import (
+    KeyValueStore,
+    Outcome,
+    StateMachine,
+    StateMachineError,
+    as_outcome,
+    error_text,
+)
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.sessions import EXPIRED, Session, Sessions
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
@@ -93,6 +101,7 @@ class ReplicatedLog:
         self.chosen_up_to = 0  # the last instance of the prefix without holes
         self.applied_up_to = 0
         self.snapshot: Snapshot | None = None
+        self.restore_error: StateMachineError | None = None  # why `install` last failed
         self._beyond: dict[int, Chosen] = {}
         self._highest = 0
         self._sessions = Sessions()
@@ -186,10 +195,11 @@ class ReplicatedLog:
         """Return, and remember, the state as it is after the last applied instance."""
         before = self.snapshot.applied if self.snapshot else 0
         assert self.applied_up_to >= before, "a later snapshot covers no less"
-        body = {
-            "machine": base64.b64encode(self.machine.snapshot()).decode(),
-            "sessions": self._sessions.to_plain(),
-        }
+        try:
+            machine = base64.b64encode(self.machine.snapshot()).decode()
+        except Exception as error:
+            raise _machine_error("snapshot()", self.applied_up_to, error) from error
+        body = {"machine": machine, "sessions": self._sessions.to_plain()}
         self.snapshot = Snapshot(self.applied_up_to, self.state, json.dumps(body).encode())
         return self.snapshot
 
@@ -197,7 +207,7 @@ class ReplicatedLog:
         """Take a snapshot's state in place of ours; return False if ours is as far.
 
         Rows that it covers are dropped: nobody has seen here which of them had an effect. One that
-        cannot be read, for it came from outside, changes nothing and returns False too.
+        cannot be read leaves the state as it is, sets `restore_error` and returns False too.
         """
         if snapshot.applied <= self.applied_up_to:
             return False
@@ -205,7 +215,8 @@ class ReplicatedLog:
         try:
             machine.restore(snapshot.machine)
             sessions = snapshot.sessions
-        except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
+        except Exception as error:
+            self.restore_error = _machine_error("restore()", snapshot.applied, error)
             return False
         self.machine, self._sessions = machine, sessions
         self._digest = bytes.fromhex(snapshot.state)
@@ -264,7 +275,7 @@ class ReplicatedLog:
             # Chosen a second time, after a retry: applying it again would run it twice.
             first, result = session.replies.get(command.sequence, (0, ""))
             return self._without_effect(at, command, result, first, more)
-        result, changed = self.machine.apply(command.value)
+        result, changed = self._run_machine(instance, command.value)
         result = clipped(result)
         session.replies[command.sequence] = (instance, result)
         state = self._chain(
@@ -272,6 +283,15 @@ class ReplicatedLog:
             f" {_hashed(command.value)!r}, {_hashed(result)!r})"
         )
         return Applied(instance, command, result, state, None, changed, False, more)
+
+    def _run_machine(self, instance: int, value: str | bytes) -> Outcome:
+        machine = self.machine
+        try:
+            if type(machine) is KeyValueStore:  # its outcomes need no conversion
+                return machine.apply(value)
+            return as_outcome(machine.apply(value))
+        except Exception as error:
+            raise _machine_error(f"apply({reprlib.repr(value)})", instance, error) from error
 
     def is_done(self, command: Command, session: Session) -> bool:
         """Say whether a command had its effect already, and must not have it again."""
@@ -296,6 +316,12 @@ class ReplicatedLog:
         hashed.update(self._digest + did.encode("utf-8", "surrogatepass"))
         self._digest = hashed.digest()
         return self._digest.hex()
+
+
+def _machine_error(call: str, instance: int, cause: Exception) -> StateMachineError:
+    error = StateMachineError(f"{call} failed at instance {instance}: {error_text(cause)}")
+    error.__cause__ = cause
+    return error
 
 
 def clipped(result: str) -> str:

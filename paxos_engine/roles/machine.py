@@ -9,7 +9,10 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Final, NamedTuple, Protocol
+import reprlib
+import traceback
+from collections.abc import Mapping
+from typing import Any, Final, NamedTuple, Protocol
 
 
 class Outcome(NamedTuple):
@@ -27,8 +30,8 @@ class Outcome(NamedTuple):
 class StateMachine(Protocol):
     """What the history is applied to."""
 
-    def apply(self, value: str | bytes) -> Outcome:
-        """Apply one command and return its outcome; never raises, whatever the value is."""
+    def apply(self, value: str | bytes) -> Outcome | str:
+        """Apply one command and return its result. An exception stops the leader for good."""
 
     def snapshot(self) -> bytes:
         """Return the whole state; equal states give equal bytes."""
@@ -39,6 +42,35 @@ class StateMachine(Protocol):
         Raises:
             ValueError: it is no such state.
         """
+
+
+class StateMachineError(RuntimeError):
+    """A method of the state machine raised `__cause__`, or returned the wrong type."""
+
+
+def error_text(error: BaseException) -> str:
+    """Return an exception's type and message as one line of limited length."""
+    if isinstance(error, StateMachineError):
+        return str(error)
+    # Unlike str(), this survives an exception whose __str__ raises.
+    text = " ".join("".join(traceback.format_exception_only(error)).split())
+    return text if len(text) <= 500 else f"{text[:500]}..."
+
+
+def as_outcome(returned: Any) -> Outcome:
+    """Return the return value of `apply` as an `Outcome` that can be sent and recorded.
+
+    Raises:
+        TypeError: the result is not text.
+    """
+    match returned:
+        case str():
+            return Outcome(str.__str__(returned))  # the text of a subclass, such as an enum
+        case (str() as result, changed):
+            pairs = changed.items() if isinstance(changed, Mapping) else changed or ()
+            texts = [(str(key), None if new is None else str(new)) for key, new in pairs]
+            return Outcome(str.__str__(result), tuple(texts))
+    raise TypeError(f"return a str or an Outcome with a str, not {reprlib.repr(returned)}")
 
 
 WHOLE_NUMBER: Final = re.compile(r"-?[0-9]{1,18}", re.ASCII)

@@ -27,7 +27,7 @@ LOOKED_AT: Final = 16
 
 _CONSTANT: Final = (
     *(int, float, str, bytes, NoneType, frozenset, Enum, type, FunctionType, BuiltinFunctionType),
-    *(ProposalNumber, Chosen),
+    *(ProposalNumber, Chosen, BaseException),
 )
 
 

@@ -25,6 +25,7 @@ from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
+from paxos_engine.runtime.failures import Failures, OutcomeUnknown
 from paxos_engine.runtime.histories import Histories
 from paxos_engine.runtime.life import Life
 from paxos_engine.runtime.loop import loops_for
@@ -33,7 +34,7 @@ from paxos_engine.runtime.network import Network
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.observers import Observers
 from paxos_engine.runtime.openfiles import allow_open_files, files_of
-from paxos_engine.runtime.submissions import CLIENT, OutcomeUnknown, Submissions
+from paxos_engine.runtime.submissions import CLIENT, Submissions
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
 from paxos_engine.runtime.turns import TurnOrder
 from paxos_engine.runtime.way import RightOfWay
@@ -72,6 +73,8 @@ class Cluster:
         self.acceptors = list(shape.acceptor_names)
         self.nodes = [*self.leaders, *self.acceptors]
         self.quorums = shape.quorums
+        self._failures = Failures(shape, self._fail_waiters)
+        trace_clock = self._failures.guard_clock(self._clock)
         self.faults = FaultPlan(self.config.seed)
         self.faults.set_profile(self.config.profile)
         allow_open_files(files_of(self.config))
@@ -84,7 +87,7 @@ class Cluster:
             self._disks = Disks(self.config, shape)
             undo.callback(self._disks.close)
             # Last: a recording of before is replaced only by a cluster that can start.
-            self._observers = Observers(self.config, self.ports, self.faults.to_dict(), self._clock)
+            self._observers = Observers(self.config, self.ports, self.faults.to_dict(), trace_clock)
             undo.callback(self._observers.stop)
             self.trace = self._observers.trace
             self._votes = Decisions(self.quorums.phase2, self.trace.publish)
@@ -127,6 +130,7 @@ class Cluster:
 
         Raises:
             RuntimeError: it was stopped before, or this process is a fork of the one that made it.
+            StateMachineError: the machine failed on the stored snapshot or on a stored command.
         """
         self._life.start()
         return self
@@ -134,8 +138,9 @@ class Cluster:
     def stop(self) -> None:
         """Stop all threads, close all sockets and complete the recording. Again does nothing.
 
-        Unanswered commands end with `OutcomeUnknown`. In a callback this returns at once, and the
-        cluster stops after the callback; elsewhere it returns once everything has stopped.
+        Unanswered commands end with `OutcomeUnknown`, and subscribers get their remaining commands.
+        In a callback this returns at once, and the cluster stops after the callback; elsewhere it
+        returns once everything has stopped. After Ctrl-C, stopping continues in the background.
         """
         self._life.stop()
 
@@ -175,7 +180,7 @@ class Cluster:
         """Submit a value as `submit` does, and call `told` once, with its outcome.
 
         This costs less than a future. `told` may do the same as a callback of a future, and what it
-        raises is logged. When the cluster stops, the thread that stops it calls `told` for what is
+        raises is logged. When the cluster stops, a background thread calls `told` for what is
         unanswered; afterwards `told` is called before this returns.
 
         Raises:
@@ -354,7 +359,18 @@ class Cluster:
     def recording_error(self) -> str:
         """Why the recording is incomplete, in one line; empty if it is not, or there is none."""
         recorder = self._observers.recorder
-        return recorder.error if recorder is not None else ""
+        if recorder is None:
+            return ""
+        return recorder.error or (self._memory.error if self._memory is not None else "")
+
+    @property
+    def failures(self) -> tuple[str, ...]:
+        """The exceptions that stopped a part of the cluster, one line each; normally empty.
+
+        Failed disks count only once too few nodes are left; see `why_down` and `recording_error`.
+        """
+        threads = self._observers.watch.error, self._memory.error if self._memory else ""
+        return (*self._failures.messages, *filter(None, threads))
 
     @property
     def counters(self) -> dict[str, dict[str, int]]:
@@ -396,22 +412,53 @@ class Cluster:
         self._observers.start()
         if self._memory is not None:
             self._memory.start()
-        for loop in self._loops:
-            loop.start()
+        try:
+            for loop in self._loops:
+                loop.start()
+        except Exception as error:
+            self._failures.report("the cluster could not start", error)
+            raise
 
     def _end(self) -> None:
-        for loop in self._loops:
-            loop.stop()
-        for loop in self._loops:
-            loop.join()
-        self._disks.close()
-        self._histories.close()
-        if self._memory is not None:
-            self._memory.stop()  # first: the recording gets the rest of it
-        self._observers.stop()
-        if self._memory is not None:
-            self._memory.end()
-        self._submissions.end()
+        steps: list[Callable[[], None]] = [loop.stop for loop in self._loops]
+        steps += [*(loop.join for loop in self._loops), self._disks.close]
+        if self._memory is None:
+            steps += [self._observers.stop]
+        else:  # the recording needs the last inputs, and the past needs the last events
+            steps += [self._memory.stop, self._observers.stop, self._memory.end]
+        # Subscribers come last: they may be slow, or wait for the answer to a command.
+        for step in (*steps, self._end_submissions, self._histories.close):
+            try:
+                step()
+            except Exception as error:
+                self._failures.report("the cluster did not stop cleanly", error)
+
+    def _end_submissions(self) -> None:
+        make_error: Callable[[], OutcomeUnknown] | None = self._failures.fatal
+        if make_error is None and self.failures:
+            make_error = partial(OutcomeUnknown, f"the cluster has stopped ({self.failures[0]})")
+        self._submissions.end(make_error)
+
+    def _fail_waiters(self) -> None:
+        """End all commands and subscriptions, because too few nodes are left to answer."""
+        assert self._failures.fatal is not None
+        self._histories.fail(self._failures.fatal)
+        client = self._running[CLIENT]
+        if client.status == "broken":
+            self._end_submissions()
+        else:
+            client.post(self._abandon_commands)
+
+    def _abandon_commands(self, now: float) -> Effects:
+        self._end_submissions()
+        return self._give_up(now)
+
+    def _after_leader_turn(self, name: str) -> None:
+        self._histories.notify()
+        log = self._log(name)
+        if log.restore_error is not None:
+            self._failures.report(f"{name} refused a snapshot from a peer", log.restore_error)
+            log.restore_error = None
 
     def _node(self, name: str) -> RunningNode:
         if name not in self.nodes:
@@ -443,19 +490,22 @@ class Cluster:
             running.post(partial(running.node.call, call))
 
     def _new_node(self, name: str) -> RunningNode:
-        return RunningNode(
+        after_turn = partial(self._after_leader_turn, name)
+        running = RunningNode(
             self._factory(name),
             self._disks[name],
             self._pumps[name],
             self._publisher(name),
             self._clock,
             admits=self._admits if name == CLIENT else lambda: True,
-            after_turn=self._histories.notify if name in self.leaders else lambda: None,
+            after_turn=after_turn if name in self.leaders else lambda: None,
             sync_after=lambda: self.faults.disk_delay_of(name),
             note=self._disks.note(name),
             allow_empty=self.config.allow_empty_disk,
             tells_messages=self._observers.tells_messages,
         )
+        running.on_break = self._failures.node_broke
+        return running
 
     def _factory(self, name: str) -> Callable[[], Role]:
         """Return what makes a node's role: at the start, and again after each crash."""

@@ -1,5 +1,7 @@
 """The histories that the leaders of a running cluster know, and everybody who follows them."""
 
+# ruff: noqa: SLF001 - `Subscription` is public, but only this module may finish one
+
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
@@ -8,6 +10,7 @@ from paxos_engine.roles.effects import Role
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
+from paxos_engine.runtime.failures import ClusterFailed
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
 
 
@@ -24,6 +27,7 @@ class Histories:
         self._role_of = role_of
         self._subscriptions: list[Subscription] = []
         self._closed = False
+        self._make_error: Callable[[], ClusterFailed] | None = None
 
     def log(self, leader: str) -> ReplicatedLog:
         """Return the log of a leader. KeyError if there is none of that name."""
@@ -47,9 +51,11 @@ class Histories:
     ) -> Subscription:
         """Let somebody follow the longest history; see `Subscription`."""
         subscription = Subscription(self._logs, from_instance, callback)
-        self._subscriptions = [*self._subscriptions, subscription]
+        self._subscriptions.append(subscription)
         if self._closed:
             subscription.close()
+        elif self._make_error is not None:
+            subscription._finish(self._make_error)
         return subscription
 
     @property
@@ -62,11 +68,19 @@ class Histories:
         for subscription in self._subscriptions:
             subscription.notify()
 
+    def fail(self, make_error: Callable[[], ClusterFailed]) -> None:
+        """Make every subscription, later ones too, raise after its last command."""
+        self._make_error = make_error
+        for subscription in self._subscriptions:
+            subscription._finish(make_error)
+
     def close(self) -> None:
-        """End every subscription, also those that are still to come."""
+        """End every subscription after its last command, and wait for the callbacks."""
         self._closed = True
         for subscription in self._subscriptions:
-            subscription.close()
+            subscription._finish(self._make_error)
+        for subscription in self._subscriptions:
+            subscription._join()
 
     def _logs(self) -> list[ReplicatedLog]:
         return [self.log(name) for name in self._leaders]

@@ -3,12 +3,20 @@
 from __future__ import annotations
 
 import atexit
+import logging
 import os
+import sys
 import threading
 from collections.abc import Callable, Sequence
+from typing import Final
 
 from paxos_engine.runtime.histories import Histories
 from paxos_engine.runtime.loop import NodeLoop
+
+SLOW_STOP_SECONDS: Final = 10.0
+"""How long `stop` waits before it logs a warning."""
+
+_log = logging.getLogger(__name__)
 
 
 class Life:
@@ -16,7 +24,7 @@ class Life:
 
     Args:
         begin: starts everything.
-        end: stops everything, and waits for all threads; also where nothing was started.
+        end: stops everything, and waits for all threads; also without a start. Must not raise.
         loops: have the threads on which answers are told.
         histories: has those on which subscribers are.
     """
@@ -35,7 +43,9 @@ class Life:
         self._process = os.getpid()
         self._changing = threading.RLock()
         self._started = False
-        self._stopped = False
+        self._stopping = False
+        self._stopped = threading.Event()
+        self._owner: int | None = None  # the thread that is running `begin` or `end`
 
     def start(self) -> None:
         """Start everything, unless that was done.
@@ -44,33 +54,68 @@ class Life:
             RuntimeError: it was stopped, or this process is a fork of the one that made it.
         """
         self.refuse_fork()
+        self._refuse_restart()  # without the lock, which is held while `end` waits for callbacks
         with self._changing:
-            if self._stopped:
-                raise RuntimeError("a stopped cluster cannot be started again: make a new one")
+            self._refuse_restart()
             if self._started:
                 return
             self._started = True
             atexit.register(self.stop)
+            self._owner = threading.get_ident()
             try:
                 self._begin()
             except BaseException:
-                self.stop()
+                self._shut_down()
                 raise
+            finally:
+                self._owner = None
 
     def stop(self) -> None:
-        """Stop everything, and return once it has stopped; in a callback, at once."""
+        """Stop everything, and return once it has stopped; in a callback, at once.
+
+        Another thread does the work, so Ctrl-C interrupts only the waiting.
+        """
         if os.getpid() != self._process:
             return  # files and sockets are those of the process that made it
-        if self._histories.is_subscriber or any(loop.is_current for loop in self._loops):
-            # Stopping waits for this very thread. A thread cannot start once the interpreter ends.
-            if not self._stopped:
-                threading.Thread(target=self.stop, name="paxos-stop").start()
+        in_callback = (
+            self._owner == threading.get_ident()
+            or self._histories.is_subscriber
+            or any(loop.is_current for loop in self._loops)
+        )
+        if self._stopped.is_set() or (self._stopping and (in_callback or sys.is_finalizing())):
             return
+        if not self._started:
+            self._shut_down()
+            return
+        thread = threading.Thread(target=self._shut_down, name="paxos-stop", daemon=True)
+        try:
+            thread.start()
+        except RuntimeError:  # the interpreter is exiting, or out of threads
+            if in_callback:
+                raise
+            self._shut_down()
+            return
+        if in_callback:
+            return  # stopping waits for this very thread
+        if not self._stopped.wait(SLOW_STOP_SECONDS):
+            _log.warning("stop() is still waiting for a callback, a state machine or a disk")
+        thread.join()
+
+    def _shut_down(self) -> None:
         with self._changing:
-            if not self._stopped:
-                self._stopped = True
-                atexit.unregister(self.stop)
+            if self._stopped.is_set():
+                return
+            self._stopping, self._owner = True, threading.get_ident()
+            try:
                 self._end()
+            finally:
+                self._owner = None
+            atexit.unregister(self.stop)
+            self._stopped.set()
+
+    def _refuse_restart(self) -> None:
+        if self._stopping:
+            raise RuntimeError("a stopped cluster cannot be started again: make a new one")
 
     def refuse_fork(self) -> None:
         """Raise RuntimeError in a forked process, which has none of the cluster's threads."""

@@ -143,6 +143,13 @@ class NodeLoop:
     # --- the thread ----------------------------------------------------------------------
 
     def _run(self) -> None:
+        try:
+            self._serve()
+        except BaseException as error:
+            for node in self._nodes:
+                node.break_down(error)
+
+    def _serve(self) -> None:
         due: dict[RunningNode, float | None] = dict.fromkeys(self._nodes, 0.0)
         with selectors.DefaultSelector() as selector:
             selector.register(self._wake_in, selectors.EVENT_READ, None)

@@ -5,7 +5,7 @@ A thread of its own writes them. Nodes never wait for it: if it falls behind, th
 
 from __future__ import annotations
 
-import threading
+import logging
 from collections import deque
 from collections.abc import Sequence
 from typing import Final
@@ -19,11 +19,12 @@ from paxos_engine.journal.setting import Setting
 from paxos_engine.journal.squeeze import squeeze
 from paxos_engine.roles.assembly import Shape
 from paxos_engine.roles.events import Entry, TurnsTaken
-from paxos_engine.roles.machine import KeyValueStore
+from paxos_engine.roles.machine import KeyValueStore, error_text
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.trace.hub import Trace
 from paxos_engine.trace.level import TraceLevel
+from paxos_engine.trace.poller import Poller
 from paxos_engine.wire.pump import MessagePump
 
 POLL_SECONDS: Final = 0.1
@@ -31,6 +32,8 @@ POLL_SECONDS: Final = 0.1
 RARELY: Final = 100
 """A node spends one part in this many of its time on copies of itself, at the most. The closer they
 are, the sooner a moment is there again: it is played from the copy before it."""
+
+_log = logging.getLogger(__name__)
 
 
 class Memory:
@@ -46,6 +49,7 @@ class Memory:
 
     def __init__(self, setting: Setting, trace: Trace, past_bytes: int, *, records: bool) -> None:
         self.past = Past(setting, past_bytes) if past_bytes else None
+        self.error = ""  # why nothing more is written
         self._setting = setting
         self._places = {name: at for at, name in enumerate(setting.nodes)}
         self._copies = [Seldom(RARELY) for _ in setting.nodes]
@@ -55,8 +59,7 @@ class Memory:
         self._records = records
         self._has_told = False
         self._scribe = Scribe(setting.nodes)
-        self._stopping = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="paxos-memory", daemon=True)
+        self._poller = Poller("paxos-memory", POLL_SECONDS, self._write, self._on_failure)
 
     def follow(self, running: RunningNode, pump: MessagePump) -> None:
         """Remember what goes into a node from now on; before its first turn."""
@@ -72,44 +75,51 @@ class Memory:
 
     def start(self) -> None:
         """Begin to write."""
-        self._thread.start()
+        self._poller.start()
 
     def stop(self) -> None:
         """Write what went into the nodes, once they have stopped; harmless without a start."""
-        self._stopping.set()
-        if self._thread.ident is not None:
-            self._thread.join()
+        self._poller.stop()
 
     def end(self) -> None:
         """Write what was said last, once that was looked at."""
-        self._write()
+        self._poller.poll()
 
     def _after_turn(self, running: RunningNode) -> None:
         """Take a copy of a node, if it is time for one; called by its own thread."""
         at = self._places[running.node.name]
         stands_still = running.node.standing == "paused"  # it has no turn in which to be copied
-        if not (self._scribe.wants(at) or stands_still):
+        if self.error or not (self._scribe.wants(at) or stands_still):
             return
         copies = self._copies[at]
         if copies.may or stands_still:
             copies.begin()
-            node = PlayedNode.like(running.node, self._setting, *running.outside)
+            try:
+                node = PlayedNode.like(running.node, self._setting, *running.outside)
+            except Exception as error:  # the node itself is fine
+                self._poller.fail(error)
+                return
             self._scribe.keep(at, Moment(self._trace.next_seq, node))
             copies.end()
 
-    def _run(self) -> None:
-        while not self._stopping.wait(POLL_SECONDS):
-            self._write()
-        self._write()
+    def _on_failure(self, error: Exception) -> None:
+        self.error = f"the inputs of the nodes are no longer recorded: {error_text(error)}"
+        if self.past is not None:
+            self.past.error = self.error
 
     def _write(self) -> None:
         said = [self._said.popleft() for _ in range(len(self._said))]
         entries = said[0] if len(said) == 1 else [entry for part in said for entry in part]
         written = self._scribe.drain()
+        if self.error:
+            return
         if self._records and written:
             self._tell(written)
         if self.past is not None and (entries or written):
+            known_error = self.past.error
             self.past.take(written, entries)
+            if self.past.error and not known_error:
+                _log.warning("the past is incomplete: %s", self.past.error)
             if self.past.newest >= self._due:
                 self._due = self.past.newest + SPACING
                 self._scribe.want_moments()

@@ -15,6 +15,7 @@ from typing import Final, Protocol
 from paxos_engine.cycle import Publish
 from paxos_engine.node import Action, Node, Status
 from paxos_engine.roles.effects import Outgoing, Role
+from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk
 
@@ -104,6 +105,8 @@ class RunningNode:
         self.after_each: Callable[[RunningNode], None] | None = None  # called after each turn
         self.posted = False  # something was posted since the last turn took its actions
         self.on_post: Callable[[], None] = lambda: None  # wakes the loop
+        self.on_break: Callable[[Node], None] = lambda node: None  # called once
+        self._break_reported = False
         self.rest: Callable[[], object] = bool  # called between messages, to let others go first
 
     @property
@@ -168,6 +171,7 @@ class RunningNode:
             self.node.restore(self._note, is_first=True)
             if not self._orders:  # else it was failed before the start, and is about to obey
                 self.status = self.node.standing
+            self._report_break()
 
     def fileno(self) -> int:
         """Return its socket's descriptor, for a selector."""
@@ -184,15 +188,21 @@ class RunningNode:
         return self.node.standing != "paused"
 
     def turn(self) -> None:
-        """Take and handle what is there; a defect of ours breaks this node only, and is said."""
+        """Handle what has arrived. An exception breaks only this node."""
         # Cleared first: what is posted from now on is seen by this turn, or asks for another one.
         self.posted = False
         try:
             self._turn()
-        except Exception as error:
-            self.node.break_down(f"{type(error).__name__}: {error}")
-        if self.node.standing == "broken":
-            self.status = "broken"
+        except BaseException as error:  # sys.exit() in user code would end only this thread
+            self.break_down(error)
+        self._report_break()
+
+    def break_down(self, error: BaseException) -> None:
+        """Stop the node for good because of `error`. A broken node keeps its first reason."""
+        if self.node.standing != "broken":
+            self.node.error = error
+            self.node.break_down(error_text(error))
+        self._report_break()
 
     def next_turn(self, now: float) -> float | None:
         """Say when the next turn is due if nothing comes before; None if never."""
@@ -211,6 +221,13 @@ class RunningNode:
         self.disk.close()
 
     # --- inside --------------------------------------------------------------------------
+
+    def _report_break(self) -> None:
+        if self.node.standing == "broken":
+            self.status = "broken"
+            if not self._break_reported:
+                self._break_reported = True
+                self.on_break(self.node)
 
     def _turn(self) -> None:
         while self._orders:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import threading
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from concurrent.futures import Future, InvalidStateError
 from functools import partial
 from typing import Final, TypeAlias
@@ -19,16 +19,13 @@ from paxos_engine.roles.client import check_value
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
+from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.node import TAKE_AT_MOST
 
 CLIENT: Final = "C1"
 """The client of a running cluster."""
 
 _log = logging.getLogger(__name__)
-
-
-class OutcomeUnknown(Exception):
-    """A command has no answer. It may or may not be chosen, so it cannot be called failed."""
 
 
 Told: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
@@ -52,7 +49,7 @@ class Submissions:
         self._asked: deque[tuple[str | bytes, Told]] = deque()  # the client has yet to see
         self._waiting: dict[int, Told] = {}  # by the sequence of the command
         self._lock = threading.Lock()
-        self._ended = False
+        self._refusal: Callable[[], OutcomeUnknown] | None = None  # set by `end`
 
     @property
     def unanswered(self) -> int:
@@ -74,12 +71,12 @@ class Submissions:
         """
         check_value(value)
         with self._lock:
-            ended = self._ended
-            if not ended:
+            refusal = self._refusal
+            if refusal is None:
                 self._asked.append((value, told))
             is_first = len(self._asked) == 1
-        if ended:
-            _tell(told, OutcomeUnknown("the cluster has stopped"))
+        if refusal is not None:
+            _tell(told, refusal())
         elif is_first:
             self._wake()
 
@@ -116,7 +113,8 @@ class Submissions:
 
         Only the client's own loop may call this, and has the client give up the rest.
         """
-        _give_up(self._not_asked(), "given up before it was asked for")
+        for told in self._not_asked():
+            _tell(told, OutcomeUnknown("given up before it was asked for"))
 
     def answered(self, event: Answered) -> None:
         """Give a command its one outcome."""
@@ -128,13 +126,17 @@ class Submissions:
         else:
             _tell(told, OutcomeUnknown(f"outcome unknown: {event.result}"))
 
-    def end(self) -> None:
-        """Take no more, and give up the rest; once the client's loop has ended."""
+    def end(self, make_error: Callable[[], OutcomeUnknown] | None = None) -> None:
+        """End all unanswered and all later commands; `make_error` replaces the usual exception.
+
+        Call this on the client's loop, or once the client takes no more turns.
+        """
         with self._lock:
-            self._ended = True
-        waiting, self._waiting = self._waiting, {}  # so that nobody is told twice
-        why = "the cluster stopped before the answer"
-        _give_up([*waiting.values(), *self._not_asked()], why)
+            self._refusal = make_error or partial(OutcomeUnknown, "the cluster has stopped")
+            waiting, self._waiting = self._waiting, {}  # so that nobody is told twice
+        make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
+        for told in [*waiting.values(), *self._not_asked()]:
+            _tell(told, make_error())
 
     def _not_asked(self) -> list[Told]:
         """Return who waits for what the client has yet to see, which it then never will."""
@@ -144,17 +146,15 @@ class Submissions:
         return waiting
 
 
-def _give_up(waiting: Iterable[Told], why: str) -> None:
-    for told in waiting:
-        _tell(told, OutcomeUnknown(why))
-
-
 def _tell(told: Told, outcome: Reply | OutcomeUnknown) -> None:
     """Tell an outcome; a caller's defect must not take the client of all others down."""
     try:
         told(outcome)
-    except (Exception, SystemExit):  # sys.exit() would end nothing but this thread
-        _log.exception("who was told the outcome of a command has failed")
+    except BaseException as error:  # sys.exit() would end nothing but this thread
+        on_main_thread = threading.current_thread() is threading.main_thread()
+        if on_main_thread and isinstance(error, KeyboardInterrupt):
+            raise
+        _log.exception("the callback of a command failed")
 
 
 def _settle(future: Future[Reply], outcome: Reply | OutcomeUnknown) -> None:

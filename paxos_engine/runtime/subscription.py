@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
+from paxos_engine.runtime.failures import ClusterFailed
 
 _log = logging.getLogger(__name__)
 
@@ -32,7 +33,8 @@ class Subscription:
     """The chosen commands, in order: it neither blocks the cluster nor skips a command.
 
     Iterate over it, or call `get`. No-ops and duplicates of retried commands are left out. Where
-    the history has been dropped, it returns a `StateReached`, and continues from there.
+    the history has been dropped, it returns a `StateReached`, and continues from there. When the
+    cluster stops, the remaining commands are still delivered.
 
     Args:
         logs: returns the leaders' histories; the longest one is read.
@@ -53,6 +55,9 @@ class Subscription:
         self._next = (from_instance, 0)  # instance, and place among its commands
         self._news = threading.Condition()
         self._closed = False
+        self._finished = False  # the history will not grow any more
+        self._make_error: Callable[[], ClusterFailed] | None = None
+        self._longest = max(logs(), key=_length)
         self._thread: threading.Thread | None = None
         if callback is not None:
             self._thread = threading.Thread(
@@ -61,13 +66,21 @@ class Subscription:
             self._thread.start()
 
     def get(self, timeout: float | None = None) -> ChosenCommand | StateReached | None:
-        """Return the next command; None after `timeout` seconds without one, or once closed."""
+        """Return the next command; None after `timeout` seconds without one, or at the end.
+
+        Raises:
+            ClusterFailed: all commands have been read, and the cluster is too broken to continue.
+        """
         end = None if timeout is None else time.monotonic() + timeout
         with self._news:
             while not self._closed:
                 found = self._advance()
                 if found is not None:
                     return found
+                if self._make_error is not None:
+                    raise self._make_error()
+                if self._finished:
+                    return None
                 # News that are not for us must not begin the time anew.
                 left = None if end is None else end - time.monotonic()
                 if (left is not None and left <= 0) or not self._news.wait(left):
@@ -86,18 +99,34 @@ class Subscription:
     def notify(self) -> None:
         """Look for new commands: a history may have grown."""
         with self._news:
-            self._news.notify_all()
+            if not self._closed:
+                self._follow_longest()
+                self._news.notify_all()
 
     def close(self) -> None:
-        """End the subscription; waiting readers return."""
+        """End the subscription and drop the unread commands; waiting readers return."""
         with self._news:
             self._closed = True
             self._news.notify_all()
+        self._join()
+
+    def _finish(self, make_error: Callable[[], ClusterFailed] | None) -> None:
+        """End after the last command, with an error if one is given; called by `Histories`."""
+        with self._news:
+            self._finished, self._make_error = True, make_error
+            self._news.notify_all()
+
+    def _join(self) -> None:
         if self._thread is not None and not self.is_calling:
             self._thread.join()
 
+    def _follow_longest(self) -> ReplicatedLog:
+        # A crash empties a leader's log. Keeping the old one saves the commands not yet read.
+        self._longest = max(*self._logs(), self._longest, key=_length)
+        return self._longest
+
     def _advance(self) -> ChosenCommand | StateReached | None:
-        log = max(self._logs(), key=lambda log: log.applied_up_to)
+        log = self._follow_longest()
         while self._next[0] <= log.applied_up_to:
             base, rows, silent = log.tail
             instance, place = at = self._next
@@ -112,8 +141,15 @@ class Subscription:
         return None
 
     def _tell(self, callback: Callable[[ChosenCommand | StateReached], None]) -> None:
-        for command in self:
-            try:
-                callback(command)
-            except (Exception, SystemExit):  # sys.exit() would end nothing but this thread
-                _log.exception("a subscriber has failed at instance %s", command.instance)
+        try:
+            for command in self:
+                try:
+                    callback(command)
+                except BaseException:  # sys.exit() would end nothing but this thread
+                    _log.exception("a subscriber has failed at instance %s", command.instance)
+        except Exception:
+            _log.exception("a subscription ended before instance %s", self._next[0])
+
+
+def _length(log: ReplicatedLog) -> int:
+    return log.applied_up_to

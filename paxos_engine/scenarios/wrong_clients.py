@@ -9,6 +9,7 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.election import Standing
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
+from paxos_engine.roles.machine import as_outcome
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.sessions import Session
 from paxos_engine.roles.values import Command
@@ -20,7 +21,7 @@ class ReadsLocally(PaxosLeader):
     def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         text = command.value
         if isinstance(text, str) and text.startswith("get ") and self.standing is Standing.PRIMARY:
-            result, _ = self.log.machine.apply(text)
+            result, _ = as_outcome(self.log.machine.apply(text))
             key = (command.client, command.sequence)
             effects.send(node, Reply(*key, self.log.applied_up_to, result))
         else:

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.roles.events import Entry
+from paxos_engine.roles.machine import error_text
 from paxos_engine.trace.archive import Archive
 from paxos_engine.trace.files import compressor
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.jsonform import to_line
 from paxos_engine.trace.newfile import close_file, new_file
+from paxos_engine.trace.poller import Poller
 
 POLL_SECONDS: Final = 0.05
 
@@ -115,8 +116,7 @@ class Recorder:
         self._on_error = on_error
         self._archive = archive
         self._end = 0
-        self._stopping = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="paxos-recorder", daemon=True)
+        self._poller = Poller("paxos-recorder", POLL_SECONDS, self._write_all, self._on_failure)
 
     @property
     def backlog(self) -> int:
@@ -125,33 +125,26 @@ class Recorder:
 
     def start(self) -> None:
         """Begin to write."""
-        self._thread.start()
+        self._poller.start()
 
     def stop(self) -> None:
         """Write what is left and close the file; harmless without a start, or a second time."""
-        self._stopping.set()
-        if self._thread.ident is not None:
-            self._thread.join()
+        self._poller.stop()
         self._reader.close()
         self._writer.close()
 
-    def _run(self) -> None:
-        while not self._stopping.wait(POLL_SECONDS):
-            self._write_all()
-        self._write_all()
+    def _on_failure(self, error: Exception) -> None:
+        reason = error.strerror if isinstance(error, OSError) else None
+        self.error = f"recording to {self._path} stopped: {reason or error_text(error)}"
+        self._on_error(self.error)
 
     def _write_all(self) -> None:
         while entries := self._reader.drain(CHUNK):
             if self.error:
                 continue  # drained all the same: what nobody writes must not fill the memory
-            try:
-                lengths = self._writer.write(entries)
-            except OSError as error:
-                self.error = f"recording to {self._path} stopped: {error.strerror}"
-                self._on_error(self.error)
-            else:
-                self.written += len(entries)
-                self._note(entries, lengths)
+            lengths = self._writer.write(entries)
+            self.written += len(entries)
+            self._note(entries, lengths)
 
     def _note(self, entries: list[Entry], lengths: list[int]) -> None:
         if self._archive is None:

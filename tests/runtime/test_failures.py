@@ -1,0 +1,246 @@
+"""A failure is logged with its traceback, reaches whoever waits, and loses no stored data."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import threading
+import time
+from pathlib import Path
+from typing import Any, NoReturn
+
+import pytest
+
+from paxos_engine import (
+    Cluster,
+    ClusterConfig,
+    ClusterFailed,
+    Outcome,
+    OutcomeUnknown,
+    StateMachineError,
+    judge_trace,
+)
+from paxos_engine.roles.machine import as_outcome
+from paxos_engine.storage.disk import DiskFailure
+from tests.runtime.test_cluster import PATIENCE, until
+
+
+class Sum:
+    """Adds up numbers, and raises on anything else."""
+
+    total = 0
+
+    def apply(self, value: str | bytes) -> str:
+        """Add a number."""
+        self.total += int(value)
+        return str(self.total)
+
+    def snapshot(self) -> bytes:
+        """Return the total."""
+        return str(self.total).encode()
+
+    def restore(self, snapshot: bytes) -> None:
+        """Set the total."""
+        self.total = int(snapshot)
+
+
+def sum_with(**methods: object) -> type[Sum]:
+    return type("Changed", (Sum,), methods)
+
+
+def bug(*args: object, **options: object) -> NoReturn:
+    raise ValueError("a bug")
+
+
+def small(**options: Any) -> Cluster:
+    quick = {"acceptors": 1, "heartbeat_every": 0.02, "election_timeout": 0.1}
+    return Cluster(ClusterConfig(**quick | options))
+
+
+def ask(cluster: Cluster, value: str) -> str:
+    return cluster.submit(value).result(PATIENCE).result
+
+
+@pytest.mark.parametrize("threads", ["one", "each"])
+def test_an_exception_in_apply_reaches_every_waiter_and_a_fixed_machine_continues(
+    threads: str, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    with small(machine=Sum, data_dir=tmp_path, threads=threads) as cluster:
+        early = cluster.subscribe()
+        assert ask(cluster, "10") == "10"
+        for value in ("seven", "1"):
+            with pytest.raises(ClusterFailed, match=r"apply\('seven'\).*invalid literal") as raised:
+                ask(cluster, value)
+            assert isinstance(raised.value.__cause__.__cause__, ValueError)
+        for subscription in (early, cluster.subscribe()):
+            assert subscription.get(PATIENCE).value == "10"
+            with pytest.raises(ClusterFailed, match="invalid literal"):
+                subscription.get(PATIENCE)
+    assert "self.total += int(value)" in caplog.text
+    assert cluster.violation is None
+    fixed = sum_with(apply=lambda self, value: Sum.apply(self, value.replace("seven", "7")))
+    with small(machine=fixed, data_dir=tmp_path) as again:
+        assert ask(again, "0") == "17"
+    assert again.failures == ()
+    with pytest.raises(StateMachineError, match="seven"):
+        small(machine=Sum, data_dir=tmp_path).start()
+
+
+def cancelled(*args: object) -> NoReturn:
+    raise asyncio.CancelledError
+
+
+@pytest.mark.parametrize(
+    ("methods", "reason"),
+    [
+        ({"apply": lambda *_: None}, "return a str or an Outcome with a str, not None"),
+        ({"apply": lambda *_: Outcome(b"1")}, "return a str"),
+        ({"apply": cancelled}, "CancelledError"),
+        ({"snapshot": bug}, r"snapshot\(\) failed at instance \d+: ValueError: a bug"),
+        ({"snapshot": lambda _: "text"}, r"snapshot\(\) failed .* bytes"),
+    ],
+)
+def test_other_mistakes_of_a_machine_are_named(methods: dict[str, object], reason: str) -> None:
+    with (
+        small(machine=sum_with(**methods), snapshot_every=2) as cluster,
+        pytest.raises(ClusterFailed, match=reason),
+    ):
+        ask(cluster, "1")
+
+
+def test_plain_text_and_numbers_in_changed_are_accepted(tmp_path: Path) -> None:
+    assert as_outcome("ok") == Outcome("ok")
+    assert as_outcome(("ok", {1: 2, "k": None})) == Outcome("ok", (("1", "2"), ("k", None)))
+    machine = sum_with(apply=lambda *_: Outcome("ok", (("total", 1),)))
+    with small(machine=machine, record=tmp_path / "run.jsonl") as cluster:
+        assert ask(cluster, "1") == "ok"
+    assert cluster.recording_error == ""
+    assert judge_trace(tmp_path / "run.jsonl").damage is None
+
+
+def test_a_refused_snapshot_on_disk_prevents_the_start_and_is_kept(tmp_path: Path) -> None:
+    with small(machine=Sum, data_dir=tmp_path, snapshot_every=2) as cluster:
+        assert [ask(cluster, "1") for _ in range(5)][-1] == "5"
+    refusing = small(machine=sum_with(restore=bug), data_dir=tmp_path)
+    waiting = refusing.submit("1")
+    with pytest.raises(StateMachineError, match=r"restore\(\) failed .* a bug"):
+        refusing.start()
+    assert "a bug" in str(waiting.exception(0))
+    with small(machine=Sum, data_dir=tmp_path) as again:
+        assert ask(again, "0") == "5"
+
+
+def test_a_refused_snapshot_of_a_peer_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
+    cluster = small(machine=sum_with(restore=bug), leaders=3, snapshot_every=2)
+    cluster.fail("L1")
+    with cluster:
+        until(lambda: ask(cluster, "1") and all(cluster._log(n).compacted for n in ("L2", "L3")))
+        cluster.recover("L1")
+        until(lambda: cluster.failures)
+        assert ask(cluster, "1")
+    assert caplog.text.count("L1 refused a snapshot from a peer: restore() failed") == 1
+    assert "in bug" in caplog.text
+
+
+def test_failed_disks_end_commands_only_when_no_quorum_is_left(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    def full() -> NoReturn:
+        raise DiskFailure("no space")
+
+    with small(acceptors=3) as cluster:
+        monkeypatch.setattr(cluster._disks["A1"], "sync", full)
+        assert ask(cluster, "x") == "ok"
+        until(lambda: "A1 is broken" in caplog.text)
+        assert cluster.failures == ()
+        monkeypatch.setattr(cluster._disks["A2"], "sync", full)
+        with pytest.raises(ClusterFailed, match=r"too many acceptors .*A2: disk: no space"):
+            ask(cluster, "y")
+
+
+@pytest.mark.parametrize("threads", ["one", "each"])
+def test_a_clock_that_raises_ends_the_commands(threads: str) -> None:
+    clocks = [time.monotonic]
+    with Cluster(ClusterConfig(threads=threads), clock=lambda: clocks[-1]()) as cluster:  # noqa: PLW0108
+        clocks.append(bug)
+        with pytest.raises(ClusterFailed, match="a bug"):
+            ask(cluster, "x")
+
+
+@pytest.mark.parametrize(
+    ("target", "in_recording_error", "in_failures"),
+    [
+        ("trace.recorder.to_line", True, False),
+        ("journal.past.Past.take", True, True),
+        ("checks.safety.SafetyChecker.observe", False, True),
+        ("runtime.disks.Disks.close", False, True),
+    ],
+)
+def test_a_failure_in_the_background_is_logged_once_and_commands_continue(
+    target: str,
+    in_recording_error: bool,
+    in_failures: bool,
+    tmp_path: Path,
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(f"paxos_engine.{target}", bug)
+        with small(record=tmp_path / "run.jsonl", past_bytes=1 << 20) as cluster:
+            assert ask(cluster, "x") == "ok"
+    assert ("a bug" in cluster.recording_error) == in_recording_error
+    assert ("a bug" in "".join(cluster.failures)) == in_failures
+    assert caplog.text.count("in bug") == 1
+    assert isinstance(cluster.submit("late").exception(0), OutcomeUnknown)
+
+
+def test_a_cancelled_callback_does_not_stop_its_thread(caplog: pytest.LogCaptureFixture) -> None:
+    with small() as cluster:
+        cluster.subscribe(cancelled)
+        cluster.submit_then("a", cancelled)
+        until(lambda: not cluster.unanswered and caplog.text)
+        assert ask(cluster, "b") == "ok"
+    assert caplog.text.count("in cancelled") == 3
+
+
+def test_subscribers_get_every_answered_command_despite_crashes_and_the_stop() -> None:
+    stopping, seen = threading.Event(), []
+    with small() as cluster:
+        cluster.subscribe(lambda chosen: stopping.wait(PATIENCE) and seen.append(chosen.value))
+        unread = cluster.subscribe()
+        for value in "abc":
+            ask(cluster, value)
+        for leader in cluster.leaders:
+            cluster.crash(leader)
+        until(lambda: not any(cluster.applied(leader)[0] for leader in cluster.leaders))
+        cluster.submit_then("unanswered", lambda _: stopping.set())
+    assert seen == [chosen.value for chosen in unread] == ["a", "b", "c"]
+
+
+def test_stopping_continues_after_ctrl_c() -> None:
+    interrupted = threading.Event()
+
+    def press_ctrl_c(outcome: object) -> None:
+        signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+        interrupted.wait(PATIENCE)
+
+    cluster = small()
+    cluster.fail("A1")
+    cluster.start().submit_then("first", press_ctrl_c)
+    waiting = cluster.submit("second")
+    previous = signal.signal(signal.SIGUSR1, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            cluster.stop()
+    finally:
+        signal.signal(signal.SIGUSR1, previous)
+        interrupted.set()
+    assert isinstance(waiting.exception(PATIENCE), OutcomeUnknown)
+    cluster.stop()
+    until(lambda: not any(each.name == "paxos-stop" for each in threading.enumerate()))
+
+
+def test_a_value_of_the_documented_size_is_stored_and_read_back(tmp_path: Path) -> None:
+    with small(data_dir=tmp_path, batch=8) as cluster:
+        assert ask(cluster, "set k ".ljust(60_000, "x")) == "ok"
+    with small(data_dir=tmp_path) as again:
+        assert ask(again, "get k") == "x" * 59_994
