@@ -22,7 +22,8 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 
 from paxos_engine import Cluster, Reply, why_waiting
 from paxos_tui.commands.workloads import Workload, opaque
-from paxos_tui.telling.text import counted, each_chosen, watched
+from paxos_tui.errorlog import deferred_log
+from paxos_tui.telling.text import counted, each_chosen, visible, watched
 
 TAIL = 5
 """Instances of each history that are printed, unless all are asked for."""
@@ -81,6 +82,7 @@ class Report:
     waiting: str
     counters: dict[str, dict[str, int]]
     histories: dict[str, History] = field(default_factory=dict)
+    failures: tuple[str, ...] = ()
 
     @property
     def measured(self) -> str:
@@ -94,8 +96,10 @@ class Report:
 
     @property
     def good(self) -> bool:
-        """Whether every command is chosen, all histories agree and the recording is complete."""
-        return self.agree and not (self.missing or self.violation or self.recording_error)
+        """Whether every command is chosen, all histories agree and nothing went wrong."""
+        return self.agree and not (
+            self.missing or self.violation or self.recording_error or self.failures
+        )
 
     def print(self, *, as_json: bool, full: bool) -> None:
         """Print the report, for a person or for a program."""
@@ -146,6 +150,8 @@ class Report:
             yield f"missing           {', '.join(self.missing[:10])}"
         if self.recording_error:
             yield f"NOT RECORDED      {self.recording_error}"
+        for failure in self.failures:
+            yield f"FAILED            {visible(failure, whole=True)}"
         if self.waiting:
             yield f"why they wait     {self.waiting}"
         if self.violation:
@@ -166,6 +172,7 @@ class Report:
         return data
 
 
+@deferred_log()
 def run_demo(
     cluster: Cluster,
     commands: int,
@@ -203,7 +210,7 @@ def run_demo(
     growth.append(_size(tally.answered, cluster.config.data_dir))
     seconds = time.monotonic() - began
     missing = tally.missing(commands, workload)
-    waiting = why_waiting(cluster) if missing else ""
+    waiting = why_waiting(cluster) if missing and cluster.unanswered else ""
     up = [name for name in cluster.leaders if not cluster.is_failed(name)]
     reached = _settled(cluster, up, time.monotonic() + timeout)
     histories = {name: _history(cluster, name, reached[name][0]) for name in up}
@@ -233,6 +240,7 @@ def run_demo(
         waiting=waiting,
         counters=cluster.counters,
         histories=histories,
+        failures=cluster.failures,
     )
 
 

@@ -36,7 +36,9 @@ from paxos_tui.console.travel import Travel
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.console.widgets.quoting import InAscii
+from paxos_tui.errorlog import deferred_log
 from paxos_tui.picture.parts import ASCII, SIGNS, Signs
+from paxos_tui.telling.text import visible
 from paxos_tui.timeline.story import Story
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline, Told
 
@@ -160,15 +162,20 @@ class PaxosApp(PaintingApp):
         Return the exit code. What was amiss and cannot be seen on the screen any more is said on
         standard error, and makes the exit code 1.
         """
-        return self.leaving.run(mouse=mouse, last_word=self._last_word)
+        with deferred_log():
+            return self.leaving.run(mouse=mouse, last_word=self._last_word)
 
     def leave(self, code: int) -> None:
         """Leave in order; called from signal handlers and from the threads of the driver."""
         self.leaving.leave(code)
 
     def _last_word(self) -> str:
-        error = self.cluster.recording_error if self.cluster is not None else ""
-        return f"NOT RECORDED: {error}" if error else ""
+        if self.cluster is None:
+            return ""
+        lines = [f"FAILED: {visible(failure, whole=True)}" for failure in self.cluster.failures]
+        if self.cluster.recording_error:
+            lines.append(f"NOT RECORDED: {self.cluster.recording_error}")
+        return "\n".join(lines)
 
     # --- what is looked at ---------------------------------------------------------------
 
@@ -337,6 +344,8 @@ class PaxosApp(PaintingApp):
             notes += self.submit.notes()
         if self.cluster is not None and self.cluster.recording_error:
             notes.insert(0, self.cluster.recording_error)
+        if self.cluster is not None and (failures := self.cluster.failures):
+            notes.insert(0, f"FAILED: {visible(failures[-1], whole=True)}")
         return notes
 
     def _watch_violation(self) -> None:

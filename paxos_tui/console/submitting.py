@@ -8,7 +8,7 @@ from collections import deque
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from paxos_engine import Cluster, OutcomeUnknown, Reply, check_value
+from paxos_engine import Cluster, ClusterFailed, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.typed import is_store_command, parse_value
 from paxos_tui.console.part import OnCluster
@@ -90,6 +90,9 @@ class Submitting(OnCluster):
             self._asked.remove((value, future))
             try:
                 reply = future.result()
+            except ClusterFailed as error:
+                reason = visible(str(error), whole=True)
+                self.talk.say(f"{visible(value, 30)}: no answer, because {reason}.", wrong=True)
             except OutcomeUnknown:
                 unknown = "the outcome is unknown. It may or may not be chosen."
                 self.talk.say(f"{visible(value, 30)}: {unknown}", news=True)

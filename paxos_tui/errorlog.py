@@ -1,0 +1,44 @@
+"""Holds the engine's log back while the console or a progress bar uses the terminal."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import sys
+from collections.abc import Iterator
+from typing import Final
+
+from paxos_tui.telling.text import picture
+
+MAX_RECORDS: Final = 20
+"""How many log records are printed. The first ones usually hold the cause."""
+
+
+class _Buffer(logging.Handler):
+    def __init__(self) -> None:
+        super().__init__(logging.ERROR)  # warnings are about disks, which are shown anyway
+        self.lines: list[str] = []
+        self.count = 0
+
+    def emit(self, record: logging.LogRecord) -> None:
+        if record.exc_info and isinstance(record.exc_info[1], OSError):
+            return  # a full disk is no bug: the screen and the report name it in a line
+        self.count += 1
+        if self.count <= MAX_RECORDS:
+            self.lines += self.format(record).split("\n")
+
+
+@contextlib.contextmanager
+def deferred_log() -> Iterator[None]:
+    """Collect the engine's tracebacks, and print them to standard error at the end."""
+    logger, buffer = logging.getLogger("paxos_engine"), _Buffer()
+    logger.addHandler(buffer)
+    try:
+        yield
+    finally:
+        logger.removeHandler(buffer)
+        if buffer.count > MAX_RECORDS:
+            buffer.lines.append(f"... and {buffer.count - MAX_RECORDS:,} more")
+        with contextlib.suppress(OSError):  # the terminal is gone
+            for line in buffer.lines:
+                print("".join(map(picture, line)), file=sys.stderr)
