@@ -102,3 +102,11 @@ async def test_a_screenshot_keeps_the_cells_of_the_screen_and_links_nothing() ->
     four_cells = places["a<&b"][1]
     assert places["東京"] == (four_cells, four_cells)
     assert places["cd"][0] == 2 * four_cells
+
+
+@pytest.mark.parametrize("options", ["--ladder", "--mermaid", "--ladder --instance 9"])
+def test_an_export_says_that_the_recording_is_damaged(options: str, tmp_path: Path) -> None:
+    lines = Path(GAP).read_bytes().splitlines(keepends=True)
+    damaged = tmp_path / "damaged.jsonl"
+    damaged.write_bytes(b"".join([*lines[:30], b"{oops\n", *lines[30:]]))
+    assert "damaged at line 31" in call("replay", str(damaged), *options.split()).stderr
