@@ -23,6 +23,7 @@ WITH_A_CLUSTER = {
     "test_cli.py": "paxos-tui run, and signals",
     "test_explore.py": "processes that play",
     "test_explore_dask.py": "processes that play",
+    "test_failures.py": "exceptions in a running cluster",
     "test_keys.py": "each key that acts on a cluster, once",
     "test_levels.py": "runs that tell less",
     "test_output.py": "pipes and exit codes",
