@@ -4,15 +4,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from typing import Final
 
 import click
-
-NO_OVERRIDE: Final = frozenset(
-    {"--record", "--data-dir", "--faults", "--workload", "--rule"}
-    | {"--instance", "--node", "--command", "--event", "--events", "--at", "--word"}
-)
-"""Options for which a second value reads as "this one too", not as "this one instead"."""
 
 
 def merge_lists(lists: Iterable[str]) -> tuple[str, ...]:
@@ -23,8 +16,7 @@ def merge_lists(lists: Iterable[str]) -> tuple[str, ...]:
 def check_repeats(context: click.Context, arguments: Sequence[str]) -> None:
     """Warn of each setting that a later one overrides, as may happen behind a shell alias.
 
-    Raises:
-        click.UsageError: an option of `NO_OVERRIDE` is repeated.
+    It is no error, because existing scripts may rely on the last value winning.
     """
     _, _, parameters = context.command.make_parser(context).parse_args([*arguments])
     uses: dict[str | None, list[click.Option]] = defaultdict(list)
@@ -38,6 +30,4 @@ def check_repeats(context: click.Context, arguments: Sequence[str]) -> None:
         if len(options) == 1 or (options[0].is_flag and len(flags) == 1):
             continue
         problem = f"{' or '.join(flags)} is given {len(options)} times"
-        if flags[0] in NO_OVERRIDE:
-            raise click.UsageError(f"{problem}, but it takes one value: choose one")
         click.echo(f"paxos-tui: {problem}; the last one counts", err=True)

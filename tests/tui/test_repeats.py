@@ -41,10 +41,9 @@ def test_bench_runs_every_only_and_exits_with_1_after_a_failure(monkeypatch) -> 
         "explain file --instance 3 --instance 4",
     ],
 )
-def test_asking_for_two_where_one_is_possible_is_refused(line: str) -> None:
-    done = call(*line.split())
-    assert done.returncode == 2
-    assert "is given 2 times, but it takes one value" in done.stderr
+def test_a_repeated_option_that_takes_one_value_is_reported(line: str) -> None:
+    done = call(*line.split(), "--help")
+    assert "is given 2 times; the last one counts" in done.stderr
 
 
 def test_an_overridden_setting_is_reported_and_a_repeated_flag_is_not() -> None:
