@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final, Literal, TypeAlias
+from typing import Any, Final, Literal, TypeAlias
 
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.linear import LINEARIZABLE, MOST_STEPS, ClientHistory, OtherMachine
@@ -64,6 +64,17 @@ class Judgement:
     violations: list[Violation] = field(default_factory=list)
     reported: bool = False
     proof: list[Proof] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        # The first release had no `other_machine`, so its positional calls arrive one field early.
+        shifted: tuple[Any, ...] = (self.other_machine, self.violations, self.reported)
+        violations, reported, proof = shifted
+        if not isinstance(violations, str):
+            self.other_machine, self.violations = "", violations
+            if not isinstance(reported, list):
+                self.reported = reported
+            if not isinstance(proof, bool):
+                self.proof = proof
 
     @property
     def verdict(self) -> Verdict:

@@ -77,12 +77,12 @@ class Performance:
     explanation: tuple[str, ...]
     stopped: str
     checks: tuple[Check, ...]
-    turns: Entry
+    turns: Entry | None = None
 
     @property
     def recording(self) -> tuple[Entry, ...]:
         """The entries, and what it takes to play them again and to go on from any of them."""
-        return (*self.entries, self.turns)
+        return self.entries if self.turns is None else (*self.entries, self.turns)
 
     @property
     def good(self) -> bool:

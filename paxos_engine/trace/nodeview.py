@@ -60,6 +60,12 @@ class NodeView:
     lacks_keys: bool = False  # whether its state has keys that are not among these
     once_applied: int = 0  # how far it had applied the history before its disk was wiped
 
+    def __post_init__(self) -> None:
+        # In the first release `lacks_keys` had the position of `changed`.
+        positional: object = self.changed
+        if isinstance(positional, bool):
+            self.changed, self.lacks_keys = None, positional
+
     def copy(self) -> NodeView:
         """Return an independent copy."""
         beats, counters, items = self.heartbeats.copy(), self.counters.copy(), self.items.copy()

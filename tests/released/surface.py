@@ -10,13 +10,49 @@ from typing import Any
 import click
 
 import paxos_engine
+from paxos_engine import scenarios, simulation
+from paxos_engine.roles.machine import Outcome
 from paxos_tui.cli import cli
+
+
+def exports() -> dict[str, Any]:
+    """Return the exports of the three packages by name, and `Outcome`, which machines return."""
+    packages = {"": paxos_engine, "scenarios.": scenarios, "simulation.": simulation}
+    found = {
+        prefix + name: getattr(package, name)
+        for prefix, package in packages.items()
+        for name in getattr(package, "__all__", ())
+    }
+    return {**found, "roles.machine.Outcome": Outcome}
 
 
 def surface() -> dict[str, Any]:
     """Return the surface of the program that is installed."""
-    names = {name: _thing(getattr(paxos_engine, name)) for name in sorted(paxos_engine.__all__)}
+    names = {name: _thing(thing) for name, thing in exports().items()}
     return {"names": names, "commands": dict(_commands(cli, "paxos-tui"))}
+
+
+def positions() -> dict[str, list[str]]:
+    """Return the positional parameters of each exported function, class and method, in order."""
+    signatures = {}
+    for name, thing in surface()["names"].items():
+        signatures[name] = thing["arguments"]
+        signatures |= {f"{name}.{key}": value for key, value in thing.get("members", {}).items()}
+    return {
+        name: positional
+        for name, arguments in signatures.items()
+        if (positional := [key for key, kind in arguments.items() if kind.startswith("positional")])
+    }
+
+
+def moved(old: dict[str, list[str]], new: dict[str, list[str]]) -> dict[str, str]:
+    """Return, for each signature whose order changed, the first parameter that moved."""
+    found: dict[str, str] = {}
+    for name, parameters in old.items():
+        for index, parameter in enumerate(parameters):
+            if new.get(name, [])[index : index + 1] != [parameter]:
+                found.setdefault(name, parameter)
+    return found
 
 
 def _thing(thing: Any) -> dict[str, Any]:

@@ -8,14 +8,30 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
-from paxos_engine.checks.offline import judge_trace
-from tests.released.surface import lacking, surface
-from tests.released.write import KEYS, ROUNDS, SHAPE
+from paxos_engine import (
+    RIGHT,
+    Cluster,
+    ClusterConfig,
+    Judgement,
+    NodeView,
+    Violation,
+    read_past,
+    read_trace,
+)
+from paxos_engine.checks.offline import Proof, judge_trace
+from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
+from tests.released.surface import lacking, moved, positions, surface
+from tests.released.write import KEYS, ROUNDS, SHAPE, WRONG_RULE
 
 RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/surface.json"))
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name)
+each_release_with_turns = pytest.mark.parametrize(
+    "release", [path for path in RELEASES if path.name != "56a55b2"], ids=lambda path: path.name
+)
+
+REORDERED = {"56a55b2": {"Judgement": "violations", "NodeView": "lacks_keys"}}
+"""Fields that moved between two releases. Their constructors accept both orders."""
 
 
 def test_there_are_releases() -> None:
@@ -51,6 +67,55 @@ def test_traces_are_read_whole_and_called_safe(release: Path) -> None:
     judgement = judge_trace(release / "trace.jsonl.gz")
     assert judgement.verdict == "safe"
     assert judgement.entries > KEYS * ROUNDS
+
+
+def positions_of(release: Path) -> dict[str, list[str]]:
+    return json.loads((release / "positions.json").read_text(encoding="utf-8"))
+
+
+@each_release
+def test_fields_and_parameters_keep_their_positions(release: Path) -> None:
+    assert moved(positions_of(release), positions()) == REORDERED.get(release.name, {})
+
+
+@each_release
+def test_reordered_classes_accept_the_positional_calls_of_each_release(release: Path) -> None:
+    header = read_trace(release / "trace.jsonl.gz").header
+    violations, proof = [Violation("agreement", (1,))], [Proof(2, 1, 0.0, "A1 accepted")]
+    for expected in (
+        Judgement(header, violations=violations, reported=True, proof=proof),
+        Judgement(header),
+        NodeView("L1", "leader", lacks_keys=True),
+        NodeView("L1", "leader"),
+    ):
+        fields = positions_of(release)[type(expected).__name__]
+        for split in range(len(fields) + 1):
+            args = [getattr(expected, name) for name in fields[:split]]
+            kwargs = {name: getattr(expected, name) for name in fields[split:]}
+            assert type(expected)(*args, **kwargs) == expected
+
+
+@each_release_with_turns
+@pytest.mark.parametrize("name", ["trace", "simulated", WRONG_RULE])
+def test_recorded_turns_replay_to_the_recorded_events(release: Path, name: str) -> None:
+    path, is_wrong = release / f"{name}.jsonl.gz", name == WRONG_RULE
+    past = read_past(path, WRONG_RULES[name].rules if is_wrong else RIGHT)
+    roles = past.roles(past.newest)  # compares each replayed event with the recorded one
+    assert roles.keys() >= {*read_trace(path).header.leaders}
+    assert judge_trace(path).verdict == ("violated" if is_wrong else "safe")
+
+
+@each_release_with_turns
+@pytest.mark.parametrize("wrong", [False, True])
+def test_scenario_files_play_as_they_expect(release: Path, wrong: bool) -> None:
+    performance = perform(read_scenario(release / "scenario.toml"), wrong)
+    assert performance.good
+    assert (performance.violation is not None) == wrong
+
+
+def test_a_parameter_may_be_appended_but_not_inserted() -> None:
+    assert moved({"f": ["a", "b"]}, {"f": ["a", "b", "c"]}) == {}
+    assert moved({"f": ["a", "b"]}, {"f": ["a", "c", "b"]}) == {"f": "b"}
 
 
 def test_what_breaks_a_caller_is_told_apart_from_what_does_not() -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -14,12 +15,16 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-from paxos_engine import Cluster, ClusterConfig
-from tests.released.surface import surface
+from paxos_engine import Cluster, ClusterConfig, scenarios
+from paxos_engine.scenarios import WRONG_RULES
+from paxos_engine.simulation import record_run
+from tests.released.surface import positions, surface
 
 KEYS = 20
 ROUNDS = 10
 SHAPE = {"leaders": 2, "acceptors": 3}
+SEED = 5  # a short run that the wrong rule breaks
+WRONG_RULE = "own-value"
 ENDLESS = """
 import sys
 from pathlib import Path
@@ -34,8 +39,10 @@ with Cluster(ClusterConfig(leaders=2, acceptors=3, data_dir=Path(sys.argv[1]))) 
 def main(folder: Path) -> None:
     """Write everything into a folder."""
     folder.mkdir(parents=True, exist_ok=True)
-    text = json.dumps(surface(), indent=1, sort_keys=True)
-    (folder / "surface.json").write_text(text + "\n", encoding="utf-8")
+    write_surface(folder)
+    record_run(SEED, folder / "simulated.jsonl.gz")
+    record_run(SEED, folder / f"{WRONG_RULE}.jsonl.gz", WRONG_RULES[WRONG_RULE].rules)
+    shutil.copyfile(Path(scenarios.__file__).parent / "canon/S04.toml", folder / "scenario.toml")
     with tempfile.TemporaryDirectory() as scratch:
         stopped, killed = Path(scratch) / "stopped", Path(scratch) / "killed"
         recording = folder / "trace.jsonl.gz"
@@ -46,8 +53,19 @@ def main(folder: Path) -> None:
         answered = _kill(killed)
         (folder / "answered.json").write_text(f"{answered}\n", encoding="utf-8")
         with tarfile.open(folder / "data.tar.xz", "w:xz") as archive:
-            archive.add(stopped, "stopped")
-            archive.add(killed, "killed")
+            archive.add(stopped, "stopped", filter=_without_owner)
+            archive.add(killed, "killed", filter=_without_owner)
+
+
+def write_surface(folder: Path) -> None:
+    """Write the exports, the commands and the order of positional parameters."""
+    for name, content in (("surface", surface()), ("positions", positions())):
+        text = json.dumps(content, indent=1, sort_keys=True)
+        (folder / f"{name}.json").write_text(text + "\n", encoding="utf-8")
+
+
+def _without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
+    return member.replace(uid=0, gid=0, uname="", gname="", deep=False)
 
 
 def _kill(directory: Path) -> int:
