@@ -23,6 +23,14 @@ class JournalError(ValueError):
     """Bytes that are not a journal of this program; the text says why."""
 
 
+def version_error(detail: object) -> JournalError:
+    """Return the error for recorded inputs that this version cannot replay."""
+    return JournalError(
+        "this version cannot replay the recording: another version wrote it, or it was edited"
+        f" ({detail!s:.80}); read_trace still reads its events"
+    )
+
+
 class _Order(Struct, frozen=True, array_like=True, tag=2):
     """An `Order` whose records are bytes."""
 
@@ -69,7 +77,7 @@ def decode(data: bytes) -> list[Given]:
     try:
         return [(at, _restored(item)) for at, item in _DECODER.decode(data)]
     except (msgspec.MsgspecError, ValueError) as error:
-        raise JournalError(f"no inputs of this version ({error!s:.80})") from error
+        raise version_error(f"no inputs of this version: {error}") from error
 
 
 def _plain(order: Order) -> _Order:

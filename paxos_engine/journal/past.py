@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import threading
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterator, Sequence
-from itertools import islice, takewhile
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
 from typing import Final
 
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
@@ -19,7 +20,7 @@ from paxos_engine.journal.seldom import Seldom
 from paxos_engine.journal.setting import Setting
 from paxos_engine.journal.waypoints import Waypoints
 from paxos_engine.roles.effects import Role
-from paxos_engine.roles.events import Entry, Skipped
+from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.trace.view import ClusterView
 
 AT_HAND: Final = 16_384
@@ -44,10 +45,11 @@ class Past:
 
     def __init__(self, setting: Setting, most: int, *, prove: bool = False) -> None:
         nodes = setting.nodes
-        self.error = ""  # why nothing more is written, in one line
+        self.error = ""  # why part of the run is missing, in one line
         self.newest = 0  # the number of the newest entry
         self._places = {name: at for at, name in enumerate(nodes)}
         self._prove = prove
+        self._header: Entry | None = None
         self._reel = Reel(most)
         self._newest: deque[Entry] = deque(maxlen=AT_HAND)
         self._starts: Waypoints[Sequence[Placed]] = Waypoints(SPACING)
@@ -72,13 +74,16 @@ class Past:
             else:
                 given.append((at, what))
                 seen[at] += 1
-        block = pack_block(given, stamps_of(entries, self._places, prove=self._prove))
+        stamps = stamps_of(entries, self._places, prove=self._prove)
+        self._note_open_turns(stamps)
+        block = pack_block(given, stamps)
         with self._lock:
             try:
                 self._reel.append(block)
             except OSError as error:
-                self.error = f"the past is not kept any more: {error.strerror or error}"
-                return
+                self.error = f"the temporary file could not be written: {error.strerror or error}"
+            if entries and isinstance(entries[0].event, Header):
+                self._header = entries[0]
             self._newest.extend(entries)
             self.newest = entries[-1].seq if entries else self.newest
             self._take_start(number, seen)
@@ -97,6 +102,12 @@ class Past:
         """Forget everything."""
         with self._lock:
             self._reel.close()
+
+    def _note_open_turns(self, stamps: Sequence[Stamps]) -> None:
+        """Mark nodes that have events since their last copy; a slow turn's input comes later."""
+        for row in stamps:
+            for at, placed in enumerate(self._latest):
+                self._moved[at] |= row.nodes.find(at, max(0, placed.moment.seq - row.first)) >= 0
 
     def _take_start(self, number: int, seen: Sequence[int]) -> None:
         """Keep a new start, once every node has been copied since the one before."""
@@ -125,32 +136,38 @@ class Past:
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries from number `first` to number `last`.
 
-        A `Skipped` stands for entries that are missing.
+        A `Skipped` stands for entries that are missing. Nothing is yielded beyond `newest`.
         """
+        if not self.newest and self._header is None:
+            return
+        first, last = max(first, 0), min(last, self.newest)
         while first <= last:
-            if found := self._at_hand(first):
-                yield from takewhile(lambda entry: entry.seq <= last, found)
-                return
-            try:
-                for entry in self._rerun(first):
-                    if entry.seq > last:
-                        return
-                    if entry.seq >= first:
-                        first = entry.seq + 1
-                        yield entry
-                return
-            except Hole:
-                beyond = self._next_start(first)
-                end = last + 1 if beyond is None else min(beyond, last + 1)
+            for entry in self._at_hand(first) or self._older_entries(first):
+                if entry.seq > last:
+                    return
+                yield entry
+                first = _seq_after(entry)
+                if first > last:
+                    return
+            end = min(self._next_readable(first), last + 1)
+            if end > first:
                 yield Entry(first, 0.0, "trace", Skipped(end - first))
-                first = end
+            first = end
 
     def view(self, seq: int) -> ClusterView:
-        """Return the cluster as it was after the entry with this number."""
+        """Return the cluster as it was after the entry with this number.
+
+        The view counts in `skipped` the entries that are missing, or not recorded yet.
+        """
         with self._lock:
-            known = self._views.before(seq)
+            known, newest = self._views.before(seq), self.newest
         before, view = (known[0], known[1].copy()) if known else (-1, ClusterView())
-        view.apply_all(self.entries(before + 1, seq))
+        if known is None and self._header is not None:
+            view.apply(self._header)  # its block may be gone
+            before = self._header.seq
+        view.apply_all(self.entries(before + 1, min(seq, newest)))
+        if seq > (reached := max(before, newest)):
+            view.apply(Entry(reached + 1, view.now, "trace", Skipped(seq - reached)))
         return view
 
     def roles(self, seq: int) -> dict[str, Role]:
@@ -159,18 +176,23 @@ class Past:
         A role is shown as it was at the end of the turn in which its last entry was written.
 
         Raises:
-            Hole: the record lacks something right before that entry.
+            Hole: the inputs that lead to that entry are missing, or not recorded yet.
+            JournalError: this version cannot replay the inputs.
         """
         rerun = self._rerun(seq)
-        for entry in rerun:
-            if entry.seq >= seq:
-                break
+        if seq > 0 and not any(entry.seq >= seq for entry in rerun):
+            cause = f": {self.error}" if self.error else ""
+            raise Hole(f"the recorded inputs do not reach event {seq:,}{cause}")
         return rerun.roles
 
     def read(self, number: int) -> tuple[list[Given], list[Stamps]]:
         """Return a block of the record. LookupError if it is not there."""
         with self._lock:
-            block = self._reel.read(number)
+            try:
+                block = self._reel.read(number)
+            except OSError as error:
+                self.error = f"the temporary file could not be read: {error.strerror or error}"
+                raise LookupError(self.error) from error
         return unpack_block(block)
 
     # --- inside --------------------------------------------------------------------------
@@ -182,7 +204,12 @@ class Past:
             if not newest or first < newest[0].seq:
                 return []
             at = bisect_left(newest, first, key=lambda entry: entry.seq)
-            return [*islice(newest, at, None)]
+            return [*starting_at(islice(newest, max(0, at - 1), None), first)]
+
+    def _older_entries(self, first: int) -> Iterator[Entry]:
+        """Replay the entries from `first` on, up to the first one that is missing."""
+        with contextlib.suppress(Hole):
+            yield from starting_at(self._rerun(first), first)
 
     def _rerun(self, seq: int) -> Rerun:
         """Return the run from the last start before `seq` on. Raises Hole if there is none."""
@@ -192,6 +219,23 @@ class Past:
             raise Hole(f"event {seq:,} is not in the record any more")
         return Rerun(self, found[1])
 
-    def _next_start(self, seq: int) -> int | None:
+    def _next_readable(self, seq: int) -> int:
+        """Return where reading can continue after a replay has stopped before `seq`."""
         with self._lock:
-            return next((at for at, _ in self._starts if at > seq), None)
+            starts = [at for at, _ in self._starts if at > seq]
+            if self._newest and seq <= self._newest[-1].seq:
+                starts.append(max(seq, self._newest[0].seq))
+            return min(starts, default=self.newest + 1)
+
+
+def starting_at(entries: Iterable[Entry], first: int) -> Iterator[Entry]:
+    """Yield the entries from number `first` on, with the rest of a `Skipped` that covers it."""
+    for entry in entries:
+        if entry.seq >= first:
+            yield entry
+        elif (end := _seq_after(entry)) > first:
+            yield Entry(first, entry.t, entry.node, Skipped(end - first))
+
+
+def _seq_after(entry: Entry) -> int:
+    return entry.seq + (max(1, entry.event.count) if isinstance(entry.event, Skipped) else 1)

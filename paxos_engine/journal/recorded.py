@@ -2,24 +2,59 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import contextlib
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.journal.form import JournalError, decode
-from paxos_engine.journal.past import Past
+from paxos_engine.inputs import MISSED
+from paxos_engine.journal.form import JournalError, decode, version_error
+from paxos_engine.journal.past import Past, starting_at
 from paxos_engine.journal.setting import Setting
 from paxos_engine.journal.squeeze import unsqueeze
 from paxos_engine.roles.assembly import RIGHT, Rules
-from paxos_engine.roles.events import Entry, TurnsTaken
-from paxos_engine.trace.replay import read_trace
+from paxos_engine.roles.events import Entry, Skipped, TurnsTaken
+from paxos_engine.trace.files import file_lines
+from paxos_engine.trace.keptfile import KeptFile
+from paxos_engine.trace.replay import Recording
 
 ROOM: Final = 1 << 40
 """Bytes: what a recording has is never dropped."""
 
 
+class RecordedPast(Past):
+    """The past of a recording. Events that cannot be replayed are read from the recording.
+
+    Args:
+        setting: what ran.
+        reread: returns the recorded entries from the start.
+    """
+
+    def __init__(self, setting: Setting, reread: Callable[[], Iterable[Entry]]) -> None:
+        super().__init__(setting, ROOM, prove=True)
+        self._reread = reread
+
+    def take_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
+        """Add the inputs of a `turns` line, and the entries since the one before."""
+        inputs, nodes = decode(unsqueeze(turns.data)), range(len(self._places))
+        if any(at not in nodes for at, _ in inputs):
+            raise version_error("an input of an unknown node")
+        if _has_skips(entries):  # a `turns` line may be among the missing ones
+            inputs = [(at, MISSED) for at in nodes]
+        self.take(inputs, entries)
+
+    def _older_entries(self, first: int) -> Iterator[Entry]:
+        with contextlib.suppress(JournalError):
+            for entry in super()._older_entries(first):
+                first = entry.seq + 1
+                yield entry
+        yield from starting_at(self._reread(), first)
+
+
 def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
     """Return the past of a recorded run, which can be read at any moment.
+
+    A damaged recording is read up to the damage, which `error` of the result then names.
 
     Args:
         path: the recording.
@@ -30,36 +65,35 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
         TraceFormatError: it is not a trace.
         OSError: it cannot be read.
     """
-    return past_of(read_trace(Path(path)), str(path), rules)
-
-
-def past_of(entries: Iterable[Entry], name: str = "this trace", rules: Rules = RIGHT) -> Past:
-    """Return the past of a run from its entries.
-
-    Args:
-        entries: all of them, the header first.
-        name: what the recording is called in errors.
-        rules: the rules that were played.
-
-    Raises:
-        JournalError: they do not tell what went into the nodes.
-    """
-    past: Past | None = None
-    said: list[Entry] = []
-    for entry in entries:
-        said.append(entry)
+    file = KeptFile(Path(path))
+    recording = Recording(file_lines(file), str(path))
+    past: RecordedPast | None = None
+    entries: list[Entry] = []
+    for entry in recording.with_skips():
+        entries.append(entry)
         if not isinstance(entry.event, TurnsTaken):
             continue
         if past is None:
             if entry.event.setting is None:
                 break
-            past = Past(Setting.from_plain(entry.event.setting, rules), ROOM, prove=True)
-        past.take(decode(unsqueeze(entry.event.data)), said)
-        said = []
+            setting = Setting.from_plain(entry.event.setting, rules)
+            past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
+        past.take_turns(entry.event, entries)
+        entries = []
     if past is None:
+        cause = "it was written by an earlier version, or with a state machine of its own"
+        if recording.damage:
+            cause = f"it is {recording.damage}"
+        elif _has_skips(entries):
+            cause = "some of its lines are missing"
         raise JournalError(
-            f"{name} does not have the turns of its nodes, so they cannot be played again:"
-            " it was written by an earlier version, or with a state machine of its own"
+            f"{path} does not have the turns of its nodes, so they cannot be played again: {cause}"
         )
-    past.take((), said)
+    past.take((), entries)
+    if recording.damage:
+        past.error = f"{path} is {recording.damage}"
     return past
+
+
+def _has_skips(entries: Iterable[Entry]) -> bool:
+    return any(isinstance(entry.event, Skipped) for entry in entries)

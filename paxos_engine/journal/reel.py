@@ -37,7 +37,7 @@ class Reel:
         self._most = most
         self._total = 0
         self._files: deque[tuple[IO[bytes], int]] = deque()  # each with its first block
-        self._places: deque[_Place] = deque()
+        self._places: deque[_Place | None] = deque()  # None for a block that was lost
         self._end = 0
         weakref.finalize(self, _close, self._files)
 
@@ -48,29 +48,37 @@ class Reel:
         """Add a block.
 
         Raises:
-            OSError: there is no room for it.
+            OSError: it could not be written. It keeps its number, so that readers notice the loss.
         """
-        if not self._files or self._end + len(block) > self._most // PARTS:
-            self._files.append((tempfile.TemporaryFile(), len(self)))  # noqa: SIM115
+        place = None
+        try:
+            place = self._write(block)
+        finally:
+            self._places.append(place)
+
+    def _write(self, block: bytes) -> _Place:
+        if not self._files or (self._end and self._end + len(block) > self._most // PARTS):
+            # Unbuffered: the rest of a failed write must not be flushed by a later read.
+            self._files.append((tempfile.TemporaryFile(buffering=0), len(self)))  # noqa: SIM115
             self._end = 0
         while len(self._files) > 1 and self._total + len(block) > self._most:
             self._drop_oldest()
         file, _ = self._files[-1]
-        file.seek(self._end)
-        file.write(block)
-        file.flush()
-        self._places.append(_Place(file, self._end, len(block)))
-        self._end += len(block)
-        self._total += len(block)
+        start, written = file.seek(self._end), 0
+        while written < len(block):
+            written += file.write(block[written:])
+        self._end += written
+        self._total += written
+        return _Place(file, start, written)
 
     def read(self, number: int) -> bytes:
-        """Return a block. LookupError if it is gone, or not there yet."""
+        """Return a block. LookupError if it was dropped or lost, or is not there yet."""
         at = number - self.first
-        if not 0 <= at < len(self._places):
+        place = self._places[at] if 0 <= at < len(self._places) else None
+        if place is None:
             raise LookupError(f"no block {number}")
-        file, start, length = self._places[at]
-        file.seek(start)
-        return file.read(length)
+        place.file.seek(place.start)
+        return place.file.read(place.length)
 
     def close(self) -> None:
         """Give the space back; a second time is harmless."""
@@ -82,5 +90,6 @@ class Reel:
         file.close()
         _, first = self._files[0]
         for _ in range(first - self.first):
-            self._total -= self._places.popleft().length
+            if place := self._places.popleft():
+                self._total -= place.length
         self.first = first

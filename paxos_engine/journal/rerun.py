@@ -8,7 +8,7 @@ from typing import NamedTuple, Protocol
 
 from paxos_engine.inputs import MISSED, Input, Order
 from paxos_engine.journal.blocks import TOLD, Stamps, told_entry
-from paxos_engine.journal.form import Given
+from paxos_engine.journal.form import Given, version_error
 from paxos_engine.journal.player import PlayedNode
 from paxos_engine.journal.scribe import Moment
 from paxos_engine.roles.effects import Role
@@ -16,11 +16,7 @@ from paxos_engine.roles.events import Entry, Event, Skipped
 
 
 class Hole(Exception):
-    """Part of the record is missing here; it continues later."""
-
-
-class Differs(Exception):
-    """The replay differs from the recording, which another version of the program wrote."""
+    """Part of the record is missing here; the text says which."""
 
 
 class Blocks(Protocol):
@@ -75,18 +71,23 @@ class Rerun:
         return {node.role.name: node.role for node in self._nodes}
 
     def _play(self, first: int) -> Iterator[Entry]:
-        """Yield the entries from the number `first` on. Raises Hole and Differs."""
+        """Yield the entries from the number `first` on. Raises Hole and JournalError."""
+        expected: int | None = None
         while self._stamps or self._load():
             if not self._stamps:
                 continue
             stamps = self._stamps.popleft()
             told, hashes = iter(stamps.told), stamps.hashes()
+            # Without hashes, nothing else would notice that events are paired with wrong numbers.
+            if not hashes and stamps.first > (first if expected is None else expected):
+                raise Hole(f"events before {stamps.first:,} are missing")
+            expected = stamps.first + len(stamps.nodes)
             rows = zip(stamps.nodes, stamps.seconds(), strict=True)
             for seq, (at, t) in enumerate(rows, stamps.first):
                 if at == TOLD:
                     node, event = told_entry(next(told))
                     if isinstance(event, Skipped):
-                        raise Hole
+                        raise Hole(f"events from {seq:,} on are missing")
                 elif seq < self._start[at].moment.seq:
                     continue
                 else:
@@ -95,7 +96,7 @@ class Rerun:
                         return  # its turn was not over when the record ended
                     node, event = self._nodes[at].role.name, said
                     if hashes and hash(event) != hashes[seq - stamps.first]:
-                        raise Differs(f"{node} does something else at event {seq:,}")
+                        raise version_error(f"{node} does something else at event {seq:,}")
                 if seq >= first:
                     self.seq = seq
                     yield Entry(seq, t, node, event)
@@ -108,8 +109,11 @@ class Rerun:
                     return None
             given = inputs.popleft()
             if isinstance(given, Order) and given.what == MISSED.what:
-                raise Hole
-            said.extend(self._nodes[at].take(given))
+                raise Hole(f"inputs of {self._nodes[at].role.name} are missing")
+            try:
+                said.extend(self._nodes[at].take(given))
+            except (ValueError, TypeError, AttributeError) as error:
+                raise version_error(error) from error
         return said.popleft()
 
     def _load(self) -> bool:

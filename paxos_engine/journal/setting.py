@@ -8,7 +8,7 @@ from typing import Any, Final, get_type_hints
 import msgspec
 
 from paxos_engine.cycle import Publish, Transport
-from paxos_engine.journal.form import JournalError
+from paxos_engine.journal.form import JournalError, version_error
 from paxos_engine.roles.assembly import RIGHT, Rules, Shape
 from paxos_engine.wire.codec import COALESCE_BYTES, Codec
 from paxos_engine.wire.line import Line
@@ -57,7 +57,7 @@ class Setting:
         try:
             form = msgspec.convert(plain, _Form)
         except msgspec.ValidationError as error:
-            raise JournalError(f"no setting of a run ({error!s:.80})") from error
+            raise version_error(f"no setting of a run: {error}") from error
         shape = Shape(**msgspec.structs.asdict(form.shape), rules=rules)
         if not all(1 <= n <= MOST for n in (shape.leaders, shape.acceptors, shape.clients)):
             raise JournalError(f"a cluster has 1 to {MOST} nodes of each kind")
@@ -89,19 +89,26 @@ class Setting:
 MOST: Final = 99
 """Nodes of a kind that a run may have had."""
 
+_REQUIRED: Final = ("leaders", "acceptors", "clients")
+
+# A field that an older recording lacks gets its default, which must keep the old behaviour.
 _ShapeForm: Final = msgspec.defstruct(
     "_ShapeForm",
-    [(name, hint) for name, hint in get_type_hints(Shape).items() if name != "rules"],
+    [
+        (name, hint) if name in _REQUIRED else (name, hint, getattr(Shape(), name))
+        for name, hint in get_type_hints(Shape).items()
+        if name != "rules"
+    ],
 )
 
 
 class _Form(msgspec.Struct):
     shape: _ShapeForm  # type: ignore[valid-type]
-    disks: str
-    coalesce_bytes: int | None
-    allow_empty: bool
-    tells_messages: bool
-    written_off: tuple[str, ...]
+    disks: str = "memory"
+    coalesce_bytes: int | None = COALESCE_BYTES
+    allow_empty: bool = False
+    tells_messages: bool = True
+    written_off: tuple[str, ...] = ()
     wrong_rules: tuple[str, ...] = ()
 
 

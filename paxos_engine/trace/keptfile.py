@@ -9,6 +9,19 @@ import tempfile
 import weakref
 from collections.abc import Callable
 from pathlib import Path
+from typing import BinaryIO
+
+
+def _spool(pipe: BinaryIO) -> int:
+    """Copy a pipe to a nameless temporary file, and return its descriptor."""
+    try:
+        with tempfile.TemporaryFile() as copy:
+            shutil.copyfileobj(pipe, copy)
+            copy.flush()
+            return os.dup(copy.fileno())
+    except OSError as error:
+        cause = f"copying it to a temporary file failed ({error.strerror or error})"
+        raise OSError(error.errno, cause) from error
 
 
 class KeptFile:
@@ -29,10 +42,7 @@ class KeptFile:
             if stat.S_ISREG(os.fstat(file.fileno()).st_mode):
                 self._descriptor = os.dup(file.fileno())
             else:
-                with tempfile.TemporaryFile() as copy:
-                    shutil.copyfileobj(file, copy)
-                    copy.flush()
-                    self._descriptor = os.dup(copy.fileno())
+                self._descriptor = _spool(file)
         weakref.finalize(self, os.close, self._descriptor)
 
     @property

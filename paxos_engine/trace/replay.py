@@ -37,7 +37,8 @@ class EntryReader:
     Unknown events, perhaps of a later version, are left out and counted in `left_out`. A `Skipped`
     stands for a message of an unknown kind. `hole` says how many entries are missing right before
     the one that was returned last, without a `Skipped` that says so; at the end, how many are
-    missing before lines that were left out.
+    missing before lines that were left out. `skip` is a `Skipped` entry that stands for that hole,
+    or for the events before a recording that began late; None if nothing is missing.
 
     Args:
         lines: the lines of the file that follow `last`, each with its line end.
@@ -50,11 +51,13 @@ class EntryReader:
         self.damage: Damage | None = None
         self.left_out = 0
         self.hole = ""
+        self.skip: Entry | None = None
         self._lines = lines
         self._last = last
         self._seq = last.seq  # of the line before, also where that was left out
         self._may_jump = isinstance(last.event, Header | Skipped)
         self._missing = 0
+        self._late_by = 0  # entries between the header and the first line after it
         self._entries = self._read()
 
     def __iter__(self) -> Iterator[Entry]:
@@ -62,6 +65,15 @@ class EntryReader:
 
     def __next__(self) -> Entry:
         return next(self._entries)
+
+    def with_skips(self) -> Iterator[Entry]:
+        """Yield the remaining entries, with a `Skipped` wherever lines are missing."""
+        for entry in self:
+            if self.skip is not None:
+                yield self.skip
+            yield entry
+        if self.skip is not None:
+            yield self.skip
 
     def _read(self) -> Iterator[Entry]:
         try:
@@ -71,6 +83,7 @@ class EntryReader:
                 if entry is not None:
                     self.hole = self._hole()
                     yield entry
+                    self.skip = None
             self.hole = self._hole()
         except DamagedFile as error:
             self.damage = Damage(self.line + 1, str(error))
@@ -108,11 +121,16 @@ class EntryReader:
         """
         announces = entry is not None and isinstance(entry.event, Skipped)
         self._missing += 0 if self._may_jump or announces else seq - self._seq - 1
+        if self._may_jump and not announces and isinstance(self._last.event, Header):
+            self._late_by = seq - self._seq - 1
         self._may_jump, self._seq = announces, seq
 
     def _hole(self) -> str:
         """Say in words what is missing before this line, and begin to count anew."""
         missing, self._missing = self._missing, 0
+        if count := missing + self._late_by:
+            self.skip = Entry(self._seq - count, self._last.t, "trace", Skipped(count))
+            self._late_by = 0
         if not missing:
             return ""
         what = "1 entry is" if missing == 1 else f"{missing:,} entries are"

@@ -11,7 +11,7 @@ from paxos_engine import ClusterConfig, ClusterView, Entry, JournalError, read_p
 from paxos_engine.inputs import Turn
 from paxos_engine.journal import past as module
 from paxos_engine.journal.past import Past
-from paxos_engine.journal.rerun import Differs, Hole
+from paxos_engine.journal.rerun import Hole
 from paxos_engine.journal.scribe import Scribe
 from paxos_engine.journal.setting import Setting
 from paxos_engine.roles.assembly import Shape
@@ -154,5 +154,5 @@ def test_nodes_that_did_something_else_than_ours_would_are_noticed(tmp_path: Pat
     text = path.read_text(encoding="utf-8")
     other.write_text(text.replace('"reason": "takeover"', '"reason": "whim"'), encoding="utf-8")
     past = read_past(other)
-    with pytest.raises(Differs, match="does something else"):
+    with pytest.raises(JournalError, match=r"another version.*does something else"):
         past.roles(sum(1 for _ in read_trace(other)) - 1)

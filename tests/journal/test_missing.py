@@ -1,0 +1,99 @@
+"""`Past` marks what it does not have, and never invents it."""
+
+from __future__ import annotations
+
+import errno
+import gzip
+import json
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import Hole, JournalError, Skipped, read_past, read_trace
+from paxos_engine.journal import past as past_module
+from paxos_engine.journal.reel import Reel
+from paxos_engine.journal.setting import Setting
+from paxos_engine.roles import election
+from paxos_engine.roles.assembly import Shape
+from paxos_engine.simulation.swarm import draw
+from tests.journal.again import simulate
+from tests.journal.test_past import without_turns
+
+RECORDING = Path(__file__).parent.parent / "released/d9ca36d/trace.jsonl.gz"
+LINES = gzip.decompress(RECORDING.read_bytes()).splitlines(keepends=True)
+TURNS = [at for at, line in enumerate(LINES) if b'"event": "turns"' in line]
+CACHED = 10
+
+
+@pytest.fixture(autouse=True)
+def _small_cache(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(past_module, "AT_HAND", CACHED)
+
+
+def saved(folder: Path, lines: list[bytes]) -> Path:
+    path = folder / "run.jsonl"
+    path.write_bytes(b"".join(lines))
+    return path
+
+
+@pytest.mark.parametrize("lost", [0, 2])
+def test_a_failed_write_leaves_a_marked_hole(monkeypatch: pytest.MonkeyPatch, lost: int) -> None:
+    write = Reel._write
+
+    def full_once(reel: Reel, block: bytes) -> object:
+        if len(reel) == lost:
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return write(reel, block)
+
+    monkeypatch.setattr(Reel, "_write", full_once)
+    entries, past = simulate(draw(1))
+    found = [*past.entries(0, past.newest)]
+    (hole,) = [entry for entry in found if isinstance(entry.event, Skipped)]
+    assert found == [*entries[: hole.seq], hole, *entries[-CACHED:]]
+    assert hole.event == Skipped(len(entries) - CACHED - hole.seq)
+    view = past.view(past.newest)
+    assert view.skipped
+    assert view.leaders
+    with pytest.raises(Hole, match="No space left"):
+        past.roles(past.newest)
+
+
+def test_after_the_last_turns_there_are_events_but_no_roles(tmp_path: Path) -> None:
+    path = saved(tmp_path, LINES[: max(at for at, line in enumerate(LINES) if b"applied" in line)])
+    past = read_past(path)
+    with pytest.raises(Hole, match="do not reach"):
+        past.roles(past.newest)
+    assert without_turns(past.entries(0, past.newest)) == without_turns(read_trace(path))
+    assert past.view(past.newest + 5).skipped == 5
+
+
+def test_a_missing_turns_line_is_a_hole_and_not_blamed_on_the_version(tmp_path: Path) -> None:
+    past = read_past(saved(tmp_path, LINES[: TURNS[1]] + LINES[TURNS[1] + 1 :]))
+    with pytest.raises(Hole, match="missing"):
+        past.roles(past.newest)
+    assert past.view(past.newest).skipped == 1
+
+
+def test_damage_is_named(tmp_path: Path) -> None:
+    with pytest.raises(JournalError, match="damaged at line 2"):
+        read_past(saved(tmp_path, [LINES[0], b"{\n"]))
+    past = read_past(saved(tmp_path, [*LINES[: TURNS[0] + 1], b"{\n"]))
+    with pytest.raises(Hole, match="damaged at line"):
+        past.roles(past.newest + 1)
+
+
+def test_another_version_is_named_and_the_events_stay_readable(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(election, "FIRST_CLAIM", election.FIRST_CLAIM * 50)
+    past = read_past(RECORDING)
+    with pytest.raises(JournalError, match="another version"):
+        past.roles(past.newest)
+    assert without_turns(past.entries(0, past.newest)) == without_turns(read_trace(RECORDING))
+
+
+def test_fields_that_an_older_recording_lacks_get_their_defaults() -> None:
+    setting = Setting(Shape(leaders=3))
+    plain = json.loads(json.dumps(setting.to_plain()))
+    del plain["allow_empty"], plain["shape"]["phase2"], plain["shape"]["timing"]
+    assert Setting.from_plain(plain) == setting
