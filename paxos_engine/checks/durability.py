@@ -68,8 +68,8 @@ class DurableBeforeSent(Check):
 
     def _too_early(self, entry: Entry, event: Sent) -> Violation:
         text = (
-            f"{entry.node} sends {event.message} to {event.to}, which depends on record"
-            f" {event.after}, and its disk has vouched for {self._synced.get(entry.node, 0)}"
+            f"{entry.node} sends to {event.to} before record {event.after} is on disk"
+            f" (message {event.message}, {self._synced.get(entry.node, 0)} synced)"
         )
         return Violation(DURABLE_FIRST, (entry.seq,), text)
 

@@ -183,8 +183,8 @@ class AppliedInOrder(Check):
             return next(filter(None, (self._once(entry.node, row) for row in rows)), None)
         if self._applied[at] != what:
             text = (
-                f"{entry.node} applied {brief(value)} in #{event.instance}, where something else"
-                " had been applied before"
+                f"{entry.node} applied {brief(value)} in #{event.instance}, but another value"
+                " was applied there"
             )
             return Violation(SAME_PREFIX, (entry.seq,), text)
         if self._states[at] == code:
@@ -267,7 +267,7 @@ class AnsweredOnce(Check):
             return Violation(ANSWER_IS_TRUE, (entry.seq,), f"{who} was answered, but not asked")
         if event.outcome != "chosen" or any(self._is_chosen(event.instance, c) for c in asked):
             return None
-        text = f"{who} was answered with instance {event.instance}, which does not hold it"
+        text = f"{who} was answered, but it is not chosen in #{event.instance}"
         return Violation(ANSWER_IS_TRUE, (entry.seq,), text)
 
     def _is_chosen(self, instance: int, command: Command) -> bool:

@@ -107,10 +107,7 @@ class DurableSurvives(Check):
 
 def _vouched(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
     if event.mark < disk.mark:
-        text = (
-            f"{entry.node} restarts with {event.mark} records, and its disk had vouched for"
-            f" {disk.mark}"
-        )
+        text = f"{entry.node} restarts with {event.mark} records, but had synced {disk.mark}"
         return Violation(SURVIVES, (disk.mark_seq, entry.seq), text)
     return None
 
@@ -119,20 +116,15 @@ def _votes(entry: Entry, event: Restarted, holding: Holding) -> Violation | None
     is_acceptor = event.promised is not None
     mark_unknown = holding.doubtful or holding.wiped
     if is_acceptor and event.mark > holding.written and not mark_unknown:
-        text = (
-            f"{entry.node} restarts with {event.mark} records, and it had written {holding.written}"
-        )
+        text = f"{entry.node} restarts with {event.mark} records, but had written {holding.written}"
         return Violation(NOT_INVENTED, (entry.seq,), text)
     votes = holding.votes_up_to(event.mark)
     if event.accepted < votes:
-        text = (
-            f"{entry.node} restarts with votes in {event.accepted} instances, and it had voted in"
-            f" {votes}"
-        )
+        text = f"{entry.node} restarts with votes in {event.accepted} instances, but had {votes}"
         return Violation(SURVIVES, (entry.seq,), text)
     if event.accepted > votes and not (holding.inherited or holding.doubtful):
         text = (
-            f"{entry.node} restarts with votes in {event.accepted} instances, and it had voted in"
+            f"{entry.node} restarts with votes in {event.accepted} instances, but had voted in"
             f" {votes} only"
         )
         return Violation(NOT_INVENTED, (entry.seq,), text)
@@ -145,7 +137,7 @@ def _promises(entry: Entry, event: Restarted, holding: Holding) -> Violation | N
         return None
     binding = holding.binding_up_to(event.mark)
     if promised < binding:
-        text = f"{entry.node} restarts with the promise of {promised}, not of {binding}"
+        text = f"{entry.node} restarts with promise {promised}, but had promised {binding}"
         return Violation(SURVIVES, (entry.seq,), text)
     if promised > holding.highest_up_to(event.mark):
         text = f"{entry.node} restarts with the promise of {promised}, which it never gave"
@@ -156,13 +148,13 @@ def _promises(entry: Entry, event: Restarted, holding: Holding) -> Violation | N
 def _history(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
     if event.applied < disk.applied_durably:
         text = (
-            f"{entry.node} restarts with the history applied up to {event.applied}, and"
+            f"{entry.node} restarts with the history applied up to {event.applied}, but"
             f" {disk.applied_durably} was durable"
         )
         return Violation(SURVIVES, (disk.applied_seq, entry.seq), text)
     if event.applied > disk.applied:
         text = (
-            f"{entry.node} restarts with the history applied up to {event.applied}, and it had"
+            f"{entry.node} restarts with the history applied up to {event.applied}, but had"
             f" applied {disk.applied}"
         )
         return Violation(NOT_INVENTED, (entry.seq,), text)

@@ -35,7 +35,7 @@ class _Result(NamedTuple):
         return (self.client, self.sequence) == (answer.client, answer.sequence)
 
     def __str__(self) -> str:
-        return f"{self.client}#{self.sequence}, which came to {self.result!r}"
+        return f"{self.client}#{self.sequence}, which returned {self.result!r}"
 
 
 class AnsweredRight(Check):
@@ -101,7 +101,7 @@ class AnsweredRight(Check):
         if found.result == event.result:
             return None
         text = (
-            f"{who} was answered {event.result!r}, and applying it in #{event.instance} came to"
+            f"{who} was answered {event.result!r}, but applying it in #{event.instance} returned"
             f" {found.result!r}"
         )
         return Violation(RIGHT_RESULT, (found.seq, entry.seq), text)

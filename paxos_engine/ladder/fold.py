@@ -1,20 +1,31 @@
 """The fold: entries in, rows out.
 
 A row is a round of messages, not a datagram: what one node sends to many is one row, and so are
-their answers. When rows come faster than people can read, those of one kind are merged.
+their answers. When rows come faster than people can read, those of one kind are merged. A message
+that is overtaken (see `order.py`) stays in flight in its row, and its arrival gets another.
 """
 
 from __future__ import annotations
 
 from collections import OrderedDict, deque
 from collections.abc import Callable, Hashable, Iterable, Mapping
+from copy import copy
 from itertools import islice
-from typing import Any, Final, TypeVar
+from typing import Any, Final, NamedTuple, TypeVar
 
 from paxos_engine.ladder.network import change, cut_off
-from paxos_engine.ladder.rounds import OF_MANY, Round, asked_by, round_of, topic_of
+from paxos_engine.ladder.order import OpenRows
+from paxos_engine.ladder.rounds import (
+    OF_MANY,
+    TOGETHER,
+    Round,
+    asked_by,
+    instances_of,
+    round_of,
+    topic_of,
+)
 from paxos_engine.ladder.rungs import Letter, Rung, Setting, Tally
-from paxos_engine.ladder.words import NAMED, text_of
+from paxos_engine.ladder.words import NAMED, NOT_REPORTED, REPORTED, text_of
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (
     Accept,
@@ -71,6 +82,12 @@ OPEN: Final = 4_000
 VOTES: Final = 500
 """Instances whose votes are remembered once a value is chosen."""
 
+MAX_ENDED: Final = 2_000
+"""Messages that are remembered after they arrived or were lost, because a duplicate may follow."""
+
+MAX_COUNTED: Final = 32
+"""Instances of a row whose votes are all counted; of more, only the first and the last are."""
+
 SLOW: Final = 0.2
 """Seconds of waiting from which on a row says how long it was."""
 
@@ -78,10 +95,18 @@ SCENARIO: Final = "paxos-tui play "
 """How the command in the header of a scenario begins."""
 
 TABLES: Final = (
-    *("_open", "_letters", "_tallies", "_untold"),
-    *("_reasons", "_asked", "_requested", "_heard", "_replies", "_led"),
+    *("_open", "_finished", "_tallies", "_untold", "_reported", "_broken", "_deferred"),
+    *("_reasons", "_asked", "_requested", "_heard", "_led"),
 )
-"""What a ladder remembers beside its rows, and a copy of it, too."""
+"""The tables whose values never change, so that a shallow copy is independent."""
+
+
+class _Choice(NamedTuple):
+    """The vote that chose a value, its proposal number, and whether it is a second value."""
+
+    vote: ev.Entry
+    number: ProposalNumber
+    second: bool
 
 
 class Ladder:
@@ -105,17 +130,23 @@ class Ladder:
         self._plan_before: dict[str, Any] = {}  # before what the last row of the network tells
         self._votes = VoteCount(1, VOTES)
         self._open: OrderedDict[Hashable, Round] = OrderedDict()  # the last of each topic
-        self._letters: OrderedDict[str, Letter] = OrderedDict()
+        self._rows = OpenRows()
+        # By message id: the message, and the first entry of the last row that shows it.
+        self._in_flight: OrderedDict[str, tuple[Letter, int]] = OrderedDict()
+        self._finished: OrderedDict[str, tuple[Letter, int]] = OrderedDict()
         self._tallies: OrderedDict[tuple[int, ProposalNumber], Tally] = OrderedDict()
-        self._untold: dict[int, tuple[ev.Entry, bool]] = {}  # by which vote, and if a second time
-        self._reported: dict[ProposalNumber, dict[int, tuple[str, AcceptedReport]]] = {}
+        self._untold: dict[int, _Choice] = {}  # chosen instances that no row shows yet
+        self._reported: OrderedDict[str, tuple[str, dict[int, AcceptedReport]]] = OrderedDict()
         self._reasons: OrderedDict[tuple[ProposalNumber, int], tuple[str, bool]] = OrderedDict()
         self._asked: OrderedDict[tuple[str, int], float] = OrderedDict()
-        self._requested: OrderedDict[tuple[str, int], None] = OrderedDict()
+        self._requested: OrderedDict[tuple[str, str, int], None] = OrderedDict()
         self._heard: dict[str, tuple[float, str]] = {}  # leader -> when and of whom, last
         self._replies: dict[str, Letter] = {}  # client -> what it was last answered
         self._led: set[str] = set()  # leaders that have led
-        self._found: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by row; copies share it
+        self._found: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by entry; copies read it
+        self._owns_found = True
+        self._broken: set[str] = set()  # the invariants that were marked so far
+        self._deferred: deque[tuple[ev.Entry, ev.Violation]] = deque()  # waiting for their rows
         self._times: deque[float] = deque(maxlen=FAST)  # of the last rows
         self._follow: Mapping[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
             ev.Header: self._begin,
@@ -141,19 +172,36 @@ class Ladder:
             ev.Skipped: self._skipped,
         }
 
-    def copy(self, most: int = KEPT) -> Ladder:
-        """Return an independent copy, with the last `most` rows."""
+    def copy(self, most: int = KEPT, *, branch: bool = False) -> Ladder:
+        """Return a copy with the last `most` rows. Entries applied to one never change the other.
+
+        A copy that replays this run shows the violations that `mark` reports here, even later
+        ones. Pass `branch` for a copy that continues with different entries.
+        """
         other = Ladder(self._most, pulse=self._pulse)
-        other.rungs.extend([*self.rungs][-most:])
+        # Finished messages and closed rows never change, so both ladders can hold them.
+        changing = [*(letter for letter, _ in self._in_flight.values()), *self._replies.values()]
+        letters = {letter.seq: copy(letter) for letter in changing}
+        other._replies = {name: letters[letter.seq] for name, letter in self._replies.items()}
+        for ident, (letter, seq) in self._in_flight.items():
+            other._in_flight[ident] = letters[letter.seq], seq
+        other._rows.update((seq, row.copy(letters)) for seq, row in self._rows.items())
+        waiting = {seq for _, seq in self._in_flight.values()}
+        for row in [*self.rungs][-most:]:
+            if self._rows.get(row.seq) is row:
+                other.rungs.append(other._rows[row.seq])
+            else:
+                other.rungs.append(row.copy(letters) if row.seq in waiting else row)
         other.dropped = self.dropped + len(self.rungs) - len(other.rungs)
         other.version, other.header, other._joins = self.version, self.header, self._joins
         other.senders = {**self.senders}
-        other._setting, other._found = self._setting, self._found
+        other._setting = self._setting
+        if not branch:
+            other._found, other._owns_found = self._found, False
         other._plan, other._plan_before = self._plan, self._plan_before
         other._votes = self._votes.copy()
         for name in TABLES:
             setattr(other, name, getattr(self, name).copy())
-        other._reported = {number: {**found} for number, found in self._reported.items()}
         other._times.extend(self._times)
         return other
 
@@ -162,14 +210,18 @@ class Ladder:
         follow = self._follow.get(type(entry.event))
         if follow is not None:
             follow(entry, entry.event)
-        if entry.seq in self._found:
-            self._tell_found(entry.seq)
+        if self._deferred:
+            self._add_deferred(entry.seq)
+        if entry.seq in self._found and self._found[entry.seq][0] == entry:
+            self._tell_found(*self._found[entry.seq])
 
     def mark(self, entry: ev.Entry, violation: ev.Violation) -> None:
         """Take what a checker found at the entry applied last; each invariant is told once."""
-        if not self._is_found(violation, entry):
+        if violation.rule not in self._broken:
+            if not self._owns_found:
+                self._found, self._owns_found = {}, True
             self._found[entry.seq] = entry, violation
-            self._tell_found(entry.seq)
+            self._tell_found(entry, violation)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Take entries in order."""
@@ -180,6 +232,7 @@ class Ladder:
 
     def _add(self, rung: Rung) -> Rung:
         self.rungs.append(rung)
+        self._rows.add(rung)
         self.version += 1
         if len(self.rungs) > self._most:
             self.rungs.popleft()
@@ -188,7 +241,9 @@ class Ladder:
 
     def _say(self, entry: ev.Entry, what: str, **more: Any) -> None:
         """Add a row about something that is no message."""
-        self._add(Rung(entry.seq, entry.t, what, self._setting, entry.node, **more))
+        self._add(
+            Rung(entry.seq, entry.t, what, self._setting, entry.node, active={entry.node}, **more)
+        )
 
     # --- messages ------------------------------------------------------------------------
 
@@ -198,48 +253,68 @@ class Ladder:
             return
         self.senders[entry.node] = None
         letter = Letter(entry.seq, entry.t, event.message, entry.node, event.to, body)
-        _remember(self._letters, event.message, letter, 4 * self._most)
-        if isinstance(body, Promise):
-            if body.final:
-                self._tally(-body.first, body.number).add_promise(entry.seq, entry.node)
-            reports = self._reported.setdefault(body.number, {})
-            for report in body.reported:
-                known = reports.get(report.instance)
-                if known is None or known[1].number < report.number:
-                    reports[report.instance] = (entry.node, report)
         topic = topic_of(letter)
         talk = self._open.get(topic)
-        is_last = talk is not None and bool(self.rungs) and self.rungs[-1] is talk.rung
-        if talk is None or not talk.joins(letter, self._setting, is_last=is_last):
+        row = None if talk is None else self._rows.get(talk.row)
+        again = talk is not None
+        if talk is not None and row is not None:
+            is_last = bool(self.rungs) and self.rungs[-1] is row
+            if not talk.joins(row, letter, self._setting, is_last=is_last):
+                row = None
+            elif not self._may_send(row, letter, event.cause):
+                again, row = row.again, None
+        if talk is None or row is None:
             if isinstance(body, Redirect):
                 topic = (Redirect, topic)  # the client may ask again, and goes on with its own row
-            again = talk is not None or any(key in self._requested for key in asked_by(body))
-            talk = Round(self._begin_round(letter, again=again))
-            for key in asked_by(body):
-                _remember(self._requested, key, None, 4 * self._most)
-        _remember(self._open, topic, talk.take(letter), OPEN)
-        if self._untold and isinstance(body, Accepted):
-            self._tell_chosen(talk.rung, body)
+            row = self._begin_round(letter, event.cause, again=again)
+            talk = Round(row.seq)
+        _remember(self._open, topic, talk.take(row, letter), OPEN)
+        _remember(self._in_flight, event.message, (letter, row.seq), 4 * KEPT)
+        row.active.add(entry.node)
+        if isinstance(body, Promise):
+            self._count_promise(row, letter, body)
+        elif isinstance(body, Accepted):
+            self._count_votes(row, body)
         self.version += 1
 
-    def _begin_round(self, letter: Letter, *, again: bool) -> Rung:
+    def _may_send(self, row: Rung, letter: Letter, cause: str) -> bool:
+        """Return whether a message that leaves now can be drawn in an earlier row."""
+        if self.rungs and self.rungs[-1] is row:
+            return True
+        if cause in self._finished and self._finished[cause][1] > row.seq:
+            return False
+        # An answer or a retry that could only arrive late begins a new row; a broadcast goes on.
+        nodes = {letter.sender, letter.to} if row.what in OF_MANY or row.again else {letter.sender}
+        if row.what == "accepted":
+            if self._rows.has_later_votes(row, row.instances + instances_of(letter.body)):
+                return False
+            if self.header is not None:  # the copies of one vote stay in one row
+                nodes.update(self.header.leaders)
+        return not self._rows.overtaken(row, nodes, letter, letter.t)
+
+    def _begin_round(self, letter: Letter, cause: str, *, again: bool) -> Rung:
         rung = round_of(letter, self._setting)
-        rung.again = again
+        asked = [(letter.sender, *command) for command in asked_by(letter.body)]
+        rung.again = again or any(key in self._requested for key in asked)
+        for key in asked:
+            _remember(self._requested, key, None, 4 * self._most)
         self._explain(rung, letter.body)
         row = self._row_for(rung)
+        fits = row is not None and self._may_send(row, letter, cause)
+        return self._merge(rung, row if fits else None)
+
+    def _merge(self, rung: Rung, row: Rung | None) -> Rung:
+        """Merge a new round into `row`, or else append it; return the row that has it."""
         if row is None:
+            self._times.append(rung.t)
             return self._add(rung)
-        if letter.seq <= row.told:
-            return row
-        if rung.what == "accepted":
-            first = min(row, rung, key=lambda each: each.instances[0])
-            last = max(row, rung, key=lambda each: each.instances[-1][1])
-            row.tallies = (first.tallies[0], last.tallies[1])
         row.add(rung.instances)
-        row.count, row.number = row.count + rung.count, rung.number
+        row.count += rung.count
         row.seconds = max(row.seconds, rung.seconds)
-        if row.count <= NAMED:
-            row.subject = f"{text_of(row.subject)}, {text_of(rung.subject)}"
+        # Values are named only if all are known, and in the order of their instances.
+        in_order = not rung.instances or rung.instances[-1][1] == row.instances[-1][1]
+        named = row.count <= NAMED and row.subject and rung.subject and in_order
+        row.subject = f"{text_of(row.subject)}, {text_of(rung.subject)}" if named else ""
         return row
 
     def _row_for(self, rung: Rung) -> Rung | None:
@@ -250,30 +325,24 @@ class Ladder:
         """
         times = self._times
         fast = len(times) == FAST and rung.t < times[0] + GLANCE and not rung.why
-        near = islice(reversed(self.rungs), 8) if rung.what in JOINING and self._joins else ()
+        near = islice(reversed(self.rungs), 8) if rung.kind in JOINING and self._joins else ()
         for row in near:
-            alike = (row.what, row.why, row.again, row.setting) == (
-                *(rung.what, rung.why, rung.again, rung.setting),
+            alike = (row.what, row.kind, row.why, row.again, row.setting) == (
+                *(rung.what, rung.kind, rung.why, rung.again, rung.setting),
             )
-            ours = row.node == rung.node or rung.what in OF_MANY
+            ours = row.node == rung.node or rung.kind in OF_MANY
             same = row.number == rung.number and (fast or rung.t < row.t + AT_ONCE)
             if alike and ours and same:
                 return row
             if row.what == FOLLOWS.get(rung.what):
                 break  # what may follow from that row does not stand before it
-        times.append(rung.t)
         return None
 
     def _explain(self, rung: Rung, body: Message) -> None:
-        """Add what a message itself does not tell: why, how many votes, how long was waited."""
+        """Add what a message does not say: why it was sent, and how long a client waited."""
         match body:
             case Accept(number=number, instance=instance) | Accepts(number=number, first=instance):
                 rung.why, rung.wrong = self._reasons.get((number, instance), ("", False))
-            case Accepted(number=number, intervals=intervals):
-                ends = intervals[0][0], intervals[-1][1]
-                rung.tallies = self._tally(ends[0], number), self._tally(ends[1], number)
-            case Promise(number=number, first=first):
-                rung.tallies = (self._tally(-first, number),)
             case Reply() as reply:
                 rung.seconds = self._waited(reply, rung.t)
             case Replies(replies=replies):
@@ -283,69 +352,140 @@ class Ladder:
         asked = self._asked.get((reply.client, reply.sequence))
         return now - asked if asked is not None and now - asked >= SLOW else 0.0
 
-    def _ended(self, entry: ev.Entry, event: Any) -> None:
-        letter = self._letters.get(event.message)
-        if letter is not None:
+    def _ended(self, entry: ev.Entry, event: ev.Delivered | ev.Lost | ev.Refused) -> None:
+        arrives = isinstance(event, ev.Delivered)
+        if event.message in self._in_flight:
+            letter, seq = self._in_flight.pop(event.message)
+            letter.late = arrives and self._is_late(seq, letter, entry.t)
             letter.end, letter.ended, letter.fate = entry.seq, entry.t, event.name
             letter.why = getattr(event, "reason", letter.why)
-            self.version += 1
-            if event.name == "delivered":  # what comes a second time says nothing new
-                del self._letters[event.message]
-                if isinstance(letter.body, Reply | Replies):
-                    self._replies[letter.to] = letter
+            if letter.late:
+                seq = self._add_arrival(entry, letter, again=False)
+            elif arrives:
+                self._receive(self._rows[seq], letter)
+        elif arrives and event.message in self._finished:
+            letter, seq = self._finished[event.message]
+            again = letter.fate != "lost"
+            if again and self._joins and not self._is_late(seq, letter, entry.t):
+                return  # the duplicate follows the original, and `twice` says so
+            seq = self._add_arrival(entry, letter, again=again)
+        else:
+            return
+        _remember(self._finished, event.message, (letter, seq), MAX_ENDED)
+        self.version += 1
 
-    def _treated(self, entry: ev.Entry, event: Any) -> None:
-        letter = self._letters.get(event.message)
-        if letter is not None:
-            letter.why = event.by
-            letter.twice = letter.twice or event.name == "duplicated"
+    def _is_late(self, seq: int, letter: Letter, now: float) -> bool:
+        """Return whether a message that arrives now belongs below the row that begins at `seq`."""
+        row = self._rows.get(seq)
+        if row is None:
+            return True
+        scripted = letter.why == "hold" or (bool(letter.why) and not self._joins)
+        return self._rows.is_late(row, letter, now, held=scripted or now >= letter.t + SLOW)
+
+    def _add_arrival(self, entry: ev.Entry, sent: Letter, *, again: bool) -> int:
+        """Show that a message of an earlier row arrives; return the first entry of its new row."""
+        letter = Letter(entry.seq, sent.t, sent.ident, sent.sender, sent.to, sent.body)
+        letter.end, letter.ended, letter.fate = entry.seq, entry.t, "delivered"
+        letter.why = sent.why if sent.fate == "delivered" else ""
+        letter.delayed = sent.delayed
+        topic = ("arrival", again, type(letter.body), topic_of(letter))
+        talk = self._open.get(topic)
+        row = None if talk is None else self._rows.get(talk.row)
+        if (
+            talk is None
+            or row is None
+            or entry.t > row.t + TOGETHER
+            or self._is_late(row.seq, letter, entry.t)
+        ):
+            rung = round_of(letter, self._setting)
+            rung.what, rung.t, rung.sent, rung.again = "arrival", entry.t, sent.seq, again
+            row = self._row_for(rung)
+            fits = row is not None and not self._is_late(row.seq, letter, entry.t)
+            row = self._merge(rung, row if fits else None)
+            talk = Round(row.seq)
+        _remember(self._open, topic, talk.take(row, letter), OPEN)
+        self._receive(row, letter)
+        return row.seq
+
+    def _receive(self, row: Rung, letter: Letter) -> None:
+        row.active.add(letter.to)
+        if isinstance(letter.body, Reply | Replies):
+            self._replies[letter.to] = letter
+
+    def _treated(self, entry: ev.Entry, event: ev.Duplicated | ev.Delayed) -> None:
+        if event.message in self._in_flight:
+            letter, _ = self._in_flight[event.message]
+            if isinstance(event, ev.Duplicated):
+                letter.twice = True
+            else:
+                letter.why, letter.delayed = event.by, letter.delayed or entry.seq
             self.version += 1
 
     # --- votes ---------------------------------------------------------------------------
 
     def _tally(self, instance: int, number: ProposalNumber) -> Tally:
         """Return the votes for an instance; for promises it is the first one, below zero."""
-        known = self._tallies.get((instance, number))
-        if known is None:
-            known = Tally()
-            _remember(self._tallies, (instance, number), known, 4 * self._most)
-        return known
+        return self._tallies.get((instance, number)) or Tally()
+
+    def _count_promise(self, row: Rung, letter: Letter, body: Promise) -> None:
+        tally = self._tally(-body.first, body.number)
+        if body.final and letter.sender not in tally.heard:
+            tally = Tally((*tally.votes, letter.seq), tally.heard | {letter.sender})
+            _remember(self._tallies, (-body.first, body.number), tally, 4 * self._most)
+        row.tallies = (tally,)
+        if body.reported:
+            reports = {report.instance: report for report in body.reported}
+            _remember(self._reported, letter.ident, (letter.sender, reports), OPEN)
+
+    def _count_votes(self, row: Rung, body: Accepted) -> None:
+        spans = row.instances
+        counted = [spans[0][0], spans[-1][1]]
+        if counted[1] - counted[0] < MAX_COUNTED:
+            counted = [at for low, high in spans for at in range(low, high + 1)]
+        row.tallies = tuple([self._tally(instance, body.number) for instance in counted])
+        row.quorum = self.header.quorum[1] if self.header else 0
+        if self._untold:
+            self._tell_chosen(row)
 
     def _voted(self, entry: ev.Entry, event: ev.Event) -> None:
         for vote in self._votes.observe(entry.node, event):
             tally = self._tally(vote.instance, vote.number)
             if len(vote.voters) > len(tally.votes):  # else under a number that was used twice
-                tally.add(entry.seq)
+                tally = Tally((*tally.votes, entry.seq))
+                _remember(self._tallies, (vote.instance, vote.number), tally, 4 * self._most)
             if vote.chooses:
-                self._untold[vote.instance] = (entry, vote.second)
+                self._untold[vote.instance] = _Choice(entry, vote.number, vote.second)
             self.version += 1
 
-    def _tell_chosen(self, rung: Rung, body: Accepted) -> None:
+    def _tell_chosen(self, rung: Rung) -> None:
         """Mark the row by which an acceptor first tells of what is chosen."""
-        for low, high in body.intervals:
+        for low, high in rung.instances:
             for instance in [at for at in self._untold if low <= at <= high]:
-                vote, second = self._untold.pop(instance)
-                rung.tell_chosen(vote.seq, instance)
-                rung.second = rung.second or second
+                if self._untold[instance].number == rung.number:
+                    vote, _, second = self._untold.pop(instance)
+                    rung.tell_chosen(vote.seq, instance)
+                    rung.second = rung.second or second
 
     def _chosen_in_silence(self, entry: ev.Entry) -> None:
         """Say what is chosen by votes of a node that goes down before it could tell anybody."""
-        for instance in [at for at, (vote, _) in self._untold.items() if vote.node == entry.node]:
-            _, second = self._untold.pop(instance)
+        for instance in [at for at, it in self._untold.items() if it.vote.node == entry.node]:
+            second = self._untold.pop(instance).second
             self._say(entry, "chosen", instances=((instance, instance),), second=second)
 
     def _proposed(self, entry: ev.Entry, event: ev.Proposed) -> None:
         """Note why a leader proposes what it does, where phase 1 had a say in it."""
-        found = self._reported.get(event.number, {}).get(event.instance)
+        # Only the promises of its quorum bind a leader: others may be lost, or still in flight.
+        promises = [self._reported[ident] for ident in event.promises if ident in self._reported]
+        found = [(name, had[event.instance]) for name, had in promises if event.instance in had]
         why, wrong = "", False
-        if found is not None:
-            acceptor, report = found
+        if found:
+            acceptor, report = max(found, key=lambda each: each[1].number)
             wrong = report.value != event.value
-            why = f"reported, so {entry.node} must"
+            why = REPORTED
             if wrong:
                 why = f"WRONG: {acceptor} had reported {text_of(words(report.value))}"
         elif isinstance(event.value, NoOp):
-            why = "no promise reported anything there"
+            why = NOT_REPORTED
         if why:
             _remember(self._reasons, (event.number, event.instance), (why, wrong), self._most)
 
@@ -380,7 +520,8 @@ class Ladder:
         self._say(entry, "leads", number=event.number)
 
     def _yields(self, entry: ev.Entry, event: ev.Yielded) -> None:
-        self._say(entry, "gives way", number=event.number, why=event.reason)
+        why = event.reason.replace("a heartbeat of a higher", "it heard a higher")
+        self._say(entry, "gives way", number=event.number, why=why)
 
     def _silent(self, entry: ev.Entry, event: ev.FellSilent) -> None:
         heard = " ".join(event.heard) or "none"
@@ -419,7 +560,7 @@ class Ladder:
         self._voted(entry, event)
         self._chosen_in_silence(entry)
         words_of = {"fail": "fails", "pause": "is paused", "crash": "crashes"}
-        lost = f"lost: {event.forgotten}" if isinstance(event, ev.Crashed) else ""
+        lost = f"it loses {event.forgotten}" if isinstance(event, ev.Crashed) else ""
         self._say(entry, words_of.get(event.kind, f"goes down: {event.kind}"), why=lost)
         self._stand(down=self._setting.down | {entry.node})
 
@@ -434,7 +575,7 @@ class Ladder:
         nodes = (*self.header.leaders, *self.header.acceptors)
         last = self.rungs[-1] if self.rungs else None
         if last is not None and last.what == "network" and entry.t < last.t + ONE_CHANGE:
-            self.rungs.pop()  # one row tells all that is changed at once
+            self._rows.pop(self.rungs.pop().seq, None)  # one row tells all that is changed at once
         else:
             self._plan_before = self._plan
         self._plan = event.plan
@@ -460,23 +601,23 @@ class Ladder:
         self._votes = VoteCount(event.quorum[1], VOTES)
 
     def _violated(self, entry: ev.Entry, event: ev.Violation) -> None:
-        if not self._is_found(event, entry):
+        if event.rule not in self._broken:
             self._say_broken(entry, event)
 
-    def _is_found(self, violation: ev.Violation, by: ev.Entry) -> bool:
-        return violation.rule in {it.rule for at, it in self._found.values() if at.seq <= by.seq}
-
-    def _tell_found(self, seq: int) -> None:
-        entry, violation = self._found[seq]
+    def _tell_found(self, entry: ev.Entry, violation: ev.Violation) -> None:
+        self._broken.add(violation.rule)
         if isinstance(entry.event, ev.Proposed):
             _, wrong = self._reasons.get((entry.event.number, entry.event.instance), ("", False))
             if wrong:
                 return  # the row of its accept says so
-        if (entry, True) in self._untold.values():
+        if any(choice.second and choice.vote == entry for choice in self._untold.values()):
             return  # and so does the row of the votes for a second value
-        if self.rungs and self.rungs[-1].seq == seq:  # no two rows begin with one entry
-            self._found[seq + 1] = entry, violation
-        else:
+        self._deferred.append((entry, violation))
+        self._add_deferred(entry.seq)
+
+    def _add_deferred(self, seq: int) -> None:
+        if seq not in self._rows:  # no two rows begin with one entry
+            entry, violation = self._deferred.popleft()
             self._say_broken(ev.Entry(seq, entry.t, entry.node, violation), violation)
 
     def _say_broken(self, entry: ev.Entry, found: ev.Violation) -> None:

@@ -46,13 +46,27 @@ def change(before: Mapping[str, Any], after: Mapping[str, Any], nodes: Sequence[
         said.append(f"network is {after.get('profile', 'calm')}")
     cuts = [*map(tuple, after.get("cuts") or ())]
     old = [*map(tuple, before.get("cuts") or ())]
-    broken = [f"{a} cannot reach {b} any more" for a, b in cuts if (a, b) not in old]
-    said += broken if len(broken) < FEW else [f"{len(broken)} links are cut"]
-    mended = [f"{a} reaches {b} again" for a, b in old if (a, b) not in cuts]
-    said += mended if len(mended) < FEW else [f"{len(mended)} links are repaired"]
+    broken = [link for link in cuts if link not in old]
+    said += _links(broken, "cut", "{} cannot reach {} any more")
+    said += _links([link for link in old if link not in cuts], "repaired", "{} reaches {} again")
     if after.get("disk_delay") != before.get("disk_delay"):
         seconds = after.get("disk_delay") or 0.0
-        said.append(f"every disk takes {seconds:g} s a sync" if seconds else "disks are fast again")
+        said.append(
+            f"every disk takes {seconds:g} s to sync" if seconds else "disks are fast again"
+        )
     slow, was = after.get("disk_delays") or {}, before.get("disk_delays") or {}
-    said += [f"the disk of {n} takes {s:g} s a sync" for n, s in slow.items() if was.get(n) != s]
+    for name, seconds in slow.items():
+        if was.get(name) != seconds:
+            speed = f"takes {seconds:g} s to sync" if seconds else "is fast again"
+            said.append(f"the disk of {name} {speed}")
+    said += [f"the disk of {name} is like the others again" for name in was if name not in slow]
     return ", ".join(said)
+
+
+def _links(links: Sequence[tuple[str, ...]], state: str, one_way: str) -> list[str]:
+    """Describe links that are now in `state`; `one_way` is the template for one direction."""
+    if len(links) >= FEW:
+        return [f"{len(links)} links are {state}"]
+    if len(links) == 2 and links[0] == links[1][::-1]:
+        return [f"the link {'-'.join(links[0])} is {state}"]
+    return [one_way.format(*link) for link in links]

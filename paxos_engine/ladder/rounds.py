@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.ladder.rungs import Letter, Rung, Setting
+from paxos_engine.ladder.rungs import Letter, Rung, Setting, Spans, merged
 from paxos_engine.roles.messages import (
     KINDS,
     Accept,
@@ -18,6 +18,7 @@ from paxos_engine.roles.messages import (
     Message,
     Nack,
     Prepare,
+    PreVoteReply,
     Promise,
     Redirect,
     Replies,
@@ -59,27 +60,28 @@ def topic_of(letter: Letter) -> Hashable:
     kind = type(body)
     match body:
         case Promise() | Prepare():
-            about: Hashable = (body.number, body.first)
-        case Nack() | Compacted() | Accept():
+            about: Hashable = (body.number, body.first, body.last)
+        case Nack():
+            about = (body.number, body.instance, body.promised)
+        case Compacted() | Accept():
             about = (body.number, body.instance)
         case Accepted() | Decision():
             about = (body.number, body.intervals)
         case Accepts():
             about = (body.number, body.first, body.last)
-        case Request(command=command):
-            about = _key(command)
+        case Request() | Requests():
+            about = _key(body.commands[0])
         case Redirect():
             return Request, (body.client, body.sequence), letter.to
-        case Requests(commands=commands):
-            about = _key(commands[0])
-        case Reply():
-            about = (body.client, body.sequence)
-        case Replies(replies=replies):
-            about = (replies[0].client, replies[0].sequence)
+        case Reply() | Replies():
+            reply = body.replies[0] if isinstance(body, Replies) else body
+            about = (reply.client, reply.sequence)
         case SnapshotRequest() | SnapshotChunk():
             return "snapshot", frozenset((letter.sender, letter.to))
         case CatchUpRequest() | CatchUpReply():
             about = (letter.to, body.first)
+        case PreVoteReply():
+            about = (letter.to, body.number)
         case _:
             about = getattr(body, "number", None)
     return (kind, about) if JOINED[kind] in OF_MANY else (kind, about, letter.sender)
@@ -89,22 +91,21 @@ class Round(NamedTuple):
     """The messages of one topic, and the row that they are in, perhaps with those of others.
 
     Args:
-        rung: that row.
+        row: the first entry of that row.
         links: who has spoken to whom.
         last: when the last of them left.
     """
 
-    rung: Rung
+    row: int
     links: frozenset[tuple[str, str]] = frozenset()
     last: float = 0.0
 
-    def joins(self, letter: Letter, setting: Setting, *, is_last: bool) -> bool:
+    def joins(self, rung: Rung, letter: Letter, setting: Setting, *, is_last: bool) -> bool:
         """Say whether a message belongs to these, or begins another round about the same.
 
         What is asked again and again, or comes in many pieces, stays one row however long it takes,
         unless a node or the network has changed: a row is drawn as they stood when it began.
         """
-        rung = self.rung
         if letter.t > self.last + TOGETHER and setting != rung.setting:
             return False
         if {letter.sender, letter.to} & (rung.setting.down - setting.down):
@@ -119,14 +120,12 @@ class Round(NamedTuple):
             return letter.t <= self.last + SAME_SILENCE
         return letter.t <= self.last + TOGETHER and (letter.sender, letter.to) not in self.links
 
-    def take(self, letter: Letter) -> Round:
+    def take(self, rung: Rung, letter: Letter) -> Round:
         """Put a message into the row; return the round with it."""
-        rung = self.rung
-        if letter.seq > rung.told:
-            rung.told = letter.seq
-            if len(rung.letters) < LETTERS_KEPT:
-                rung.letters.append(letter)
-        return Round(rung, self.links | {(letter.sender, letter.to)}, letter.t)
+        rung.told = letter.seq
+        if len(rung.letters) < LETTERS_KEPT:
+            rung.letters.append(letter)
+        return Round(rung.seq, self.links | {(letter.sender, letter.to)}, letter.t)
 
 
 def round_of(letter: Letter, setting: Setting) -> Rung:
@@ -134,14 +133,14 @@ def round_of(letter: Letter, setting: Setting) -> Rung:
     body = letter.body
     rung = Rung(letter.seq, letter.t, JOINED[type(body)], setting, letter.sender)
     rung.number = getattr(body, "number", None)
-    rung.instances = _instances(body)
+    rung.kind, rung.instances = rung.what, instances_of(body)
     match body:
         case Accept(value=value) | Request(command=value):
             rung.subject = words(value)
         case Reply(result=result):
             rung.subject = result
         case Nack(promised=promised):
-            rung.why = f"{promised} is promised"
+            rung.why = f"has promised {promised}"
         case Accepted(intervals=intervals) | Decision(intervals=intervals):
             rung.count = sum(high - low + 1 for low, high in intervals)
         case Accepts(values=several) | CatchUpReply(entries=several):
@@ -151,7 +150,7 @@ def round_of(letter: Letter, setting: Setting) -> Rung:
     return rung
 
 
-def _instances(body: Message) -> tuple[tuple[int, int], ...]:
+def instances_of(body: Message) -> Spans:
     """Return the instances that a message is about, as pairs of first and last."""
     match body:
         case Accept(instance=instance) | Nack(instance=instance) | Reply(instance=instance):
@@ -169,7 +168,7 @@ def _instances(body: Message) -> tuple[tuple[int, int], ...]:
         case SnapshotChunk(applied=applied) | SnapshotRequest(applied=applied) if applied:
             return ((1, applied),)
         case Replies(replies=replies):
-            return tuple((reply.instance, reply.instance) for reply in replies)
+            return merged((reply.instance, reply.instance) for reply in replies)
     return ()
 
 

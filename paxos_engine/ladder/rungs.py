@@ -7,9 +7,9 @@ moment.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
-from typing import Final
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final, TypeAlias
 
 from msgspec import Struct
 
@@ -18,7 +18,10 @@ from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
 
 NOW: Final = 1 << 62
-"""A moment behind every entry."""
+"""A moment after every entry."""
+
+Spans: TypeAlias = tuple[tuple[int, int], ...]
+"""Instances, as pairs of first and last."""
 
 
 class Letter(Struct, gc=False):  # thousands a second, which the collector need not look through
@@ -36,6 +39,8 @@ class Letter(Struct, gc=False):  # thousands a second, which the collector need 
         fate: delivered, lost or refused; empty while it is under way.
         why: what took it, or kept it back, or why it was refused.
         twice: whether the network sent it a second time.
+        late: whether it was overtaken, so that its arrival has a row of its own.
+        delayed: the entry by which the network or a script held it back; 0 if none did.
     """
 
     seq: int
@@ -49,10 +54,16 @@ class Letter(Struct, gc=False):  # thousands a second, which the collector need 
     fate: str = ""
     why: str = ""
     twice: bool = False
+    late: bool = False
+    delayed: int = 0
 
     def fate_at(self, seq: int) -> str:
         """Return its fate as it was after the entry of this number."""
         return self.fate if self.end <= seq else ""
+
+    def fate_in_row(self, seq: int = NOW) -> str:
+        """Return the fate that its row shows at entry `seq`; empty if it is in flight there."""
+        return "" if self.late else self.fate_at(seq)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,8 +79,7 @@ class Setting:
     cut_off: frozenset[str] = frozenset()
 
 
-@dataclass(slots=True)
-class Tally:
+class Tally(Struct, frozen=True, gc=False):
     """The votes for one proposal, or the promises of one number, by the entries that made them.
 
     Args:
@@ -77,19 +87,8 @@ class Tally:
         heard: the acceptors that have promised, which may do so again.
     """
 
-    votes: list[int] = field(default_factory=list)
+    votes: tuple[int, ...] = ()
     heard: frozenset[str] = frozenset()
-
-    def add(self, seq: int) -> None:
-        """Count a vote, once."""
-        if not self.votes or seq > self.votes[-1]:
-            self.votes.append(seq)
-
-    def add_promise(self, seq: int, acceptor: str) -> None:
-        """Count a promise, once for each acceptor."""
-        if acceptor not in self.heard:
-            self.heard |= {acceptor}
-            self.add(seq)
 
     def until(self, at: int) -> int:
         """Return how many there were after the entry of this number."""
@@ -104,7 +103,8 @@ class Rung:
         seq: its first entry.
         t: when that was, in seconds.
         what: what happens: a kind of message (accept, accepted, request, ...), or a word for what
-            befell a node or the network.
+            happens to a node or the network. `arrival` is the late arrival of messages that an
+            earlier row sent; the `seq` of its letters is the entry by which they arrived.
         setting: how everything stands.
         node: to whom it happens, where it is no message.
         letters: the messages, in order.
@@ -116,12 +116,15 @@ class Rung:
         again: whether it was said before.
         count: how many commands, or how many rounds that came faster than anybody reads.
         seconds: how long somebody waited for it.
-        tallies: the votes for its first and its last instance, or the promises.
+        tallies: the votes for its instances (of many, the first and the last), or the promises.
         choices: what it first tells to be chosen: the vote that did it, and the instance.
         second: whether there is a second value for an instance among them.
-        told: the last message that is in it. A ladder that was copied goes over entries again, and
-            shares the rows that were there: they take nothing twice.
+        told: the entry of the last message that is in it.
         violation: the broken invariant that it tells of.
+        active: the nodes that send, receive or act in this row.
+        kind: the kind of its messages, which differs from `what` in an arrival.
+        sent: for an arrival, the entry by which its first message left.
+        quorum: for votes, how many choose a value; 0 if unknown.
     """
 
     seq: int
@@ -143,6 +146,20 @@ class Rung:
     second: bool = False
     told: int = 0
     violation: Violation | None = None
+    active: set[str] = field(default_factory=set)
+    kind: str = ""
+    sent: int = 0
+    quorum: int = 0
+
+    def copy(self, replaced: Mapping[int, Letter]) -> Rung:
+        """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""
+        letters = [replaced.get(letter.seq, letter) for letter in self.letters]
+        return replace(self, letters=letters, choices=[*self.choices], active={*self.active})
+
+    @property
+    def goes_down(self) -> bool:
+        """Whether its node stops here."""
+        return self.what.startswith(("fails", "crashes", "is paused", "goes down"))
 
     @property
     def is_round(self) -> bool:
@@ -152,13 +169,13 @@ class Rung:
     @property
     def end(self) -> int:
         """The last entry that belongs to it."""
-        return max([self.seq, *(letter.end or letter.seq for letter in self.letters)])
+        return max([self.seq, *(it.seq if it.late else it.end or it.seq for it in self.letters)])
 
     @property
     def settled(self) -> int:
         """The entry from which on a choice or answer in the row counts; 0 if it has neither."""
-        if self.what == "reply":
-            return min((letter.end for letter in self.letters if letter.fate), default=0)
+        if "reply" in (self.what, self.kind):
+            return min((letter.end for letter in self.letters if letter.fate_in_row()), default=0)
         return self.chosen
 
     @property
@@ -184,13 +201,22 @@ class Rung:
 
     def add(self, instances: Iterable[tuple[int, int]]) -> None:
         """Let it be about further instances."""
-        joined: list[tuple[int, int]] = []
-        for low, high in sorted({*self.instances, *instances}):
-            if joined and low <= joined[-1][1] + 1:
-                joined[-1] = (joined[-1][0], max(high, joined[-1][1]))
-            else:
-                joined.append((low, high))
-        self.instances = tuple(joined)
+        self.instances = merged((*self.instances, *instances))
+
+    def links(self, seq: int = NOW) -> list[Letter]:
+        """Return the messages to draw at entry `seq`: one for each sender and receiver.
+
+        One that arrived is preferred, then one in flight. Those that never reach a node that is
+        down are left out.
+        """
+        links: dict[tuple[str, str], Letter] = {}
+        for letter in self.until(seq):
+            if letter.to in self.setting.down and letter.fate_at(seq) in ("", "lost"):
+                continue
+            known = links.setdefault((letter.sender, letter.to), letter)
+            if _PROGRESS[letter.fate_in_row(seq)] > _PROGRESS[known.fate_in_row(seq)]:
+                links[letter.sender, letter.to] = letter
+        return [*links.values()]
 
     def until(self, seq: int) -> Iterator[Letter]:
         """Yield the messages that had left by then."""
@@ -202,3 +228,17 @@ class Rung:
             return [self.node] if self.node else []
         ends = [name for letter in self.letters for name in (letter.sender, letter.to)]
         return [*dict.fromkeys(ends)]
+
+
+_PROGRESS: Final = {"lost": 0, "": 1, "refused": 2, "delivered": 3}
+
+
+def merged(spans: Iterable[tuple[int, int]]) -> Spans:
+    """Return spans in ascending order, with those that touch or overlap joined."""
+    joined: list[tuple[int, int]] = []
+    for low, high in sorted(spans):
+        if joined and low <= joined[-1][1] + 1:
+            joined[-1] = (joined[-1][0], max(high, joined[-1][1]))
+        else:
+            joined.append((low, high))
+    return tuple(joined)

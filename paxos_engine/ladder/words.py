@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from operator import attrgetter
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from paxos_engine.ladder.rounds import asked_by
 from paxos_engine.ladder.rungs import NOW, Letter, Rung
-from paxos_engine.roles.messages import AcceptedReport, PreVoteReply, Promise, Redirect
+from paxos_engine.roles.messages import AcceptedReport, Prepare, PreVoteReply, Promise, Redirect
 from paxos_engine.trace.words import words
 
 Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
@@ -37,8 +38,14 @@ NAMED: Final = 4
 BY: Final = {"loss": "the network dropped it", "drop": "the script dropped it"}
 """Why else a message is lost, where one word says too little."""
 
+DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
+
 DOWN: Final = frozenset({"failed", "paused", "crashed", "broken"})
 """Why a message is lost whose receiver is not up."""
+
+REPORTED: Final = "a promise reported this value"
+NOT_REPORTED: Final = "no promise reported a value"
+"""Why a leader proposes a value that no client has just asked for."""
 
 
 def tell(rung: Rung, acceptors: int = 0, at: int = NOW) -> list[Piece]:
@@ -54,7 +61,11 @@ def tell(rung: Rung, acceptors: int = 0, at: int = NOW) -> list[Piece]:
     letters = [*rung.until(at)]
     match rung.what:
         case "request":
-            return [*_request(rung, letters, at)]
+            return [*_request(rung, letters, at), *_in_flight(rung, rung.links(at), at)]
+        case "arrival":
+            return [*_arrival(rung, letters)]
+        case "prepare":
+            said = _prepare(rung)
         case "accept":
             said = _accept(rung, letters)
         case "accepted":
@@ -69,7 +80,11 @@ def tell(rung: Rung, acceptors: int = 0, at: int = NOW) -> list[Piece]:
             said = _led_on(rung, letters)
         case _:
             said = _other(rung)
-    return [*said, *_lost(letters, at)]
+    links = rung.links(at)
+    if letters and not links and rung.what != "accepted":
+        down = {letter.to for letter in letters}
+        return [*said, Piece(f"{_names(down)} {'are' if len(down) > 1 else 'is'} down", "why")]
+    return [*said, *_in_flight(rung, links, at), *_lost(links, at)]
 
 
 def tell_letter(letter: Letter, at: int = NOW, now: float | None = None) -> list[Piece]:
@@ -84,11 +99,11 @@ def tell_letter(letter: Letter, at: int = NOW, now: float | None = None) -> list
     said = [Piece(f"{letter.sender} to {letter.to}", "what")]
     if not fate:
         waited = "" if now is None else f" for {_seconds(now - letter.t)}"
-        said.append(Piece(f"under way{waited}", "count"))
+        said.append(Piece(f"in flight{waited}", "count"))
     elif fate == "delivered":
         said.append(Piece(f"arrived after {_seconds(took)}", "count"))
         if letter.why:
-            said.append(Piece(f"delayed by {letter.why}", "why"))
+            said.append(Piece(DELAYS.get(letter.why, f"delayed by {letter.why}"), "why"))
     elif fate == "lost":
         down = letter.why in DOWN
         why = f"{letter.to} is down" if down else BY.get(letter.why, letter.why)
@@ -100,17 +115,74 @@ def tell_letter(letter: Letter, at: int = NOW, now: float | None = None) -> list
     return said
 
 
-def _lost(letters: list[Letter], at: int) -> Iterator[Piece]:
-    """Say which message never arrived, or how many, if others of the row did."""
-    arrived = {(letter.sender, letter.to) for letter in letters if letter.fate_at(at) != "lost"}
-    lost = [
-        letter
-        for letter in letters
-        if letter.fate_at(at) == "lost"
-        and letter.why in BY
-        and (letter.sender, letter.to) not in arrived
-    ]
-    if lost and arrived:
+def _names(nodes: Iterable[str]) -> str:
+    """Return nodes in the order of their columns, or their count if they are many."""
+    names = sorted({*nodes}, key=lambda name: (name.startswith("A"), len(name), name))
+    return ", ".join(names) if len(names) <= NAMED + 1 else f"{len(names)} nodes"
+
+
+def _in_flight(rung: Rung, links: list[Letter], at: int) -> Iterator[Piece]:
+    """Say which messages do not arrive in their row, once they are known to be delayed."""
+    flying = [letter for letter in links if not letter.fate_in_row(at)]
+    if not any(0 < letter.delayed <= at or letter.fate_at(at) for letter in flying):
+        if any(letter.late and letter.fate_at(at) for letter in rung.letters):
+            yield Piece("some arrive later", "why", "")  # others on the same links hide them
+        return
+    if len(flying) == len(links):
+        yield Piece("in flight", "why")
+    elif len({letter.sender for letter in links}) == 1:
+        yield Piece(f"in flight to {_names(letter.to for letter in flying)}", "why", "")
+    else:
+        yield Piece(f"in flight from {_names(letter.sender for letter in flying)}", "why", "")
+
+
+_NOUNS: Final = {
+    "reply": "answer",
+    "nack": "refusal",
+    "compacted": "refusal",
+    "pre-vote-reply": "pre-vote answer",
+    "catch-up-request": "request for",
+    "catch-up-reply": "catch-up",
+}
+"""What an arrival calls a message, if not by its kind."""
+
+
+def _arrival(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
+    yield Piece(_NOUNS.get(rung.kind, rung.kind), "what")
+    if rung.kind in ("prepare", "promise"):
+        yield Piece(str(rung.number), "number")
+    elif rung.instances:
+        yield _instances(rung)
+    if rung.kind in ("request", "accept"):
+        yield _values(rung)
+    if rung.kind in ("accept", "accepted", "nack"):
+        yield Piece(str(rung.number), "number", "")
+    if rung.again:
+        yield Piece("arrives again", "count")
+    else:
+        yield Piece("arrives late", "count", "arrives")
+    if times := sorted({round(letter.t, 3) for letter in letters}):
+        yield Piece(f"{'first ' if len(times) > 1 else ''}sent at {times[0]:.3f}", "why", "")
+
+
+def _prepare(rung: Rung) -> Iterator[Piece]:
+    yield Piece("prepare", "what")
+    yield Piece(str(rung.number), "number")
+    if isinstance(body := rung.letters[0].body, Prepare):
+        asked = _range(body.cursor, body.last)
+        yield Piece(f"asks what was accepted {asked}", "why", asked.replace("in ", "for "))
+
+
+def _range(first: int, last: int | None) -> str:
+    if last is None:
+        return f"from #{first} on"
+    return f"in #{first}" if first == last else f"in #{first} to #{last}"
+
+
+def _lost(links: list[Letter], at: int) -> Iterator[Piece]:
+    """Say which message was lost, or how many, unless all were."""
+    lost = [letter for letter in links if letter.fate_at(at) == "lost"]
+    if 0 < len(lost) < len(links):
         one = f"{lost[0].sender} to {lost[0].to} lost"
         yield Piece(one if len(lost) == 1 else f"{len(lost)} messages lost", "why", "")
 
@@ -119,7 +191,8 @@ def about(rung: Rung) -> str:
     """Return the instances that a row is about: `#4`, `#4 to #9`; empty if it is about none."""
     spans = [f"#{low}" if low == high else f"#{low} to #{high}" for low, high in rung.instances]
     if len(spans) > NAMED:
-        return f"{_count(rung):,} from #{rung.instances[0][0]} to #{rung.instances[-1][1]}"
+        first, last = rung.instances[0][0], rung.instances[-1][1]
+        return f"{_count(rung):,} instances between #{first} and #{last}"
     return ", ".join(spans)
 
 
@@ -129,7 +202,7 @@ def _count(rung: Rung) -> int:
 
 def _instances(rung: Rung) -> Piece:
     every = about(rung)
-    short = f"{_count(rung):,} from #{rung.instances[0][0]} on" if rung.instances else ""
+    short = f"{_count(rung):,} instances"
     is_shorter = len(rung.instances) > 1 and len(short) < len(every)
     return Piece(every, "number", short if is_shorter else None)
 
@@ -144,8 +217,10 @@ def _seconds(seconds: float) -> str:
 
 
 def _request(rung: Rung, letters: list[Letter], at: int) -> Iterator[Piece]:
-    yield Piece("request again" if rung.again else "request", "what")
-    yield Piece(_values(rung), "value")
+    forwards = any(client != rung.node for client, _ in asked_by(rung.letters[0].body))
+    what = "forwards" if forwards else "request"
+    yield Piece(f"{what} again" if rung.again else what, "what")
+    yield _values(rung)
     asked = [letter for letter in letters if not isinstance(letter.body, Redirect)]
     if rung.again and rung.count == 1 and (tries := _tries(asked)) > 1:
         yield Piece(f"{tries} tries", "why", "")
@@ -154,7 +229,7 @@ def _request(rung: Rung, letters: list[Letter], at: int) -> Iterator[Piece]:
         if isinstance(letter.body, Redirect):
             said[letter.sender] = _redirected(letter.sender, letter.body.primary)
         elif letter.fate_at(at) == "lost":
-            down = letter.why in DOWN
+            down = letter.why in DOWN or letter.to in rung.setting.down
             said[letter.to] = f"{letter.to} is down" if down else f"{letter.to} never receives it"
         else:
             said.pop(letter.to, None)
@@ -165,8 +240,8 @@ def _request(rung: Rung, letters: list[Letter], at: int) -> Iterator[Piece]:
 def _redirected(leader: str, primary: str | None) -> str:
     """Say what a leader answers that has no result for a client yet."""
     if primary is None:
-        return f"{leader} names no primary"
-    return f"{leader} is working on it" if primary == leader else f"{leader} names {primary}"
+        return f"{leader} knows no primary"
+    return f"{leader} is working on it" if primary == leader else f"{leader} redirects to {primary}"
 
 
 def _led_on(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
@@ -182,23 +257,27 @@ def _tries(letters: list[Letter]) -> int:
     return max(Counter(letter.to for letter in letters).values(), default=0)
 
 
-def _values(rung: Rung) -> str:
+def _values(rung: Rung) -> Piece:
     """Return the values of a row, or how many there are where they are too many to name."""
     named = text_of(rung.subject)
-    return named if named and rung.count <= NAMED else f"{rung.count:,} commands"
+    if rung.count == 1 or (named and rung.count <= NAMED):
+        return Piece(named, "value")
+    if rung.instances:
+        return Piece(f"({_count(rung):,} values)", "value", "")
+    return Piece(f"{rung.count:,} commands", "value")
 
 
 def _accept(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
     yield Piece("accept again" if rung.again else "accept", "what")
     yield _instances(rung)
-    yield Piece(_values(rung), "value")
+    yield _values(rung)
     yield Piece(str(rung.number), "number", "")
     if rung.again and rung.count == 1 and (tries := _tries(letters)) > 1:
         yield Piece(f"{tries} tries", "why", "")
     if rung.why:
-        short = "must: reported" if rung.why.startswith("reported") else "none reported"
+        short = "as reported" if rung.why == REPORTED else "fills a gap"
         if rung.wrong:
-            short = rung.why.replace("had reported", "reported")
+            short = f"WRONG: must be {rung.why.partition(' had reported ')[2]}"
         yield Piece(rung.why, "wrong" if rung.wrong else "why", short)
 
 
@@ -207,13 +286,22 @@ def _accepted(rung: Rung, letters: list[Letter], acceptors: int, at: int) -> Ite
     yield _instances(rung)
     until = min(at, rung.told)
     counts = {tally.until(until) for tally in rung.tallies}
-    if len(counts) == 1:  # else some of its instances have more votes than others
+    chosen = rung.chosen_until(until)
+    all_lost = bool(letters) and all(letter.fate_at(at) == "lost" for letter in letters)
+    if counts == {0}:
+        yield Piece("not on disk yet", "why")
+    elif len(counts) == 1:  # else some of its instances have more votes than others
         count = max(counts)
         said = f"{count} of {acceptors}" if acceptors else f"{count} votes"
-        yield Piece(said, "count", f"{count}")
-    if chosen := rung.chosen_until(until):
+        # In a narrow row the count gives way, so that CHOSEN is never cut.
+        crowded = chosen and (all_lost or rung.second or len(about(rung)) > len("#2 to #6"))
+        short = f"{count}/{acceptors}" if 0 < acceptors < 10 else str(count)
+        yield Piece(said, "count", "" if crowded else short)
+    if chosen:
         yield _chosen(rung, chosen)
-    if letters and all(letter.fate_at(at) == "lost" for letter in letters):
+    elif 0 < rung.quorum <= min(counts, default=0):
+        yield Piece("already chosen", "why", "")
+    if all_lost:
         yield Piece("no leader receives it", "wrong", "all lost")
 
 
@@ -241,49 +329,51 @@ def _promise(rung: Rung, letters: list[Letter], acceptors: int, at: int) -> Iter
 
 
 def _reported(letters: list[Letter], promises: list[Promise], start: int) -> Iterator[Piece]:
-    """Say what acceptors had accepted from an instance on."""
-    reports: dict[int, AcceptedReport] = {}
-    for promise in promises:
-        for report in promise.reported:
-            known = reports.get(report.instance)
-            if known is None or known.number < report.number:
-                reports[report.instance] = report
+    """Say what acceptors had accepted from `start` on, preferring an instance with two values."""
+    reports: dict[int, dict[str, AcceptedReport]] = {}
+    for letter in letters:
+        for report in letter.body.reported if isinstance(letter.body, Promise) else ():
+            reports.setdefault(report.instance, {})[letter.sender] = report
     if not reports:
-        yield Piece(f"nothing accepted from #{start} on", "why", "nothing accepted")
+        last = promises[0].last if promises else None
+        if last is None or start <= last:
+            yield Piece(f"nothing accepted {_range(start, last)}", "why", "nothing accepted")
         return
-    first = reports[min(reports)]
-    names = {each.sender for each in letters if isinstance(each.body, Promise)}
-    spoke = sorted(names, key=lambda name: (len(name), name))
-    had = [name for name in spoke if _has_reported(name, first, letters)]
-    who = ", ".join(had) if len(spoke) <= NAMED + 1 else len(had)
-    yield Piece("had accepted" if had == spoke else f"{who} had accepted", "why", "reports")
-    yield Piece(f"#{first.instance}", "number")
-    yield Piece(text_of(words(first.value)), "value")
-    yield Piece(str(first.number), "number", "")
-    others = [
-        report
-        for promise in promises
-        for report in promise.reported
-        if report.instance == first.instance and report.value != first.value
-    ]
-    if others:
-        second = max(others, key=attrgetter("number"))
-        yield Piece(f"outranks {text_of(words(second.value))} {second.number}", "why", "")
+    disputed = [at for at, by in reports.items() if len({it.value for it in by.values()}) > 1]
+    votes = reports[min(disputed or reports)]
+    best = max(votes.values(), key=attrgetter("number"))
+    had = {name for name, report in votes.items() if report == best}
+    if not disputed:
+        who = "" if had == {letter.sender for letter in letters} else f"{_names(had)} "
+        yield Piece(f"{who}had accepted", "why", "reports")
+    yield Piece(f"#{best.instance}", "number")
+    yield Piece(text_of(words(best.value)), "value")
+    yield Piece(str(best.number), "number", "")
+    if disputed:
+        yield Piece(f"from {_names(had)}", "number", "")
+        yield from _outranked({name: it for name, it in votes.items() if it.value != best.value})
     if len(reports) > 1:
         yield Piece(f"and {len(reports) - 1:,} more", "why")
 
 
-def _has_reported(acceptor: str, report: AcceptedReport, letters: list[Letter]) -> bool:
-    return any(
-        isinstance(letter.body, Promise) and report in letter.body.reported
-        for letter in letters
-        if letter.sender == acceptor
-    )
+def _outranked(votes: dict[str, AcceptedReport]) -> Iterator[Piece]:
+    """Name the highest of the reports that lose, and the acceptors that reported its value."""
+    best = max(votes.values(), key=attrgetter("number"))
+    had = [name for name, report in votes.items() if report.value == best.value]
+    yield Piece("outranks", "count", "beats")
+    yield Piece(text_of(words(best.value)), "value")
+    if all(votes[name] == best for name in had):
+        yield Piece(str(best.number), "number", "")
+    yield Piece(f"from {_names(had)}", "number", f"({len(had)} votes)" if len(had) > 1 else "")
+    if len(had) < len(votes):
+        yield Piece("and others", "why")
 
 
 def _reply(rung: Rung) -> Iterator[Piece]:
     what = "answers" if rung.count > 1 else "answer"
     yield Piece(f"{what} again" if rung.again else what, "what", what)
+    if len(rung.instances) > 1:
+        yield Piece("for", "what")
     yield _instances(rung)
     if rung.count == 1:
         yield Piece(text_of(rung.subject), "value")
@@ -295,7 +385,7 @@ def _heard(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
     if rung.number is None or not rung.number.round:
         yield Piece("has heard no primary", "what")
         return
-    yield Piece("last primary", "what")
+    yield Piece("last heard primary", "what", "last heard")
     yield Piece(f"{rung.number.leader}", "number")
     ago = min((each.body.ago for each in letters if isinstance(each.body, PreVoteReply)), default=0)
     yield Piece(f"{ago / 1000:.1f} s ago", "why")
@@ -303,9 +393,8 @@ def _heard(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
 
 _OTHERS: Final = {
     "pre-vote": ("asks who is primary", "heartbeats are missing"),
-    "prepare": ("prepare", "asks what was accepted from {first} on"),
     "nack": ("refuses", ""),
-    "decision": ("says that", "is chosen"),
+    "decision": ("says that", ""),
     "catch-up-request": ("asks what was chosen in", ""),
     "catch-up-reply": ("sends what was chosen in", ""),
     "compacted": ("has dropped", "it is chosen, and in a snapshot"),
@@ -331,22 +420,33 @@ def _other(rung: Rung) -> Iterator[Piece]:
         what = _ABOUT_NONE.get(rung.what, what)
     if rung.again and rung.what == "catch-up-request":
         what = what.replace("asks", "asks again", 1)
-    yield Piece(what, "what", _SHORT.get(rung.what))
-    if rung.number is not None and rung.what in ("prepare", "nack", "heartbeat"):
+    yield Piece(what, "what", _SHORT.get(rung.what) if rung.instances else None)
+    if rung.number is not None and rung.what in ("nack", "heartbeat"):
         yield Piece(str(rung.number), "number")
-    if rung.instances and rung.what != "prepare":
+    if rung.what == "nack":
+        yield Piece(f"for {about(rung)}", "number", "")
+    elif rung.instances:
         yield _instances(rung)
-    first = f"#{rung.instances[0][0]}" if rung.instances else ""
-    if why := rung.why or behind.format(first=first):
-        yield Piece(why, "why", "" if rung.what == "prepare" else None)
+    if rung.what == "decision":
+        yield Piece("is chosen" if _count(rung) == 1 else "are chosen", "what")
+    elif why := rung.why or behind:
+        yield Piece(why, "why")
+
+
+_DETAILS: Final = re.compile(
+    r"C\d+#\d+ (?=')| in its promise of \d+\.L\d+| under \d+\.L\d+| a proposal numbered"
+)
+"""What a narrow row leaves out of a violation, so that the contradiction at its end still fits."""
 
 
 def _event(rung: Rung) -> Iterator[Piece]:
     match rung.what:
         case "network":
-            yield Piece(text_of(rung.subject), "what")
+            text = text_of(rung.subject)
+            yield Piece(text, "what", text.replace("network splits  ", "split: "))
         case "violation":
-            yield Piece(f"RULE BROKEN: {text_of(rung.subject)}", "wrong")
+            text = f"RULE BROKEN: {text_of(rung.subject)}"
+            yield Piece(text, "wrong", _DETAILS.sub("", text).replace(", although it", " but"))
         case "chosen":
             yield _instances(rung)
             yield _chosen(rung, 1)
@@ -357,7 +457,7 @@ def _event(rung: Rung) -> Iterator[Piece]:
             yield Piece(f"{rung.node} loses {rung.count:,} datagrams", "wrong")
             yield Piece(rung.why, "why")
         case "misses":
-            yield Piece(f"{rung.node} misses", "what")
+            yield Piece(f"{rung.node} is missing", "what")
             yield _instances(rung)
             yield Piece("later ones are known", "why", "")
         case what:

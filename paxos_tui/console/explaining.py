@@ -100,7 +100,7 @@ class Explaining:
         elif (row := rungs[here]).violation is not None:
             self._broken(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
         else:
-            self._event(row.seq)
+            self._event(row.sent or row.seq)
 
     def _broken(self, found: Entry, proof: Sequence[int]) -> None:
         """Name the invariant, and explain the step that broke it."""

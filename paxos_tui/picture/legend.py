@@ -12,6 +12,8 @@ from paxos_tui.picture.parts import SIGNS, Signs
 LEGEND: Final = {
     "says": ("primary", "sends a message; the line leads to the receiver"),
     "right": ("primary", "receives it"),
+    "flying_right": ("primary", "the message is in flight: it has not arrived in this row"),
+    "sent_earlier": ("primary", "this node sent the message in an earlier row; it arrives now"),
     "lost": ("lost", "the message was lost on the way"),
     "alive": ("dim", "the node is up"),
     "down": ("down", "the node is down"),
@@ -75,6 +77,7 @@ def status(word: str) -> str:
 
 def signs_in(text: str, signs: Signs) -> Iterator[tuple[str, str]]:
     """Yield the signs that a drawn line has, and what each means."""
+    text = text.replace(signs.flying_left, signs.flying_right)
     for name, (_, said) in LEGEND.items():
         sign = getattr(signs, name)
         if sign in text and name not in USUAL:
@@ -124,7 +127,7 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     },
     "clients": {
         "commands": "What became of the commands that were submitted.",
-        "count": "How many commands that are.",
+        "count": "The number of such commands.",
         "pending": "They have no answer yet.",
         "answered": "They are chosen and applied, and the client has the result.",
         "outcome unknown": "The client gave up waiting. They may be chosen or not.",
@@ -154,6 +157,7 @@ def meanings(word: str) -> list[str]:
     if known := meaning(word):
         return [known]
     signs = {getattr(SIGNS, name): said for name, (_, said) in LEGEND.items()}
+    signs |= {SIGNS.left: signs[SIGNS.right], SIGNS.flying_left: signs[SIGNS.flying_right]}
     found = [signs.get(word), WORDS.get(word)]
     found += [pane.get(word.lower()) for pane in HEADINGS.values()]
     for full in STATUS:

@@ -25,6 +25,7 @@ TOGETHER: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vo
 """Rows of many senders: what they say together, no arrow says alone."""
 
 ARROWS: Final = {"delivered": "->>", "refused": "->>", "lost": "-x"}
+IN_FLIGHT: Final = "--)"
 
 
 def diagram(header: Header, rungs: Sequence[Rung]) -> Iterator[str]:
@@ -34,10 +35,18 @@ def diagram(header: Header, rungs: Sequence[Rung]) -> Iterator[str]:
     for name in nodes:
         alias = "" if _id(name) == name else f" as {_escaped(name)}"
         yield f"    participant {_id(name)}{alias}"
+    omitted: set[str] = set()  # messages without an arrow, whose arrivals are left out too
     for rung in rungs:
         pieces = tell_rung(rung, len(header.acceptors))
+        # Each arrow says for itself whether it is in flight.
+        pieces = [it for it in pieces if not (it.tone == "why" and it.text.startswith("in flight"))]
         said = _escaped(_sentence(pieces))
         letters, kind = _telling(rung, header), _escaped(pieces[0].text)
+        if rung.what == "arrival":
+            yield from _arrivals([it for it in rung.letters if it.ident not in omitted], said)
+            continue
+        receivers = {letter.to for letter in letters}
+        omitted.update(letter.ident for letter in rung.letters if letter.to not in receivers)
         if not letters:
             over = _id(rung.node) if rung.node in nodes else f"{_id(nodes[0])},{_id(nodes[-1])}"
             yield f"    Note over {over}: {said}"
@@ -45,10 +54,20 @@ def diagram(header: Header, rungs: Sequence[Rung]) -> Iterator[str]:
             is_first = position == 0 and rung.what not in TOGETHER
             is_back = rung.what == "request" and letter.sender != rung.node
             label = "redirect" if is_back else kind
-            arrow = ARROWS.get(letter.fate, "--)")
-            yield f"    {_id(letter.sender)}{arrow}{_id(letter.to)}: {said if is_first else label}"
+            label = said if is_first else label
+            arrow = ARROWS.get(letter.fate_in_row(), IN_FLIGHT)
+            if arrow == IN_FLIGHT:
+                label += ", in flight"
+            yield f"    {_id(letter.sender)}{arrow}{_id(letter.to)}: {label}"
         if letters and rung.what in TOGETHER:
             yield f"    Note over {_id(letters[0].to)}: {said}"
+
+
+def _arrivals(letters: Sequence[Letter], text: str) -> Iterator[str]:
+    """Yield a note at each receiver: an arrow would look as if the message were sent again."""
+    for receiver in dict.fromkeys(letter.to for letter in letters):
+        senders = ", ".join(dict.fromkeys(it.sender for it in letters if it.to == receiver))
+        yield f"    Note over {_id(receiver)}: {text} by {_escaped(senders)}"
 
 
 def length_warning(text: str) -> str:
@@ -76,24 +95,13 @@ def _sentence(pieces: Sequence[Piece]) -> str:
 
 
 def _telling(rung: Rung, header: Header) -> list[Letter]:
-    """Return one message for each link that matters, one that arrived if there is one."""
-    links: dict[tuple[str, str], Letter] = {}
-    for letter in _of_interest(rung, header):
-        known = links.get((letter.sender, letter.to))
-        if known is None or known.fate != "delivered":
-            links[letter.sender, letter.to] = letter
-    return [*links.values()]
-
-
-def _of_interest(rung: Rung, header: Header) -> list[Letter]:
-    """Leave out the copies that other leaders get: they would hide the rest."""
-    leaders = {*header.leaders}
-    if rung.what in ("prepare", "accept"):
-        return [letter for letter in rung.letters if letter.to not in leaders]
-    if rung.what in ("promise", "accepted", "nack") and rung.number is not None:
-        asked = rung.number.leader
-        return [letter for letter in rung.letters if letter.to == asked] or rung.letters
-    return rung.letters
+    """Return one message for each link, without the copies to other leaders: they hide the rest."""
+    links = rung.links()
+    if rung.kind in ("prepare", "accept"):
+        return [letter for letter in links if letter.to not in header.leaders]
+    if rung.kind in ("promise", "accepted", "nack") and rung.number is not None:
+        return [letter for letter in links if letter.to == rung.number.leader] or links
+    return links
 
 
 def _escaped(text: str) -> str:

@@ -40,6 +40,9 @@ class Signs(NamedTuple):
     unsynced: str = "▫"
     beat: str = "♥"
     focus: str = "▸"
+    flying_right: str = "▷"
+    flying_left: str = "◁"
+    sent_earlier: str = "○"
 
 
 SIGNS: Final = Signs()
@@ -47,6 +50,7 @@ SIGNS: Final = Signs()
 ASCII: Final = Signs(
     *("|", ":", ".", "-", "o", ">", "<", "x", "X", "*", "!", "="),
     *("#", "+", "%", "o", ".", "_", "~", "*", ">"),
+    *("}", "{", "^"),
 )
 """For terminals that cannot draw the others, or draw them two cells wide."""
 

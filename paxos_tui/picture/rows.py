@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from typing import Final
 
 from rich.cells import cell_len
@@ -14,12 +15,6 @@ from paxos_tui.telling.text import fit, visible
 
 NOW: Final = 1 << 62
 
-MARKS: Final = {
-    **dict.fromkeys(("fails", "crashes", "is paused"), "fails"),
-    "leads": "leads",
-}
-"""What stands in the column of the node to which something happens."""
-
 PAINTS: Final = {
     "request": "primary",
     "reply": "primary",
@@ -30,9 +25,6 @@ PAINTS: Final = {
     "nack": "fault",
     "leads": "primary",
     "tries to lead": "primary",
-    "fails": "down",
-    "crashes": "down",
-    "is paused": "down",
     "network": "fault",
 }
 """How the lines and the first word of a row are painted."""
@@ -46,8 +38,6 @@ TONES: Final = {
     "wrong": "fault",
 }
 
-DOWN: Final = frozenset({"failed", "paused", "crashed", "broken"})
-
 LEAST_VALUE: Final = 6
 """Cells that are left of a value before other words are cut."""
 
@@ -60,21 +50,24 @@ def draw(
         return _across(rung, columns)
     canvas = Canvas(columns.words)
     _lifelines(canvas, rung, columns, signs)
-    paint = PAINTS.get(rung.what, "plain")
+    paint = _paint(rung)
     if rung.what == "network":
         first, last = columns.ends
         for x in range(first - 1, last + 2):
             canvas.put(x, signs.across, "fault")
     elif rung.is_round:
-        down = rung.setting.down
-        heard = [letter for letter in rung.until(at) if letter.fate_at(at) or letter.to not in down]
-        _messages(canvas, heard, at, columns, signs, paint)
+        _messages(canvas, rung, at, columns, signs)
     elif rung.node in columns.places:
-        mark = getattr(signs, MARKS.get(rung.what, "other"))
-        canvas.put(columns.places[rung.node], mark, "down" if mark == signs.fails else "primary")
+        mark = signs.leads if rung.what == "leads" else signs.other
+        sign = (signs.fails, "down") if rung.goes_down else (mark, "primary")
+        canvas.put(columns.places[rung.node], *sign)
     _time(canvas, rung.t, columns)
     words = tell_rung(rung, acceptors, at)
     return [*canvas.parts(), *say(words, columns.width - columns.words, paint)]
+
+
+def _paint(rung: Rung) -> str:
+    return "down" if rung.goes_down else PAINTS.get(rung.kind or rung.what, "plain")
 
 
 def _across(rung: Rung, columns: Columns) -> list[Part]:
@@ -91,8 +84,7 @@ def draw_letter(
     """Return one message of a row that is open, on a line of its own."""
     canvas = Canvas(columns.words)
     _lifelines(canvas, rung, columns, signs)
-    paint = PAINTS.get(rung.what, "plain")
-    _messages(canvas, [letter], at, columns, signs, paint)
+    _messages(canvas, replace(rung, letters=[letter]), at, columns, signs)
     if letter.fate_at(at):
         _time(canvas, letter.ended, columns)
     words = tell_letter(letter, at)
@@ -101,12 +93,7 @@ def draw_letter(
 
 def say(pieces: Sequence[Piece], room: int, paint: str) -> list[Part]:
     """Return words in so many cells, the least needed of them shorter or left out."""
-    shown = [piece._replace(text=visible(piece.text)) for piece in pieces]
-    for drop in (True, False):
-        for at in range(len(shown) - 1, -1, -1):
-            piece = shown[at]
-            if _cells(shown) > room and piece.short is not None and (not piece.short) is drop:
-                shown[at] = piece._replace(text=piece.short)
+    shown = _shortened(pieces, room)
     over = _cells(shown) - room
     for at, piece in enumerate(shown):
         if over > 0 and piece.tone == "value":
@@ -127,6 +114,22 @@ def say(pieces: Sequence[Piece], room: int, paint: str) -> list[Part]:
             parts.append(Part(" "))
             room -= cell_len(text) + 1
     return parts
+
+
+def _shortened(pieces: Sequence[Piece], room: int) -> list[Piece]:
+    """Leave out optional pieces, then shorten others, until they fit; restore what fits again."""
+    full = [piece._replace(text=visible(piece.text)) for piece in pieces]
+    shown, changed = [*full], []
+    for drop in (True, False):
+        for at, piece in reversed([*enumerate(full)]):
+            if piece.short is not None and (not piece.short) is drop and _cells(shown) > room:
+                shown[at] = piece._replace(text=piece.short and visible(piece.short))
+                changed.append(at)
+    for at in sorted(changed):
+        longer = [*shown[:at], full[at], *shown[at + 1 :]]
+        if _cells(longer) <= room:
+            shown = longer
+    return shown
 
 
 def _cells(pieces: Iterable[Piece]) -> int:
@@ -153,29 +156,31 @@ def _lifelines(canvas: Canvas, rung: Rung, columns: Columns, signs: Signs) -> No
             canvas.put(x, signs.alive, "dim")
 
 
-def _messages(
-    canvas: Canvas, letters: Iterable[Letter], at: int, columns: Columns, signs: Signs, paint: str
-) -> None:
-    """Draw each link once: what arrived hides what was lost on the same way."""
-    places = columns.places
-    links: dict[tuple[str, str], Letter] = {}
-    for letter in letters:
-        if letter.sender in places and letter.to in places:
-            known = links.get((letter.sender, letter.to))
-            if known is None or known.fate_at(at) != "delivered":
-                links[letter.sender, letter.to] = letter
+def _messages(canvas: Canvas, rung: Rung, at: int, columns: Columns, signs: Signs) -> None:
+    """Draw each link once. Only what a node sends or receives in this row touches its column."""
+    places, paint = columns.places, _paint(rung)
+    links = [
+        (places[letter.sender], places[letter.to], letter.fate_in_row(at))
+        for letter in rung.links(at)
+        if letter.sender in places and letter.to in places
+    ]
     taken = {*places.values()}
-    for letter in links.values():
-        start, end = places[letter.sender], places[letter.to]
-        if letter.fate_at(at) != "lost" or letter.why not in DOWN:
-            for x in range(min(start, end) + 1, max(start, end)):
-                if x not in taken:
-                    canvas.put(x, signs.line, paint)
-    for letter in reversed(links.values()):  # who spoke first is seen to speak, whatever came back
-        start, end = places[letter.sender], places[letter.to]
-        forward, fate = end > start, letter.fate_at(at)
-        if fate == "lost" and letter.why not in DOWN:
-            canvas.put(end - 1 if forward else end + 1, signs.lost, "lost")
-        elif fate in ("delivered", "refused"):
-            canvas.put(end, signs.right if forward else signs.left, paint)
-        canvas.put(start, signs.says, paint)
+    for start, end, _ in links:
+        for x in range(min(start, end) + 1, max(start, end)):
+            if x not in taken:
+                canvas.put(x, signs.line, paint)
+    if rung.what != "arrival":  # also those whose receivers are down, or have no column
+        for sender in {letter.sender for letter in rung.until(at)} & places.keys():
+            canvas.put(places[sender], signs.says, paint)
+    for start, end, fate in reversed(links):  # the first sender keeps its dot, whatever came back
+        step = 1 if end > start else -1
+        if fate == "lost":
+            canvas.put(end - step, signs.lost, "lost")
+        elif fate:
+            canvas.put(end, signs.right if step > 0 else signs.left, paint)
+        else:
+            canvas.put(end - step, signs.flying_right if step > 0 else signs.flying_left, paint)
+        if rung.what == "arrival":
+            canvas.put(start + step, signs.sent_earlier, paint)
+        else:
+            canvas.put(start, signs.says, paint)

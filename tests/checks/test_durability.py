@@ -26,7 +26,7 @@ def test_an_answer_before_the_sync_of_its_record_is_caught() -> None:
     holdings = Holdings()
     [violation] = verdicts([holdings, DurableBeforeSent(holdings)], history)
     assert violation.rule == DURABLE_FIRST
-    assert "depends on record 1, and its disk has vouched for 0" in violation.text
+    assert "before record 1 is on disk (message A1.1, 0 synced)" in violation.text
     assert broken(History().promise("A1", n(1), sync=False).page("A1", n(1))) == {DURABLE_FIRST}
 
 

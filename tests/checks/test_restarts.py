@@ -35,7 +35,7 @@ def test_an_acceptor_that_has_lost_records_is_caught() -> None:
     holdings = Holdings()
     [violation] = verdicts([DurableSurvives(holdings), holdings], history)
     assert (violation.rule, violation.evidence) == (SURVIVES, (6, 8))
-    assert violation.text == "A1 restarts with 2 records, and its disk had vouched for 3"
+    assert violation.text == "A1 restarts with 2 records, but had synced 3"
 
 
 def test_an_acceptor_that_has_lost_a_vote_or_its_promise_is_caught() -> None:

@@ -23,7 +23,7 @@ def test_another_answer_is_caught() -> None:
     history = History().apply("L1", 1, X, result="1").answer(X, 1, "2")
     [violation] = verdicts([AnsweredRight()], history)
     assert (violation.rule, violation.evidence) == (RIGHT_RESULT, (1, 2))
-    assert violation.text == "C1#1 was answered '2', and applying it in #1 came to '1'"
+    assert violation.text == "C1#1 was answered '2', but applying it in #1 returned '1'"
 
 
 def test_each_command_of_an_instance_has_a_result_of_its_own() -> None:
@@ -33,7 +33,7 @@ def test_each_command_of_an_instance_has_a_result_of_its_own() -> None:
 
     assert not broken(both().answer(Y, 1, "2").answer(X, 1, "1"))
     [violation] = verdicts([AnsweredRight()], both().answer(Y, 1, "1"))
-    assert violation.text == "C1#2 was answered '1', and applying it in #1 came to '2'"
+    assert violation.text == "C1#2 was answered '1', but applying it in #1 returned '2'"
 
 
 def test_a_result_is_none_before_the_instance_is_applied_whole() -> None:

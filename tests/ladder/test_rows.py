@@ -48,22 +48,22 @@ def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
     begins = rows.index("request X")
     assert rows[begins : begins + 11] == [
         "request X",
-        "accept #3 X 1.L1",
+        "accept #3 X 1.L1 in flight to L2, A2",
         "accepted #3 2 of 3 [CHOSEN] no leader receives it",
         "L1 fails",
         "L2 tries to lead no heartbeat from L1",
-        "prepare 2.L2 asks what was accepted from #3 on",
+        "prepare 2.L2 asks what was accepted from #3 on in flight to A3",
         "promise 2 of 3 A1 had accepted #3 X 1.L1",
         "L2 leads",
-        "accept #3 X 2.L2 reported, so L2 must",
-        "accepted #3 3 of 3",
+        "accept #3 X 2.L2 a promise reported this value",
+        "accepted #3 3 of 3 already chosen",
         "request Y",
     ]
 
 
 def test_of_two_reported_values_the_row_of_the_promises_says_which_one_counts() -> None:
     rows = [said(rung) for rung in ladder_of(played("S05").entries).rungs]
-    assert "promise 3 of 3 A2 had accepted #3 Y 2.L2 outranks X 1.L1" in rows
+    assert "promise 3 of 3 #3 Y 2.L2 from A2 outranks X 1.L1 from A1, A3" in rows
 
 
 def test_a_promise_names_who_had_accepted_in_the_order_of_the_columns() -> None:
@@ -80,8 +80,8 @@ def test_a_promise_names_who_had_accepted_in_the_order_of_the_columns() -> None:
 def test_a_client_that_asks_again_is_told_what_becomes_of_its_command() -> None:
     rows = [said(rung) for rung in ladder_of(storm(942)).rungs]
     told = " ".join(row for row in rows if row.startswith("request"))
-    assert "L1 names L2" in " ".join(rows)
-    assert "names no primary" in told
+    assert "L1 redirects to L2" in " ".join(rows)
+    assert "knows no primary" in told
     rows = [said(rung) for rung in ladder_of(played("S02").entries).rungs]
     assert "request again c 9 tries L1 is working on it" in rows
 
@@ -146,7 +146,7 @@ def test_a_row_knows_nothing_of_what_came_after_the_moment_it_is_told_of() -> No
     first, second = promise.letters
     assert said(promise, first.seq).startswith("promise 1 of 3")
     assert said(promise, second.seq).startswith("promise 2 of 3")
-    assert "under way" in tell_letter(first, first.seq)[1].text
+    assert "in flight" in tell_letter(first, first.seq)[1].text
     assert "arrived after" in tell_letter(first)[1].text
 
 

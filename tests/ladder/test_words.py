@@ -15,7 +15,7 @@ ACCEPT = Accept(ProposalNumber(1, 1), 1, NOOP, 0)
 @pytest.mark.parametrize(
     ("fate", "why", "twice", "said"),
     [
-        ("", "", False, "under way for 500.0 ms"),
+        ("", "", False, "in flight for 500.0 ms"),
         ("delivered", "", False, "arrived after 250.0 ms"),
         ("delivered", "jitter", False, "arrived after 250.0 ms, delayed by jitter"),
         ("delivered", "", True, "arrived after 250.0 ms, and a second time"),

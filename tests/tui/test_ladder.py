@@ -55,7 +55,7 @@ def test_an_arrow_back_to_a_client_is_no_request() -> None:
     begun, *_ = entries = played("S10b").entries
     assert isinstance(begun.event, Header)
     lines = [*diagram(begun.event, [*rows_of(entries)])]
-    assert "    L1->>C1: L1 names no primary" in lines
+    assert "    L1->>C1: L1 knows no primary" in lines
     assert not any("->>C1: request" in line for line in lines)
 
 
@@ -87,4 +87,4 @@ def test_no_ops_and_empty_promises_have_their_words_at_every_width(width):
     drawn = [*plain.lines(entries[0].event, rows_of(entries), width)]
     assert "nothing accepted" in next(line for line in drawn if "promise" in line)
     (row,) = [line for line in drawn if "accept #3 no-op" in line]
-    assert "reported" in row
+    assert ("fills a gap" if width == 80 else "no promise reported a value") in row

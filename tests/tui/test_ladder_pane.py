@@ -55,7 +55,7 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
         await console.press("m")
         sent = [row.rpartition("    ")[2] for row in rows(console)[0][-4:]]
         assert sent == [
-            f"{a} to {leader} under way" for a in ("A1", "A3") for leader in ("L1", "L2")
+            f"{a} to {leader} in flight" for a in ("A1", "A3") for leader in ("L1", "L2")
         ]
         while "promise 2 of 3" not in console.here():
             await console.press("down")
@@ -82,7 +82,7 @@ async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown
     async with open_trace("gap") as console:
         everything = rows(console)
         for words, said in (
-            ("A1 promise", ["promise 5 of 5", "promise  had accepted #1"]),
+            ("A1 promise", ["promise 5 of 5", "promise  had accepted #1", "a promise reported"]),
             ("#4", [f"{said} to #7" for said in ABOUT_4]),
             ("Open Session request", ["request open session"]),
             ("fails", ["L2 fails"]),

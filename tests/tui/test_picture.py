@@ -152,11 +152,11 @@ def test_where_there_is_little_room_rows_say_less_and_do_not_end_in_the_middle()
         return "\n".join(lines(header, rows_of(trace), 80))
 
     broken = rows(played("S04", wrong=True).recording)
-    assert "╎    ●────▶────▶────│    accept #3 no-op  WRONG: A1 reported X" in broken
+    assert "╎    ●────▶────▶───▷│    accept #3 no-op 2.L2 WRONG: must be X" in broken
     assert "L1 gives way to 2.L2\n" in rows(played("S21").recording)
     lossy = rows(recorded("adversarial"))
-    assert "accepted 8 from #3 on [6 CHOSEN]" in lossy
-    assert "L1 misses 6 from #1 on" in lossy
+    assert "accepted 5 instances [1 CHOSEN]" in lossy
+    assert "L1 is missing 6 instances" in lossy
     assert "asks for #1 to #12" in lossy
 
 

@@ -93,7 +93,7 @@ async def test_capital_r_plays_it_under_the_wrong_rule_which_breaks_what_it_is_a
         assert "WRONG RULE: no-op-at-once" in console.top()
         assert console.top().endswith(" SAFE ")
         await console.press("end")
-        differ = "L2 applied no-op in #4, where something else had been applied before"
+        differ = "L2 applied no-op in #4, but another value was applied there"
         assert f"The wrong rule breaks it: {differ}." in console.told()
         assert f"NOT SAFE: {differ}" in console.top()
         await console.press("exclamation_mark")

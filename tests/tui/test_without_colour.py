@@ -21,7 +21,7 @@ COLOUR = re.compile(rb"[34]8;2;(\d+);(\d+);(\d+)")
 PLACES = {
     "a row of the ladder": (
         *("alive", "down", "cut_off", "line", "says", "right", "left", "lost"),
-        *("fails", "leads", "other", "across"),
+        *("fails", "leads", "other", "across", "flying_right", "flying_left", "sent_earlier"),
     ),
     "an instance": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "nothing"),
     "the name of a node": ("leads", "focus"),
@@ -55,7 +55,7 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
     about = words[0][0].partition("#")[0] if words else ""
     is_open = any(text == "open" for text, _ in words)
     for text, paint in signs:
-        yield (name, "sign", text, about if text in "●▶◀─" else is_open), paint
+        yield (name, "sign", text, about if text in "●▶◀─▷◁○" else is_open), paint
     for text, paint in words:
         yield (name, "word", text, about), paint
 

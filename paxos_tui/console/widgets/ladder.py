@@ -241,7 +241,8 @@ class _Painter:
 
 def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
     signs = pane.signs
-    legend = f"{signs.says} sends  {signs.right} receives  {signs.lost} lost  {signs.down} down"
+    legend = f"{signs.says} sends  {signs.right} receives  {signs.flying_right} in flight"
+    legend += f"  {signs.lost} lost  {signs.down} down"
     hint = "↑ goes back  enter explains" if signs is SIGNS else "up goes back  enter explains"
     if pane.words:
         legend, hint = f"only rows with: {visible(pane.words, 30)}", "escape shows all"
@@ -277,4 +278,4 @@ def _has(rung: Rung, text: str, word: str) -> bool:
 def _text_of(rung: Rung) -> str:
     """Return all by which a row can be found, in small letters."""
     told = " ".join(piece.text for piece in tell_rung(rung))
-    return f"{rung.what} {' '.join(rung.takes_part())} {told} ".lower()
+    return f"{rung.what} {rung.kind} {' '.join(rung.takes_part())} {told} ".lower()

@@ -1,0 +1,131 @@
+"""Keeps each node's column in the order in which that node sent and received.
+
+A row collects a round of messages, so it keeps growing after later rows have begun. A send or an
+arrival may be drawn in an earlier row only if nothing below that row has overtaken it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Set
+from typing import Final
+
+from paxos_engine.ladder.rounds import TOGETHER, instances_of
+from paxos_engine.ladder.rungs import Letter, Rung, Spans
+from paxos_engine.roles.messages import Accept, Accepted, Accepts, Message, Prepare, Promise
+
+MAX_OPEN_ROWS: Final = 200
+"""How many of the newest rows can still take messages."""
+
+LAST_INSTANCE: Final = 1 << 64
+
+LEADERSHIP: Final = frozenset({"tries to lead", "leads", "gives way"})
+
+
+class OpenRows(dict[int, Rung]):
+    """The rows that can still take messages, oldest first, by the number of their first entry."""
+
+    def add(self, row: Rung) -> None:
+        """Append a row, and close the oldest if there are too many."""
+        self[row.seq] = row
+        if len(self) > MAX_OPEN_ROWS:
+            del self[next(iter(self))]
+
+    def below(self, row: Rung) -> Iterator[Rung]:
+        """Yield the rows below `row`, newest first."""
+        for later in reversed(self.values()):
+            if later.seq <= row.seq:
+                return
+            yield later
+
+    def overtaken(self, row: Rung, nodes: Set[str], letter: Letter, now: float) -> bool:
+        """Return whether drawing `letter` in `row` would disorder a column of `nodes`."""
+        if row.seq not in self:
+            return True
+        for later in self.below(row):
+            if nodes.isdisjoint(later.active):
+                continue
+            if later.goes_down or later.what == "is back":
+                return True
+            if later.what == "violation" and isinstance(letter.body, Accepted | Promise):
+                return True  # the leader may have acted on too few
+            # The answers beyond a quorum follow at once, and are not worth a row of their own.
+            if later.what in LEADERSHIP and now > later.t + TOGETHER:
+                return True
+            at_sender = letter.sender in nodes and letter.sender in later.active
+            if _concerns(later, letter.body) and (
+                at_sender or not _is_harmless(row, letter, later, now)
+            ):
+                return True
+        return False
+
+    def has_later_votes(self, row: Rung, instances: Spans) -> bool:
+        """Return whether a row below `row` counts votes for one of `instances`."""
+        return any(
+            later.what in ("accepted", "chosen") and _overlap(later.instances, instances)
+            for later in self.below(row)
+        )
+
+    def is_late(self, row: Rung, letter: Letter, now: float, *, held: bool) -> bool:
+        """Return whether a message that arrives `now` cannot be drawn as arriving in `row`.
+
+        A message that was `held` is also overtaken by anything else at its receiver, by its
+        sender's next message about the instance, and by any failure, takeover or network change.
+        """
+        if self.overtaken(row, {letter.to}, letter, now):
+            return True
+        for later in self.below(row):
+            if later.what == "leads" and later.node == letter.to and _reports_more(row, letter):
+                return True
+            if held and (
+                letter.to in later.active
+                or later.goes_down
+                or later.what in ("network", "is back", "prepare")
+                or (letter.sender == later.node and _concerns(later, letter.body))
+            ):
+                return True
+        return False
+
+
+def _is_harmless(row: Rung, letter: Letter, later: Rung, now: float) -> bool:
+    """Return whether `later` overtakes a punctual message in a race that healthy rounds have too.
+
+    Votes and promises beyond the quorum trail the leader's reaction to it, and a backup's copy of
+    an accept may trail the votes for it. Neither changes the outcome.
+    """
+    if letter.delayed or now > letter.t + TOGETHER:
+        return False
+    if isinstance(letter.body, Accepted):
+        return later.what in ("reply", "decision")
+    if isinstance(letter.body, Accept | Accepts):
+        votes = later.what == "accepted" and later.number == row.number and not row.again
+        return votes and any(vote.to == letter.to for vote in later.letters)
+    reacts = later.what == "accept" and later.number == row.number
+    return reacts and isinstance(letter.body, Promise) and not _reports_more(row, letter)
+
+
+def _reports_more(row: Rung, letter: Letter) -> bool:
+    """Return whether a promise reports a vote that none of those received in `row` did."""
+    if not isinstance(letter.body, Promise):
+        return False
+    received = (each.body for each in row.letters if each.fate == "delivered" and not each.late)
+    known = {each[:2] for body in received if isinstance(body, Promise) for each in body.reported}
+    return any(report[:2] not in known for report in letter.body.reported)
+
+
+def _concerns(row: Rung, body: Message) -> bool:
+    """Return whether a row and a message have an instance in common."""
+    if not row.letters:
+        return row.what == "misses" and _overlap(row.instances, _scope(body))
+    first = row.letters[0].body
+    spans = _scope(first) if isinstance(first, Prepare | Promise) else row.instances
+    return _overlap(spans, _scope(body))
+
+
+def _scope(body: Message) -> Spans:
+    if isinstance(body, Prepare | Promise) and body.last is None:
+        return ((body.first, LAST_INSTANCE),)
+    return instances_of(body)
+
+
+def _overlap(these: Spans, those: Spans) -> bool:
+    return any(low <= last and first <= high for low, high in these for first, last in those)

@@ -1,0 +1,243 @@
+"""The rows agree with the order of events, however messages are delayed."""
+
+from __future__ import annotations
+
+import random
+from collections import defaultdict
+from copy import deepcopy
+
+import pytest
+
+from paxos_engine import Entry, Ladder, Violation, read_trace
+from paxos_engine.ladder.order import MAX_OPEN_ROWS
+from paxos_engine.ladder.rounds import LETTERS_KEPT, TOGETHER, instances_of
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.values import NOOP, Command, ProposalNumber
+from paxos_tui.picture.mermaid import diagram
+from paxos_tui.picture.plain import lines, rows_of
+from tests.canon import CANON, played
+from tests.ladder.test_rows import TRACES, ladder_of, said, shape, storm
+from tests.work import seeds
+
+HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
+FIRST, SECOND = ProposalNumber(1, 1), ProposalNumber(2, 2)
+ACCEPT = msg.Accept(FIRST, 1, NOOP, 0)
+
+
+def trace(*events):
+    """Number pairs of node and event; time stands still."""
+    return [Entry(seq, 0.0, *each) for seq, each in enumerate((("cluster", HEADER), *events))]
+
+
+def text(entries, width=120):
+    return "\n".join(lines(entries[0].event, rows_of(entries), width))
+
+
+def is_harmless(letter, reaction):
+    """Exceptions at leaders: answers beyond a quorum, and a backup's copy of an accept."""
+    if not letter.to.startswith("L") or letter.delayed or letter.ended > letter.t + TOGETHER:
+        return False
+    if isinstance(letter.body, msg.Accepted):
+        return isinstance(reaction, msg.Reply | msg.Replies | msg.Decision)
+    if isinstance(letter.body, msg.Accept | msg.Accepts):
+        return isinstance(reaction, msg.Accepted) and reaction.number == letter.body.number
+    proposes = isinstance(reaction, msg.Accept | msg.Accepts)
+    return (
+        isinstance(letter.body, msg.Promise) and proposes and reaction.number == letter.body.number
+    )
+
+
+def assert_truthful(entries):
+    ladder = Ladder(len(entries))
+    ladder.apply_all(entries)
+    rows = [*ladder.rungs]
+    arrived = {e.event.message: e.seq for e in entries[::-1] if isinstance(e.event, ev.Delivered)}
+    last = max((row.instances[-1][1] for row in rows if row.instances), default=0)
+    columns, shown, sent = defaultdict(list), set(), set()
+    for y, row in enumerate(rows):
+        for letter in row.letters if row.kind != "snapshot" else ():
+            marks = [(letter.to if row.what == "arrival" else letter.sender, letter.seq)]
+            sent.add(letter.ident)
+            if letter.fate_in_row() == "delivered":
+                assert letter.to not in row.setting.down
+                shown.add(letter.ident)
+                if row.what != "arrival":
+                    marks.append((letter.to, arrived[letter.ident]))
+            spans = instances_of(letter.body)
+            if isinstance(letter.body, msg.Prepare | msg.Promise) and letter.body.last is None:
+                spans = ((letter.body.first, last),)
+            for instance in (at for low, high in spans for at in range(low, high + 1)):
+                for node, seq in marks:
+                    columns[node, instance].append((seq, y, letter))
+    if all(len(row.letters) < LETTERS_KEPT for row in rows):
+        assert shown == sent & arrived.keys()
+    for where, marks in columns.items():
+        earlier, lowest = {}, 0
+        for _, y, letter in sorted(marks, key=lambda mark: mark[0]):
+            for below in earlier.keys() & range(y + 1, lowest + 1):
+                assert where[0] == letter.to
+                assert is_harmless(letter, earlier[below]), (
+                    where,
+                    said(rows[y]),
+                    said(rows[below]),
+                )
+            earlier[y], lowest = letter.body, max(lowest, y)
+    assert_no_quorum_is_counted_above_its_choice(rows, entries[0].event.quorum[1])
+
+
+def assert_no_quorum_is_counted_above_its_choice(rows, quorum):
+    counted = set()
+    for row in rows:
+        assert not counted & {(row.number, instance) for _, instance in row.choices}, said(row)
+        if row.what == "accepted" and min(it.until(row.told) for it in row.tallies) >= quorum:
+            counted |= {(row.number, instance) for span in row.instances for instance in span}
+
+
+def test_columns_are_in_order_in_every_scenario_under_both_rules():
+    for name, scenario in CANON.items():
+        for wrong in {False, bool(scenario.wrong_rule)}:
+            assert_truthful(played(name, wrong).entries)
+
+
+@seeds(6, 300)
+def test_columns_are_in_order_in_simulated_runs(seeds):
+    for seed in seeds:
+        assert_truthful(storm(seed))
+
+
+@pytest.mark.parametrize("name", ["adversarial", "load", "two_primaries", "durable"])
+def test_columns_are_in_order_in_recordings_of_real_clusters(name):
+    assert_truthful([*read_trace(TRACES / f"{name}.jsonl")])
+
+
+def test_columns_are_in_order_when_held_messages_are_delivered_and_lost_in_any_order():
+    answers = {
+        ACCEPT: msg.Accepted(FIRST, ((1, 1),)),
+        msg.Accept(SECOND, 1, NOOP, 0): msg.Accepted(SECOND, ((1, 1),)),
+        msg.Prepare(SECOND, 1, None, 1): msg.Promise(SECOND, 1, None, 1, None, True, 0, ()),
+    }
+    events, held = [], []
+
+    def send(sender, receivers, body, cause=""):
+        for to in receivers:
+            sent = ev.Sent(f"m{len(events)}", to, body, 0, cause)
+            events.extend([(sender, sent), (to, ev.Delayed(sent.message, sender, "hold", 0.0))])
+            held.append((sender, sent))
+
+    for seed in range(60):
+        chance = random.Random(seed)
+        events.clear()
+        for body in answers:
+            send(body.number.leader, HEADER.acceptors, body)
+        while held:
+            sender, sent = held.pop(chance.randrange(len(held)))
+            if chance.random() < 0.2:
+                events.append((sent.to, ev.Lost(sent.message, sender, "drop")))
+                continue
+            events.append((sent.to, ev.Delivered(sent.message, sender)))
+            if sent.body in answers:
+                send(sent.to, HEADER.leaders, answers[sent.body], sent.message)
+        assert_truthful(trace(*events))
+
+
+def test_an_overtaken_accept_is_in_flight_and_arrives_just_above_its_refusal():
+    rows = text(played("S21").entries, 80).splitlines()
+    assert any("●───▷│───▷│───▷│───▷│    accept #3 A 1.L1  in flight" in row for row in rows)
+    assert "│○───▶────▶────▶────▶    accept #3 A 1.L1 arrives late" in rows[-2]
+    assert "refuses 1.L1" in rows[-1]
+
+
+def test_a_diagram_shows_the_arrival_where_it_happened():
+    entries = played("S21").entries
+    drawn = [line.strip() for line in diagram(entries[0].event, [*rows_of(entries)])]
+    assert (
+        drawn.index("L1--)A1: accept #35;3 A 1.L1, in flight")
+        < drawn.index("A1->>L2: promise")
+        < drawn.index("Note over A1: accept #35;3 A 1.L1 arrives late, sent at 0.009 by L1")
+        < drawn.index("A1->>L1: refuses")
+    )
+
+
+def test_a_healthy_run_has_no_arrival_rows():
+    assert not {"▷", "◁", "○"} & {*text(played("S01").entries)}
+    assert "arrives" not in text([*read_trace(TRACES / "acceptor_failed.jsonl")])
+
+
+def test_a_classic_prepare_and_its_promise_name_one_instance():
+    entries = trace(
+        ("L1", ev.Sent("m1", "A1", msg.Prepare(FIRST, 2, 2, 2), 0)),
+        ("A1", ev.Sent("m2", "L1", msg.Promise(FIRST, 2, 2, 2, None, True, 0, ()), 0)),
+    )
+    assert [*map(said, ladder_of(entries).rungs)] == [
+        "prepare 1.L1 asks what was accepted in #2",
+        "promise 1 of 3 nothing accepted in #2",
+    ]
+
+
+def test_a_leader_is_not_blamed_for_a_report_that_it_never_received():
+    report = msg.AcceptedReport(1, FIRST, Command("C1", 1, "X"))
+    entries = trace(
+        ("A1", ev.Sent("m1", "L2", msg.Promise(SECOND, 1, None, 1, None, True, 0, (report,)), 0)),
+        ("L2", ev.Proposed(1, SECOND, NOOP, ("m2", "m3"))),
+        ("L2", ev.Sent("m4", "A1", msg.Accept(SECOND, 1, NOOP, 0), 0)),
+    )
+    assert not ladder_of(entries).rungs[-1].wrong
+
+
+@pytest.mark.parametrize(
+    ("name", "wrong", "expected"),
+    [
+        ("S05", False, "promise #3 Y beats X (2 votes)"),
+        ("S05", False, "╎   │✗──│✗──│───●"),  # no cross at the leader that is down
+        ("S05", True, "WRONG: must be Y"),
+        ("S02", False, "forwards c\n"),
+        ("S03", False, "accept #2 X 1.L1  3 messages lost"),
+        ("S10b", False, "X    │    A2 goes down: power cut"),
+        ("S11", True, "accepted #3  not on disk yet"),
+        ("S18", True, "accepted #3 1.L1 arrives again"),
+        ("M01", True, "A2 reports nothing for #3 but had accepted 1.L1"),
+    ],
+)
+def test_a_narrow_row_says_what_happened(name, wrong, expected):
+    assert expected in text(played(name, wrong).entries, 80)
+
+
+@seeds(3, 100)
+def test_a_ladder_and_its_copy_do_not_change_each_other(seeds):
+    for seed in seeds:
+        entries = storm(seed)
+        votes = [at for at, entry in enumerate(entries) if isinstance(entry.event, ev.Synced)]
+        for at in votes[5:50:15]:
+            ladder = ladder_of(entries[:at])
+            before = deepcopy(ladder.rungs)
+            ladder.copy().apply_all(entries[at : at + 500])
+            assert ladder.rungs == before
+            kept = ladder.copy()
+            ladder.apply_all(entries[at : at + 500])
+            assert kept.rungs == before
+            assert [*map(shape, ladder.rungs)] == [
+                *map(shape, ladder_of(entries[: at + 500]).rungs)
+            ]
+
+
+def test_a_copy_delivers_a_very_old_message_without_changing_the_original():
+    filler = [("L2", ev.Overflowed(1))] * MAX_OPEN_ROWS
+    *entries, arrival = trace(
+        ("L1", ev.Sent("m1", "A1", ACCEPT, 0)), *filler, ("A1", ev.Delivered("m1", "L1"))
+    )
+    ladder = ladder_of(entries)
+    branch = ladder.copy()
+    branch.apply(arrival)
+    assert (branch.rungs[0].letters[0].late, branch.rungs[-1].what) == (True, "arrival")
+    assert not ladder.rungs[0].letters[0].fate
+
+
+def test_violations_do_not_cross_between_a_branch_and_the_original():
+    header, entry = trace(("A1", ev.Synced(1, 1, 1)))
+    ladder = ladder_of([header])
+    replay, branch = ladder.copy(), ladder.copy(branch=True)
+    for each, rule in ((replay, "first"), (ladder, "second"), (branch, "third")):
+        each.apply(entry)
+        each.mark(entry, Violation(rule, ()))
+        assert [row.subject for row in each.rungs] == [rule]
