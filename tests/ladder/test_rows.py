@@ -269,3 +269,18 @@ def test_an_answer_that_is_repeated_says_so():
     second = Entry(first.seq + 1, first.t + 1, first.node, first.event)
     rows = [said(row) for row in ladder_of([first, second]).rungs]
     assert rows == ["answer #1 session 1", "answer again #1 session 1"]
+
+
+def test_a_full_count_never_stands_above_the_row_that_says_chosen():
+    number = ProposalNumber(1, 1)
+    events = [("cluster", ev.Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 0, {}))]
+    for name, last in (("A1", 1), ("A2", 2), ("A3", 1)):
+        events += [(name, ev.AcceptedValue(at, number, NOOP, at)) for at in range(1, last + 1)]
+        events.append((name, ev.Synced(last, last, 0)))
+        events.append((name, ev.Sent(name, "L1", Accepted(number, ((1, last),)), last)))
+    ladder = ladder_of(Entry(seq, seq / 1000, *each) for seq, each in enumerate(events))
+    assert [*map(said, ladder.rungs)] == [
+        "accepted #1 1 of 3",
+        "accepted #1 to #2 [1 CHOSEN]",
+        "accepted #1 3 of 3 already chosen",
+    ]
