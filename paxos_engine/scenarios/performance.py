@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from paxos_engine.checks.explain import explain
+from paxos_engine.checks.explain import explain_with_causes
 from paxos_engine.checks.linear import check_linearizable
 from paxos_engine.checks.orders import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
@@ -320,7 +320,7 @@ class _Play:
         found = _that_matters(violations, self._expected)
         if found is None:
             return ()
-        return tuple(explain(found, [e for e in self._entries if e.seq in found.evidence]))
+        return tuple(explain_with_causes(found, self._entries))
 
     def _explain(self, checker: SafetyChecker, entry: Entry) -> None:
         """Tell how the breach that matters came about, as soon as it is found."""
@@ -328,8 +328,7 @@ class _Play:
         found = next((v for v in checker.violations if not wanted or v.rule == wanted), None)
         if found is not None:
             whole = checker.recent.with_companions(found, entry)
-            shown = checker.recent.find(whole.evidence)
-            self._explanation = tuple(explain(whole, [*shown, entry]))
+            self._explanation = tuple(explain_with_causes(whole, self._entries))
 
 
 def _missed(step: Step) -> str:

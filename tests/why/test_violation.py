@@ -13,6 +13,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat, Promise
 from paxos_engine.why.telling import tell
 from paxos_engine.why.violation import MOST_LINES
+from tests.canon import CANON, played
 from tests.checks.histories import History, cmd, judge, n, report
 from tests.trace.entries import entries_of
 
@@ -129,3 +130,15 @@ def test_a_header_is_no_obstacle_to_an_explanation() -> None:
     header = ev.Header(("A1", "A2"), ("L1",), (1, 1), "multi", 0, {"links": {}})
     checker = judge(History().say("cluster", header))
     assert len(checker.explanation) == 4
+
+
+def test_two_chosen_values_are_traced_back_to_the_forgotten_promise() -> None:
+    text = " ".join(played("S10b", True).explanation)
+    assert "promised to refuse every number below 2.L2. A2 had forgotten that" in text
+
+
+@pytest.mark.parametrize("name", [s.id for s in CANON.values() if s.wrong and s.wrong.violates])
+def test_the_violation_of_a_scenario_names_the_wrong_step(name: str) -> None:
+    lines = played(name, True).explanation
+    assert lines[3].startswith("WRONG: ")
+    assert len(lines) <= MOST_LINES
