@@ -113,8 +113,8 @@ def judge(
     judgement = Judgement(recording.header, checker.rules)
     claims: list[Violation] = []
     for entry in recording:
-        if recording.hole:
-            checker.miss(recording.hole)
+        if recording.gap:
+            checker.miss(recording.gap)
         checker.observe(entry)
         clients.observe(entry)
         judgement.entries += 1
@@ -122,8 +122,8 @@ def judge(
             claims.append(entry.event)
         if judgement.entries % 10_000 == 0:
             progress(judgement.entries)
-    if recording.hole:
-        checker.miss(recording.hole)
+    if recording.gap:
+        checker.miss(recording.gap)
     judgement.agreed = checker.agreed
     judgement.left_out, judgement.damage = recording.left_out, recording.damage
     judgement.why_unchecked = str(recording.damage) if recording.damage else checker.unchecked

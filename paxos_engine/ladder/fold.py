@@ -624,6 +624,7 @@ class Ladder:
         self._say(entry, "violation", subject=found.text or found.rule, wrong=True, violation=found)
 
     def _skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
+        self._votes.observe(entry.node, event)
         self._say(entry, "missing", count=event.count)
 
 

@@ -14,15 +14,17 @@ from typing import Final
 from paxos_engine.roles.events import (
     AcceptedValue,
     Applied,
+    Crashed,
     Entry,
     Header,
     Learned,
     Proposed,
     Synced,
 )
+from paxos_engine.trace.decisions import KEEPS
 from paxos_engine.trace.jsonform import TraceFormatError, from_line
 from paxos_engine.trace.keptfile import KeptFile
-from paxos_engine.trace.matrix import Matrix
+from paxos_engine.trace.matrix import NO_INSTANCE, Matrix
 
 BLOCK: Final = 256
 """Instances that are read back together."""
@@ -38,7 +40,7 @@ BLOCKS_KEPT: Final = 16
 
 _WANTED: Final = tuple(
     f'"event": "{event.name}"'.encode()
-    for event in (AcceptedValue, Proposed, Learned, Synced, Applied)
+    for event in (AcceptedValue, Proposed, Learned, Synced, Applied, Crashed)
 )
 
 
@@ -57,6 +59,7 @@ class Archive:
         self._file: KeptFile | None = None
         self._header = header
         self._regions: dict[int, tuple[int, int]] = {}
+        self._truncated: set[int] = set()  # blocks with events outside their region
         self._folded: OrderedDict[int, tuple[tuple[int, int], Matrix]] = OrderedDict()
 
     def open(self) -> None:
@@ -78,6 +81,8 @@ class Archive:
         first, _ = self._regions.get(block, (start, end))
         if end - first <= REGION_AT_MOST:
             self._regions[block] = (first, end)
+        else:
+            self._truncated.add(block)
 
     def block_of(self, instance: int) -> Matrix | None:
         """Return the rows around `instance` as they were recorded; None if there are none."""
@@ -94,11 +99,17 @@ class Archive:
         self._folded.move_to_end(block)
         if len(self._folded) > BLOCKS_KEPT:
             self._folded.popitem(last=False)
+        if block in self._truncated:
+            known[1].complete_from = NO_INSTANCE
         return known[1]
 
     def _fold(self, file: KeptFile, block: int, region: tuple[int, int]) -> Matrix:
         start, end = region
-        lines = file.reader(start)(end - start + READ_ON).split(b"\n")
+        data = file.reader(start)(end - start + READ_ON)
+        if len(data) < end - start:
+            raise OSError("the recording is truncated, or not flushed yet")
+        *lines, _ = data.split(b"\n")  # the read may end in the middle of a line
+        is_damaged = not lines or not all(line.startswith(b'{"seq"') for line in lines)
         matrix = Matrix()
         header = self._header
         matrix.begin((*header.leaders, *header.acceptors), header.quorum[1])
@@ -107,8 +118,12 @@ class Archive:
                 try:
                     entry = from_line(line)
                 except TraceFormatError:
-                    continue  # the line in which the reading ended
+                    is_damaged = True
+                    continue
                 _take(matrix, entry, block)
+        # The sync that makes a vote count may come after the region.
+        if is_damaged or any(matrix.unsynced(name) for name in header.acceptors):
+            matrix.complete_from = NO_INSTANCE
         return matrix
 
 
@@ -116,6 +131,8 @@ def _take(matrix: Matrix, entry: Entry, block: int) -> None:
     match entry.event:
         case Synced(mark=mark):
             matrix.synced(entry.node, mark)
+        case Crashed(kind=kind) if kind != KEEPS and matrix.rows(entry.node):
+            matrix.forget_unsynced(entry.node)
         case AcceptedValue(instance=instance) as vote if instance // BLOCK == block:
             matrix.accepted(entry.node, vote)
         case Proposed(instance=instance) as proposed if instance // BLOCK == block:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+from bisect import bisect_left, bisect_right
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable
 from typing import Final, NamedTuple, TypeAlias
@@ -12,6 +13,7 @@ from paxos_engine.roles.events import (
     Crashed,
     Event,
     Restarted,
+    Skipped,
     Synced,
     ValueChosen,
 )
@@ -24,6 +26,9 @@ KEEPS: Final = "crash"
 
 REMEMBERED: Final = 4_096
 """Instances that are remembered once a value is chosen, so that a second one is noticed."""
+
+MAX_UNDECIDED: Final = 65_536
+"""Undecided instances that are remembered. One whose votes were missed is never seen decided."""
 
 
 class Vote(NamedTuple):
@@ -57,9 +62,8 @@ class VoteCount:
         self._written: defaultdict[str, deque[AcceptedValue]] = defaultdict(deque)
         # A wrong rule may use a number twice: votes count for what they were cast for.
         self._votes: OrderedDict[int, dict[tuple[ProposalNumber, Value], set[str]]] = OrderedDict()
-        self._chosen: dict[int, Value] = {}  # of the instances in `_votes`
-        self._gone_up_to = 0  # up to here, and in `_gone`, nothing is counted any more
-        self._gone: set[int] = set()
+        self._chosen: OrderedDict[int, Value] = OrderedDict()  # of the instances in `_votes`
+        self._gone: list[int] = []  # sorted bounds of the half-open ranges that were forgotten
 
     def copy(self) -> VoteCount:
         """Return an independent copy."""
@@ -67,8 +71,7 @@ class VoteCount:
         other._written |= {node: deque(written) for node, written in self._written.items()}
         for instance, votes in self._votes.items():
             other._votes[instance] = {proposal: {*voters} for proposal, voters in votes.items()}
-        other._chosen, other._gone = {**self._chosen}, {*self._gone}
-        other._gone_up_to = self._gone_up_to
+        other._chosen, other._gone = self._chosen.copy(), self._gone.copy()
         return other
 
     def observe(self, node: str, event: Event) -> list[Vote]:
@@ -80,7 +83,7 @@ class VoteCount:
                 written, counted = self._written[node], []
                 while written and written[0].mark <= mark:
                     vote = written.popleft()
-                    if vote.instance > self._gone_up_to and vote.instance not in self._gone:
+                    if not self._is_gone(vote.instance):
                         counted.append(self._count(node, vote.instance, vote.number, vote.value))
                 return counted
             case Restarted(newest=newest):
@@ -88,6 +91,8 @@ class VoteCount:
                     self._count(node, *report)
             case Crashed(kind=kind) if kind != KEEPS:
                 self._written[node].clear()
+            case Skipped():  # a missed power cut may have taken these votes back
+                self._written.clear()
         return []
 
     def _count(self, node: str, instance: int, number: ProposalNumber, value: Value) -> Vote:
@@ -97,20 +102,30 @@ class VoteCount:
         chooses = len(voters) >= self._quorum and before != value
         if chooses:
             self._chosen[instance] = value
-            self._forget()
+        self._forget()
         return Vote(instance, number, voters, chooses, chooses and before is not None)
 
     def _forget(self) -> None:
-        """Drop the oldest instances, as far as they are decided."""
-        while len(self._votes) > self._remembered:
-            oldest = next(iter(self._votes))
-            if oldest not in self._chosen:
-                return
-            del self._votes[oldest], self._chosen[oldest]
-            self._gone.add(oldest)
-            while self._gone_up_to + 1 in self._gone:
-                self._gone_up_to += 1
-                self._gone.remove(self._gone_up_to)
+        """Drop the oldest decided instances; undecided ones do not hold them back."""
+        while len(self._chosen) > self._remembered:
+            self._drop(next(iter(self._chosen)))
+        while len(self._votes) > self._remembered + MAX_UNDECIDED:
+            self._drop(next(iter(self._votes)))
+
+    def _is_gone(self, instance: int) -> bool:
+        return bisect_right(self._gone, instance) % 2 == 1
+
+    def _drop(self, instance: int) -> None:
+        del self._votes[instance]
+        self._chosen.pop(instance, None)
+        if self._is_gone(instance):
+            return
+        for bound in (instance, instance + 1):  # a bound shared by two ranges joins them
+            at = bisect_left(self._gone, bound)
+            if self._gone[at : at + 1] == [bound]:
+                del self._gone[at]
+            else:
+                self._gone.insert(at, bound)
 
 
 class Decisions:
@@ -139,4 +154,4 @@ class Decisions:
                         self._publish(node, ValueChosen(vote.instance, vote.number, voters))
 
 
-_OF_VOTES: Final = frozenset({AcceptedValue, Synced, Restarted, Crashed})
+_OF_VOTES: Final = frozenset({AcceptedValue, Synced, Restarted, Crashed, Skipped})

@@ -44,12 +44,22 @@ class HistoryView:
     def cell(self, node: str, instance: int) -> Cell:
         """Return what `node` holds for `instance`."""
         matrix = self._matrix_of(instance)
-        cell = matrix.cell(node, instance) if matrix else EMPTY_CELL
-        holder = self.nodes.get(node)
-        if cell.state is not CellState.EMPTY or holder is None:
-            return cell
-        if instance <= self.before_trace and self.chosen_value(instance) is None:
+        if matrix is None:
             return Cell(CellState.UNSEEN)
+        cell = matrix.cell(node, instance)
+        holder = self.nodes.get(node)
+        if holder is None:
+            return cell
+        if instance < matrix.complete_from and (
+            cell.value is None or cell.state is CellState.PROPOSED
+        ):
+            if instance <= holder.applied_up_to and instance in matrix.chosen:
+                return self._leaders_cell(holder, instance)
+            return Cell(CellState.UNSEEN)
+        if cell.value is None and instance <= self.before_trace and instance not in matrix.chosen:
+            return Cell(CellState.UNSEEN)
+        if cell.state is not CellState.EMPTY:
+            return cell
         if holder.role == "leader":
             return self._leaders_cell(holder, instance)
         return cell
@@ -104,6 +114,11 @@ class HistoryView:
         matrix = self._matrix_of(instance)
         applied = [node.name for node in self.leaders if node.applied_up_to >= instance]
         return matrix.known_by(instance, applied) if matrix else 0
+
+    def is_incomplete(self, instance: int) -> bool:
+        """Return whether events about `instance` may be missing, so that absence proves nothing."""
+        matrix = self._matrix_of(instance)
+        return matrix is not None and instance < matrix.complete_from
 
     def is_kept(self, instance: int) -> bool:
         """Say whether anything can still be told of `instance`."""

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from paxos_engine.roles.attributes import adopt
 from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised, Proposed
 from paxos_engine.roles.messages import AcceptedReport
-from paxos_engine.roles.values import NOOP, Command, NoOp, ProposalNumber, Value
+from paxos_engine.roles.values import MAX_INSTANCE, NOOP, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.pages import Pages
 
 
@@ -38,7 +38,7 @@ class Cell(NamedTuple):
     On an acceptor PROMISED means promised and nothing accepted, ACCEPTED that it voted, CHOSEN
     (or NOOP) that its vote is for the value that a quorum chose. On a leader PROPOSED means that
     it proposed the value, CHOSEN or NOOP that it has learned it, GAP that it found a hole.
-    UNSEEN is older than the trace.
+    UNSEEN means that the events which would tell are missing, or older than the trace.
     """
 
     state: CellState
@@ -48,6 +48,9 @@ class Cell(NamedTuple):
 
 KEPT = 25_000
 """Instances that are kept at least; older ones go, so that memory is bounded."""
+
+NO_INSTANCE = MAX_INSTANCE + 1
+"""`Matrix.complete_from` while events about any instance may be missing."""
 
 EMPTY_CELL = Cell(CellState.EMPTY)
 
@@ -106,6 +109,7 @@ class Matrix:
         self.conflicts: dict[int, list[tuple[ProposalNumber, Value]]] = {}  # chosen beside it
         self.again: dict[int, dict[Command, int]] = {}  # instance -> command -> where it was done
         self.version = 0
+        self.complete_from = 0  # events about lower instances may be missing
         self._quorum = 1
         self._cells: dict[str, Pages[Cell]] = {}
         self._ranges: dict[str, _Promises] = {}

@@ -37,7 +37,7 @@ class NodeView:
     status_reason: str = ""
     is_primary: bool = False
     number: ProposalNumber | None = None  # leads or campaigns under; an acceptor: highest promised
-    phase: str = ""  # a leader: "primary", "preparing" or "following"
+    phase: str = ""  # a leader: "primary", "preparing", "following" or "not seen"
     chosen_up_to: int = 0
     applied_up_to: int = 0
     state_hash: str = ""
@@ -59,6 +59,8 @@ class NodeView:
     silent: ev.Entry | None = None  # by which it fell silent as a primary, while it is
     lacks_keys: bool = False  # whether its state has keys that are not among these
     once_applied: int = 0  # how far it had applied the history before its disk was wiped
+    status_seen: bool = True  # False while missing events may have changed `status`
+    role_seen: bool = True  # False while missing events may have made it primary
 
     def __post_init__(self) -> None:
         # In the first release `lacks_keys` had the position of `changed`.

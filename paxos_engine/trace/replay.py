@@ -57,6 +57,7 @@ class EntryReader:
         self._seq = last.seq  # of the line before, also where that was left out
         self._may_jump = isinstance(last.event, Header | Skipped)
         self._missing = 0
+        self._skipped = 0  # all entries that are missing so far, announced or not
         self._late_by = 0  # entries between the header and the first line after it
         self._entries = self._read()
 
@@ -65,6 +66,27 @@ class EntryReader:
 
     def __next__(self) -> Entry:
         return next(self._entries)
+
+    @property
+    def gap(self) -> str:
+        """`skip` in words: like `hole`, but also for a recording that began late."""
+        if self.skip is None:
+            return ""
+        count = self._seq - self.skip.seq
+        what = "1 entry is" if count == 1 else f"{count:,} entries are"
+        return f"{what} missing before line {self.line:,}"
+
+    @property
+    def omissions(self) -> list[str]:
+        """What was not seen so far, as phrases that follow the name of the file."""
+        found = []
+        if self.damage:
+            found.append(f"is {self.damage}; the rest was not read")
+        if self._skipped:
+            found.append(f"lacks {_events(self._skipped)}")
+        if self.left_out:
+            found.append(f"has {_events(self.left_out)} that this version does not know")
+        return found
 
     def with_skips(self) -> Iterator[Entry]:
         """Yield the remaining entries, with a `Skipped` wherever lines are missing."""
@@ -110,6 +132,8 @@ class EntryReader:
         if seq <= self._seq:
             raise TraceFormatError(f"seq {seq} comes after {self._seq}")
         self._count_missing(seq, entry)
+        if entry is not None and isinstance(entry.event, Skipped):
+            self._skipped += entry.event.count
         self._last = entry or self._last
         return entry
 
@@ -131,10 +155,12 @@ class EntryReader:
         if count := missing + self._late_by:
             self.skip = Entry(self._seq - count, self._last.t, "trace", Skipped(count))
             self._late_by = 0
-        if not missing:
-            return ""
-        what = "1 entry is" if missing == 1 else f"{missing:,} entries are"
-        return f"{what} missing before line {self.line:,}"
+            self._skipped += count
+        return self.gap if missing else ""
+
+
+def _events(count: int) -> str:
+    return "1 event" if count == 1 else f"{count:,} events"
 
 
 class Recording(EntryReader):

@@ -14,14 +14,17 @@ from typing import Any, Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.attributes import adopt
 from paxos_engine.roles.messages import Heartbeat, SnapshotChunk
+from paxos_engine.roles.values import commands_of
 from paxos_engine.trace.commands import NOT_SEEN, AnswerLine, PendingCommand
 from paxos_engine.trace.faults import told
 from paxos_engine.trace.gaplog import GapLine, GapLog
 from paxos_engine.trace.historyview import HistoryView
 from paxos_engine.trace.level import TraceLevel
-from paxos_engine.trace.matrix import EMPTY_CELL, Cell, CellState, Matrix
+from paxos_engine.trace.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
 from paxos_engine.trace.messagelog import LogLine, MessageLog
 from paxos_engine.trace.nodeview import ANYBODYS, NodeView
+from paxos_engine.trace.replay import EntryReader
+from paxos_engine.trace.resync import UNSEEN, invalidate, resync
 from paxos_engine.trace.takeovers import Takeovers
 
 __all__ = [
@@ -62,6 +65,7 @@ class ClusterView(HistoryView):
         self.now = 0.0
         self.version = 0
         self.header: ev.Header | None = None
+        self._header_seq = 0
         self.messages = MessageLog()
         self._gaps = GapLog()
         self.takeovers = Takeovers()
@@ -76,6 +80,7 @@ class ClusterView(HistoryView):
         self.faults_at = 0  # the number of the entry since which they are so
         self.written_off: tuple[str, ...] = ()  # leaders for whose snapshots nothing waits
         self.skipped = 0
+        self.skipped_at = -1  # the number of the last `Skipped` entry
         self.violation: ev.Violation | None = None
         self._handlers: dict[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
             **dict.fromkeys(COUNTED, self._count),
@@ -123,13 +128,17 @@ class ClusterView(HistoryView):
         """Take one entry of the trace."""
         self.now = max(self.now, entry.t)
         self.version += 1
+        if self.version == 2:
+            self._note_late_start(entry)
+        if self.skipped:
+            self._resync(entry)
         handler = self._handlers.get(type(entry.event))
         if handler is not None and (entry.node in self.nodes or type(entry.event) in ANYBODYS):
             handler(entry, entry.event)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
-        """Take entries in order."""
-        for entry in entries:
+        """Take entries in order; lines that a recording lacks count as skipped."""
+        for entry in entries.with_skips() if isinstance(entries, EntryReader) else entries:
             self.apply(entry)
 
     def advance(self, now: float) -> None:
@@ -163,6 +172,14 @@ class ClusterView(HistoryView):
         return [n.name for n in self.leaders if n.is_primary and n.status == "up"]
 
     @property
+    def is_primary_unseen(self) -> bool:
+        """Whether no primary is known, but missing events may hide one."""
+        return not self.primaries and any(
+            not node.role_seen and (node.status == "up" or not node.status_seen)
+            for node in self.leaders
+        )
+
+    @property
     def gaps(self) -> deque[GapLine]:
         """The last gaps, newest last."""
         return self._gaps.lines
@@ -189,6 +206,8 @@ class ClusterView(HistoryView):
 
     def behind(self, node: NodeView) -> int:
         """Return the instance up to which a leader has to catch up; 0 if it need not."""
+        if self.skipped and node.applied is None:
+            return 0  # its progress was not seen
         ahead = max((n.chosen_up_to for n in self.leaders), default=0)
         lags = node.status == "up" and ahead - node.chosen_up_to > UNDER_WAY
         return ahead if lags else 0
@@ -201,7 +220,7 @@ class ClusterView(HistoryView):
             node.counters[event.name] += 1
 
     def _header(self, entry: ev.Entry, event: ev.Header) -> None:
-        self.header = event
+        self.header, self._header_seq = event, entry.seq
         ports = event.ports or {}
         for role, names in (("leader", event.leaders), ("acceptor", event.acceptors)):
             for name in names:
@@ -241,7 +260,7 @@ class ClusterView(HistoryView):
         node = self.nodes[entry.node]
         node.number = event.number
         node.written = max(node.written, event.mark)
-        if not node.is_primary:
+        if not node.is_primary and node.phase != UNSEEN:  # a primary may prepare, too
             node.phase = "preparing"
 
     def _promised(self, entry: ev.Entry, event: ev.Promised) -> None:
@@ -430,8 +449,32 @@ class ClusterView(HistoryView):
         # Answers and deliveries may be among what was skipped: to go on calling those commands
         # pending would be a lie. What really waits comes back when it is retried.
         self.pending.clear()
+        self.skipped_at = entry.seq
+        self.matrix.complete_from = NO_INSTANCE
         for node in self.nodes.values():
-            node.counters["addressed"] -= node.backlog
+            invalidate(node)
+            self._gaps.all_passed(node.name, "not seen")
+        for node in self.acceptors:  # a missed power cut may have taken these votes back
+            self.matrix.forget_unsynced(node.name)
+
+    def _note_late_start(self, first: ev.Entry) -> None:
+        """Count the entries between the header and the first one after it as skipped."""
+        missing = first.seq - self._header_seq - 1
+        if self.header is not None and missing > 0 and not isinstance(first.event, ev.Skipped):
+            skipped = ev.Skipped(missing)
+            self._skipped(ev.Entry(self._header_seq + 1, first.t, "trace", skipped), skipped)
+
+    def _resync(self, entry: ev.Entry) -> None:
+        """Recover from an entry what skipped ones would have told."""
+        resync(self.nodes, entry, has_messages=self.tells_messages)
+        match entry.event:
+            case ev.Sent(body=Heartbeat(chosen_up_to=chosen)) if entry.node in self.nodes:
+                self.nodes[entry.node].chosen_up_to = chosen
+            case ev.Proposed(instance, _, value) if self.matrix.complete_from == NO_INSTANCE:
+                # A command that was submitted after the skip gets the first unused instance.
+                asked = (self.pending.get((c.client, c.sequence)) for c in commands_of(value))
+                if any(command and command.value != NOT_SEEN for command in asked):
+                    self.matrix.complete_from = max(instance, self.matrix.highest)
 
     def _violated(self, entry: ev.Entry, event: ev.Violation) -> None:
         self.violation = self.violation or event

@@ -14,11 +14,13 @@ from paxos_engine.why.broken import broken_promise, refused_wrongly
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.unseen import noting_missing_events
 
 GONE: Final = ("crashed", "broken")
 """How a node stands that has lost its memory: only a restart tells what is on its disk."""
 
 
+@noting_missing_events
 def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
     """Explain what a node holds for an instance, and how it got there.
 
@@ -34,6 +36,8 @@ def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
         return explain_client(evidence, name)
     node = evidence.view.nodes[name]
     if evidence.view.cell(name, instance).state is CellState.UNSEEN:
+        if evidence.view.is_incomplete(instance):
+            return Explanation(because("cell unseen", node=name, instance=instance))
         return Explanation(because("too old", instance=instance))
     of = _vote if node.role == "acceptor" else _knowledge
     title, *reasons = of(evidence, node, instance)
@@ -75,6 +79,8 @@ def _what_came_of_it(
         return because(kind, counted, other=others[0])
     if chosen:
         return because("is chosen", counted)
+    if evidence.view.is_incomplete(instance):
+        return because("outcome unseen")
     count = len(evidence.accepted_by(instance, number, value))
     return because("not chosen yet", counted, count=count, needed=evidence.quorum[1])
 

@@ -14,9 +14,11 @@ from paxos_engine.why.client import client_id
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.proposed import why_found
 from paxos_engine.why.reason import Explanation, Outside, Reason, because
+from paxos_engine.why.unseen import noting_missing_events
 from paxos_engine.why.waits import first_cause, named
 
 
+@noting_missing_events
 def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanation:
     """Explain what became of a command, and what that means for whoever submitted it.
 

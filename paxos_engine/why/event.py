@@ -15,11 +15,13 @@ from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node, missed
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import explain_refusal, explain_takeover, led_at
+from paxos_engine.why.unseen import noting_missing_events
 
 LOOKED_AT: Final = 1_000
 """Instances of one interval that are searched for a second value."""
 
 
+@noting_missing_events
 def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
     """Explain what an event means, and why it happened.
 

@@ -62,6 +62,7 @@ class Evidence:
         self.view = view
         self.last: ev.Entry | None = None
         self._from_the_start = False  # whether the entries begin where the trace does
+        self._count = 0
         self.lost: set[int] = set()  # promises and votes that a power cut took before their sync
         self._votes: defaultdict[int, list[CountedVote]] = defaultdict(list)
         self._about: defaultdict[tuple[int, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
@@ -77,6 +78,7 @@ class Evidence:
         if self.last is None:
             self._from_the_start = isinstance(event, ev.Header)
         self.last = entry
+        self._count += 1
         match event:
             case ev.Sent():
                 if isinstance(event.body, Promise):
@@ -90,6 +92,9 @@ class Evidence:
                 self._sync(entry, mark)
             case ev.Crashed(kind=kind) if kind != KEEPS:
                 self.lost.update(written.seq for _, written in self._written[entry.node])
+            case ev.Skipped():  # a missed power cut may have taken these back
+                self.lost.update(e.seq for written in self._written.values() for _, e in written)
+                self._written.clear()
             case ev.Submitted() | ev.Retried() | ev.Answered():
                 self._of_command[event.client, event.sequence].append(entry)
             case ev.Applied(command=command) if command is not None:
@@ -116,7 +121,8 @@ class Evidence:
     @property
     def is_whole(self) -> bool:
         """Whether `entries` is the whole run, so that what is missing there never happened."""
-        return self._from_the_start and not (self.view.before_trace or self.view.skipped)
+        has_all = self._from_the_start and self._count >= self.view.version
+        return has_all and not (self.view.before_trace or self.view.skipped)
 
     @property
     def quorum(self) -> tuple[int, int]:

@@ -11,8 +11,10 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.lacks import explain_open
 from paxos_engine.why.proposed import why_again, why_proposed
 from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.unseen import noting_missing_events, unseen_instance
 
 
+@noting_missing_events
 def explain_instance(evidence: Evidence, instance: int) -> Explanation:
     """Explain what an instance holds, how that value got there, and why no other can.
 
@@ -33,6 +35,8 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
         votes = [reason for found in chosen for reason in _votes(evidence, instance, *found)]
         return Explanation(title, (*broken, *votes))
     disagreement = _leaders_differ(evidence, instance)
+    if not chosen and evidence.view.is_incomplete(instance):
+        return Explanation(disagreement or unseen_instance(evidence, instance), (*broken,))
     if not chosen:
         found = explain_open(evidence, instance)
         return Explanation(disagreement or found.title, (*broken, *found.reasons))
@@ -113,7 +117,7 @@ def _outvoted(
     for event in others[-1:]:
         told = {"instance": instance, "value": event.value, "number": event.number}
         votes = evidence.votes_for(instance, event.number, event.value)
-        if votes:
+        if votes and not evidence.view.is_incomplete(instance):
             sizes = {"count": len(votes), "needed": evidence.quorum[1]}
             entries = [vote.accepted for vote in votes.values()]
             yield because("never enough", entries, acceptors=(*sorted(votes),), **sizes, **told)
@@ -149,6 +153,8 @@ def _who_knows(
     names = tuple(sorted(learned.keys() | by_state))
     if names:
         yield because("known", learned.values(), leaders=names, instance=instance, value=value)
+    elif evidence.view.is_incomplete(instance):
+        return
     elif evidence.chosen_at(instance, number, value) is not None:  # so is whatever came of it
         yield because("unknown", instance=instance, value=value)
 

@@ -12,10 +12,12 @@ from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import relied_on, used_before
+from paxos_engine.why.unseen import noting_missing_events, unseen_node
 
 INSTANCES_NAMED = 4
 
 
+@noting_missing_events
 def explain_node(evidence: Evidence, name: str) -> Explanation:
     """Explain the status of a node, and what it would forget in a power cut.
 
@@ -29,6 +31,8 @@ def explain_node(evidence: Evidence, name: str) -> Explanation:
     if is_client(evidence, name):
         return explain_client(evidence, name)
     node = evidence.view.nodes[name]
+    if unseen := unseen_node(node):
+        return Explanation(unseen)
     if node.status != "up":
         return Explanation(_away(node))
     if node.role == "acceptor":
@@ -48,6 +52,10 @@ def _away(node: NodeView) -> Reason:
 
 def _votes(evidence: Evidence, node: NodeView) -> Reason:
     """Say what an acceptor has promised for all instances that are still open."""
+    view = evidence.view
+    made = evidence.of_node(node.name, ev.Promised)
+    if view.skipped and not any(e.seq > view.skipped_at and p.to_instance is None for e, p in made):
+        return because("promises unseen", node=node.name)
     if forgotten := _forgotten(evidence, node):
         return forgotten
     number = evidence.view.matrix.promised_at(node.name, MAX_INSTANCE)
@@ -80,7 +88,7 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
     claims = [
         claim
         for claim in evidence.view.takeovers.by_number.values()
-        if claim.prepared.node == node.name
+        if claim.prepared.node == node.name and claim.prepared.seq > evidence.view.skipped_at
     ]
     if node.is_primary:
         yield from _leads(evidence, node, claims)
@@ -94,7 +102,7 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
         if ended is not None and isinstance(ended.event, ev.Yielded):
             yield because("gave way", [ended], t=ended.t, number=ended.event.number)
         yield because("would take over")
-    if node.applied_up_to:
+    if node.applied_up_to and (node.applied or not evidence.view.skipped):
         yield because("has applied", instance=node.applied_up_to)
 
 
@@ -144,7 +152,7 @@ def missed(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
     beats = [
         (entry, beat)
         for entry, beat in evidence.of_node(name, ev.HeartbeatHeard)
-        if entry.seq < suspected.seq
+        if evidence.view.skipped_at < entry.seq < suspected.seq
     ]
     if not beats:
         return because("missed", [suspected])
@@ -154,6 +162,9 @@ def missed(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
 
 
 def _follows(evidence: Evidence, node: NodeView) -> Reason:
+    heard = evidence.of_node(node.name, ev.HeartbeatHeard)
+    if evidence.view.skipped and all(entry.seq < evidence.view.skipped_at for entry, _ in heard):
+        return because("heartbeat unseen", node=node.name)
     if node.heartbeat_at is None:
         return because("follows nobody", leader=node.name)
     sender, t = node.heartbeat_from, node.heartbeat_at
@@ -167,6 +178,9 @@ def _follows(evidence: Evidence, node: NodeView) -> Reason:
 
 def _disk(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
     """Say what a power cut would take, and what that would mean."""
+    syncs = evidence.of_node(node.name, ev.Synced)
+    if evidence.view.skipped and all(entry.seq < evidence.view.skipped_at for entry, _ in syncs):
+        return
     if not node.unsynced:
         yield because("all on disk")
         return

@@ -34,6 +34,9 @@ def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation 
     takeover = evidence.view.takeovers.by_number.get(number)
     if takeover is None:
         return None
+    asked = takeover.prepared
+    if asked.seq < evidence.view.skipped_at or not evidence.view.nodes[asked.node].role_seen:
+        return Explanation(because("takeover unseen", [asked], leader=asked.node, number=number))
     title = _title(evidence, takeover)
     return Explanation(title, (because("what a promise is"), *_answers(evidence, takeover)))
 
@@ -59,9 +62,15 @@ def used_before(takeover: Takeover, before: ev.Entry) -> Reason:
 
 def led_at(evidence: Evidence, entry: ev.Entry) -> bool:
     """Say whether the node of an entry led when that happened."""
+    view = evidence.view
+    claims = [c for c in view.takeovers.by_number.values() if c.prepared.node == entry.node]
+    if 0 <= view.skipped_at < entry.seq and not any(
+        claim.leads and claim.leads.seq > view.skipped_at for claim in claims
+    ):
+        return view.nodes[entry.node].is_primary  # any takeover is among the missing events
     led = False
-    for claim in evidence.view.takeovers.by_number.values():
-        if claim.prepared.node != entry.node or claim.prepared.seq >= entry.seq:
+    for claim in claims:
+        if claim.prepared.seq >= entry.seq:
             continue
         led = led or (claim.leads is not None and claim.leads.seq < entry.seq)
         over = claim.ended

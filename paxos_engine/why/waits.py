@@ -65,7 +65,25 @@ def first_cause(view: ClusterView, asked: PendingCommand) -> Cause:
     wait = Wait(view, asked)
     known = CAUSES if view.header is not None else ()  # without it nobody knows the nodes
     found = (look(wait) for look in known)
-    return next((cause for cause in found if cause), Cause(because("goes on")))
+    cause = next((cause for cause in found if cause), Cause(because("goes on")))
+    return Cause(because("cause unseen")) if view.skipped and _is_guess(view, cause) else cause
+
+
+def _is_guess(view: ClusterView, cause: Cause) -> bool:
+    """Return whether a cause rests on state that missing events may have changed."""
+    unseen = [node for node in (*view.leaders, *view.acceptors) if not node.status_seen]
+    if any(node.status != "up" for node in unseen):
+        return True
+    match cause.reason.kind:
+        case "nobody yet":
+            return True
+        case "leader gone":
+            return view.is_primary_unseen
+        case "goes on":
+            return bool(unseen)
+        case "open gap" | "unknown gap":
+            return view.is_incomplete(cause.reason.given["instance"])
+    return False
 
 
 def why_waiting(cluster: Cluster) -> str:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -26,13 +27,18 @@ from paxos_engine import (
     instance_of,
     read_trace,
 )
+from paxos_engine.trace.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
+from paxos_engine.why.sentences import unseen
 from paxos_tui.commands.files import trace_argument
 from paxos_tui.picture.legend import meanings
 from paxos_tui.telling.text import visible
 
 LOOKED_AT: Final = 50_000
 """Entries that are looked at closely, from where the thing that is asked about begins."""
+
+INCOMPLETE: Final = 3
+"""The exit code if the answer needs events that were not seen; `check` uses the same."""
 
 _COMMAND: Final = re.compile(
     r"(?P<client>C\d+(?:-\w+)?)[#. ]+(?P<sequence>\d{1,20})", re.IGNORECASE
@@ -62,6 +68,14 @@ class Question(NamedTuple):
         return self.command in ((client, sequence), (node_of(client), sequence))
 
 
+class Answer(NamedTuple):
+    """An explanation, with sentences about what the recording lacks."""
+
+    explanation: Explanation
+    notes: list[str]
+    is_incomplete: bool
+
+
 @click.command()
 @trace_argument(required=False)
 @click.option(
@@ -82,6 +96,8 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
 
     Each sentence names the events that prove it. For example:
     paxos-tui explain run.jsonl --instance 4
+
+    The exit code is 3 if the recording is damaged, or lacks the events that hold the answer.
     """
     if word is not None:
         if not meanings(word):
@@ -92,11 +108,14 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
     if file is None:
         raise click.ClickException("which recording? give a FILE; --record makes one")
     try:
-        show(explanation_of(file, question_of(**asked)), as_json=as_json)
+        answer = answer_from(file, question_of(**asked))
     except TraceFormatError as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
         raise click.ClickException(f"cannot read {file}: {error.strerror or error}") from error
+    show(answer.explanation, answer.notes, as_json=as_json)
+    if answer.is_incomplete:
+        sys.exit(INCOMPLETE)
 
 
 def question_of(
@@ -126,7 +145,7 @@ def command_of(text: str) -> tuple[str, int]:
     return _normalise_name(found["client"]), int(found["sequence"])
 
 
-def explanation_of(file: Path, question: Question) -> Explanation:
+def answer_from(file: Path, question: Question) -> Answer:
     """Return why something in a recording is so.
 
     Args:
@@ -138,17 +157,31 @@ def explanation_of(file: Path, question: Question) -> Explanation:
         TraceFormatError: the file is no trace.
         OSError: it cannot be read.
     """
-    view = ClusterView()
-    entries = _closely(view, read_trace(file), question)
-    evidence = Evidence(view, entries)
+    view, recording = ClusterView(), read_trace(file)
+    entries, reached = _closely(view, recording.with_skips(), question)
+    notes = [f"{file} {omission}." for omission in recording.omissions]
+    if question.event is not None and (not entries or entries[-1].seq != question.event):
+        causes = "".join(f"; the file {omission}" for omission in recording.omissions)
+        raise click.ClickException(f"there is no event {question.event}{causes}")
+    if recording.damage or (question.at is not None and reached < question.at):
+        notes.append(f"This is the state after event {reached}. Later events were not seen.")
+    if recording.damage:
+        view.matrix.complete_from = NO_INSTANCE
+    found = _explain(Evidence(view, entries), question)
+    is_unseen = found.title.kind in unseen.SENTENCES or (
+        view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
+    )
+    return Answer(found, notes, is_unseen or recording.damage is not None)
+
+
+def _explain(evidence: Evidence, question: Question) -> Explanation:
+    view = evidence.view
     if question.node and not (question.node in view.nodes or is_client(evidence, question.node)):
         raise click.ClickException(
             f"there is no node {question.node}: choose from {', '.join(view.nodes)}"
         )
-    if question.event is not None:
-        if not entries or entries[-1].seq != question.event:
-            raise click.ClickException(f"there is no event {question.event}")
-        return explain_event(evidence, entries[-1])
+    if question.event is not None and evidence.last is not None:
+        return explain_event(evidence, evidence.last)
     if question.instance is not None:
         if question.node:
             return explain_cell(evidence, question.node, question.instance)
@@ -158,11 +191,14 @@ def explanation_of(file: Path, question: Question) -> Explanation:
     return explain_node(evidence, question.node)
 
 
-def show(explanation: Explanation, *, as_json: bool) -> None:
+def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) -> None:
     """Print an explanation: each sentence with the events that it rests on."""
     if as_json:
-        click.echo(json.dumps(explanation.to_plain()))
+        extra = {"not_seen": notes} if notes else {}
+        click.echo(json.dumps({**explanation.to_plain(), **extra}))
         return
+    for note in notes:
+        click.echo(visible(note, whole=True))
     for at, reason in enumerate(explanation.lines):
         events = ", ".join(map(str, reason.events[:6]))
         more = ", ..." if len(reason.events) > 6 else ""
@@ -171,18 +207,23 @@ def show(explanation: Explanation, *, as_json: bool) -> None:
         click.echo(f"{'  ' if at else ''}{visible(reason.text, whole=True)}{shown}")
 
 
-def _closely(view: ClusterView, entries: Iterable[Entry], question: Question) -> list[Entry]:
-    """Fold a recording up to the moment that counts; return the entries to look at closely."""
+def _closely(
+    view: ClusterView, entries: Iterable[Entry], question: Question
+) -> tuple[list[Entry], int]:
+    """Fold a recording up to the moment asked about; return the evidence and the last `seq`."""
     kept: deque[Entry] = deque(maxlen=LOOKED_AT)
-    has_begun = False
+    has_begun, reached = False, 0
     for entry in entries:
         if question.last is not None and entry.seq > question.last:
             break
         view.apply(entry)
+        reached = entry.seq
         if not has_begun and question.begins_with(entry):
             has_begun = True
             while len(kept) > LOOKED_AT // 2:  # make room for what follows
                 kept.popleft()
         if not (has_begun and len(kept) == LOOKED_AT):
             kept.append(entry)
-    return [*kept]
+        if entry.seq == question.last:
+            break  # damage in the next line does not matter
+    return [*kept], reached

@@ -50,7 +50,7 @@ def show(
         if not selected:
             spans = {"--instance": instances, "--events": events}
             wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
-            damage = f"; the file is {recording.damage}" if recording.damage else ""
+            damage = "".join(f"; the file {omission}" for omission in recording.omissions)
             raise click.UsageError(f"{file}: no rows found for {wanted}{damage}")
         rows = iter(selected)
     cells = width or shutil.get_terminal_size((WIDTH, 0)).columns
@@ -63,5 +63,5 @@ def show(
     else:
         for line in lines(header, rows, cells, signs):
             click.echo(line)
-    if recording.damage:
-        click.echo(f"paxos-tui: {file} is {recording.damage}; the rest was not read", err=True)
+    for omission in recording.omissions:
+        click.echo(f"paxos-tui: {file} {omission}", err=True)

@@ -42,6 +42,7 @@ PHASES: Final = {
     "primary": ("primary", "leads", "lead", "up"),
     "preparing": ("prepares", "asks", "ask"),
     "following": ("backup", "up"),
+    "not seen": ("up",),
 }
 """What a leader does."""
 
@@ -119,6 +120,8 @@ def _fitting(columns: Columns, *words: str) -> str:
 
 
 def _stands(node: NodeView) -> tuple[tuple[str, ...], str]:
+    if not node.status_seen:
+        return ("not seen", "?"), "dim"
     if node.status != "up":
         return STANDINGS[node.standing], "down"
     if node.role == "leader":

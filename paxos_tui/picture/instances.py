@@ -97,9 +97,10 @@ def _words(view: ClusterView, instance: int, which: int, room: int) -> list[Part
     if value is None:
         candidate = view.candidate(instance)
         said = Quoted(f"{_text(candidate)}?" if candidate is not None else "")
-        return _said(said, "accepted", "open", "gap", room)
+        remark = "outcome not seen" if view.is_incomplete(instance) else "open"
+        return _said(said, "accepted", remark, "gap", room)
     under = view.chosen_number(instance)
-    if not view.known_by(instance):
+    if not view.known_by(instance) and not view.is_incomplete(instance):
         remark, paint = "chosen, but no leader knows it", "fault"
     elif found := _found_by(view, instance):
         remark = f"found by {found}"

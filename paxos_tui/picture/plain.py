@@ -20,15 +20,12 @@ def rows_of(entries: Iterable[Entry]) -> Iterator[Rung]:
     """Yield the rows of a run, however long it is, with the steps that break an invariant."""
     ladder = Ladder(2 * SETTLED)
     checker: SafetyChecker | None = None
-    for entry in entries:
+    for entry in entries.with_skips() if isinstance(entries, Recording) else entries:
         ladder.apply(entry)
         if isinstance(entry.event, Header):
             checker = SafetyChecker.of(entry.event)
-        if checker is not None:
-            if isinstance(entries, Recording) and entries.hole:
-                checker.miss(entries.hole)
-            if (found := checker.observe(entry)) is not None:
-                ladder.mark(entry, found)
+        if checker is not None and (found := checker.observe(entry)) is not None:
+            ladder.mark(entry, found)
         while len(ladder.rungs) > SETTLED:
             yield ladder.rungs.popleft()
     yield from ladder.rungs

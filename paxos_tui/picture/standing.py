@@ -80,6 +80,8 @@ def _leading(view: ClusterView) -> Part:
         return Part(f"{primaries[0]} is primary.", "primary")
     if primaries:
         return Part(f"{names(primaries)} believe that they are primary.", "fault")
+    if view.is_primary_unseen:
+        return Part("The primary was not seen yet.", "plain")
     return Part("There is no primary.", "fault")
 
 
@@ -88,7 +90,7 @@ def _waiting(view: ClusterView, *, is_over: bool) -> Iterator[Part]:
     if view.unknown:
         yield Part(f"The outcome of {counted(view.unknown, 'command')} is unknown.", "fault")
     if not waiting:
-        yield Part("No command is waiting.", "plain")
+        yield Part(f"No command is {'seen ' if view.skipped else ''}waiting.", "plain")
         return
     if is_over:
         yield Part(f"{counted(waiting, 'command')} got no answer.", "fault")
@@ -114,7 +116,8 @@ def _gaps(view: ClusterView) -> Iterator[Part]:
 
 
 def _down(view: ClusterView) -> Iterator[Part]:
-    down = [node.name for node in (*view.leaders, *view.acceptors) if node.status != "up"]
+    seen = [node for node in (*view.leaders, *view.acceptors) if node.status_seen]
+    down = [node.name for node in seen if node.status != "up"]
     if down:
         yield Part(f"{names(down)} {_are(down)} down.", "plain")
     for node in view.nodes.values():
@@ -122,7 +125,7 @@ def _down(view: ClusterView) -> Iterator[Part]:
             yield Part(f"{node.name} is broken: {visible(node.status_reason, 60)}.", "fault")
     if view.header is None:
         return
-    up = sum(node.status == "up" for node in view.acceptors)
+    up = sum(node.status == "up" and node.status_seen for node in view.acceptors)
     spare = up - max(view.header.quorum)
     is_connected = not (cut_off(view) or view.faults.get("cuts"))
     if down and spare >= 0 and is_connected:

@@ -171,7 +171,7 @@ class Playback:
                 if following is None or following.line > self.survey.place.line:
                     break
                 place = following
-                ladder.apply(place.entry)
+                ladder.apply_all(self.survey.entries_at(place))
             self._ahead = place, ladder
         return self._ahead[1]
 
@@ -309,8 +309,9 @@ class Playback:
         following = self._reel.after(self._place)
         if following is None or following.line > line:
             return False
-        self._view.apply(following.entry)
-        self._ladder.apply(following.entry)
+        for entry in self.survey.entries_at(following):
+            self._view.apply(entry)
+            self._ladder.apply(entry)
         self._place = following
         if self._place.line >= self._near_due and line - self._place.line < NEARBY:
             self._near_due = self._place.line + STEP

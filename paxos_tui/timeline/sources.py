@@ -19,7 +19,6 @@ class Reading(Protocol):
 
     line: int
     damage: Damage | None
-    hole: str
 
     def __next__(self) -> Entry:
         """Return the next entry."""
@@ -129,7 +128,6 @@ class _Passed:
     """Entries that are there, one line each."""
 
     damage: Damage | None = None
-    hole = ""
 
     def __init__(self, entries: Iterator[Entry], line: int) -> None:
         self.line = line

@@ -13,6 +13,7 @@ from paxos_engine import (
     ClusterView,
     Damage,
     Entry,
+    EntryReader,
     Ladder,
     MessageLog,
     Place,
@@ -69,6 +70,7 @@ class Survey:
         self.milestones = array("Q")  # the lines of turns, and of the votes that decided
         self.first_about: dict[int, int] = {}  # instance -> the first line about it
         self.broken: dict[str, int] = {}  # rule -> the line at which it was first found broken
+        self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
         self.missed_at: int | None = None  # the line from which on "safe" cannot be said
         self.violation: Violation | None = None  # the first
         self.explanation: list[str] = []
@@ -97,13 +99,19 @@ class Survey:
         """Look again behind the end: there is more."""
         self.at_end = False
 
+    def entries_at(self, place: Place) -> tuple[Entry, ...]:
+        """Return the entry of a line, after a `Skipped` if lines are missing before it."""
+        skip = self.skips.get(place.line)
+        return (place.entry,) if skip is None else (skip, place.entry)
+
     def fold(self, place: Place) -> None:
         """Take the next entry."""
         self.place = line, entry = place
         self._t = max(self._t, entry.t)
         chosen = self.view.chosen_count
-        self.view.apply(entry)
-        self.ladder.apply(entry)
+        for each in self.entries_at(place):
+            self.view.apply(each)
+            self.ladder.apply(each)
         if is_turn(entry) or self.view.chosen_count > chosen:
             self.milestones.append(line)
         instance = instance_of(entry)
@@ -152,8 +160,9 @@ class ReadSurvey(Survey):
             self._reading, self._ended = self._source.read(self.place), False
         for _ in range(most):
             entry = next(self._reading, None)
-            if self._reading.hole:
-                self._checker.miss(self._reading.hole)
+            if isinstance(self._reading, EntryReader) and self._reading.skip is not None:
+                self.skips[self._reading.line] = self._reading.skip
+                self._checker.miss(self._reading.gap)
             if entry is None:
                 self._note_missed()
                 self.damage, self.at_end, self._ended = self._reading.damage, True, True

@@ -69,3 +69,18 @@ def test_without_a_recording_the_view_says_that_older_rows_are_gone(tmp_path: Pa
 
 def test_a_view_that_holds_everything_says_nothing_of_its_scope() -> None:
     assert ClusterView().scope == ""
+
+
+@pytest.mark.usefixtures("short_memory")
+@pytest.mark.parametrize("loss", ["region too long", "truncated", "overwritten"])
+def test_rows_that_cannot_be_read_back_are_not_called_empty(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, loss: str
+) -> None:
+    path = tmp_path / "trace"
+    if loss == "region too long":
+        monkeypatch.setattr(archive, "REGION_AT_MOST", 600)
+        monkeypatch.setattr(archive, "READ_ON", 0)
+    _, view = played(path, 100)
+    if loss != "region too long":
+        path.write_bytes(b"" if loss == "truncated" else bytes(path.stat().st_size))
+    assert {view.cell(node, 30).state for node in ("A1", "L1")} == {matrix.CellState.UNSEEN}

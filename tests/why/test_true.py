@@ -22,7 +22,7 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
-from paxos_engine.why.sentences import SENTENCES
+from paxos_engine.why.sentences import SENTENCES, unseen
 from paxos_engine.why.takeover import explain_takeover
 from tests.why.confirmed import RULES_TOLD, denied
 from tests.why.moment import Moment
@@ -114,7 +114,8 @@ def untrue(
 
 
 def test_each_kind_of_sentence_is_confirmed_by_a_slow_reading() -> None:
-    assert {*SENTENCES} - RULES_TOLD == {*READINGS}
+    # test_unseen.py compares the sentences about missing events with the complete run.
+    assert {*SENTENCES} - {*unseen.SENTENCES} - RULES_TOLD == {*READINGS}
 
 
 @seeds(3, many=60)

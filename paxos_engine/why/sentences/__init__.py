@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.why.sentences import commands, instances, nodes, waits
+from paxos_engine.why.sentences import commands, instances, nodes, unseen, waits
 
 SENTENCES: Final = {
     **instances.SENTENCES,
     **nodes.SENTENCES,
     **commands.SENTENCES,
+    **unseen.SENTENCES,
     **waits.SENTENCES,
 }
 
-IN_SHORT: Final = waits.IN_SHORT
+IN_SHORT: Final = {**waits.IN_SHORT, **unseen.IN_SHORT}
 """The same in a few words, where a line has no room for a sentence."""

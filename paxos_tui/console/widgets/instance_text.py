@@ -84,8 +84,11 @@ def _state(view: ClusterView, instance: int) -> str:
     if len(numbers) > 1:
         return f"{len(numbers)} values are chosen, under {' and '.join(numbers)}"
     if numbers:
+        caveat = ", as far as seen" if view.is_incomplete(instance) else ""
         knows = f"{view.known_by(instance)} of {len(view.leaders)} leaders"
-        return f"chosen under {numbers[0]}; {knows} learned it"
+        return f"chosen under {numbers[0]}; {knows} learned it{caveat}"
+    if view.is_incomplete(instance):
+        return "outcome not seen"
     if view.candidate(instance) is not None:
         return "accepted by some acceptors, but not known to be chosen"
     return "no acceptor has voted yet"

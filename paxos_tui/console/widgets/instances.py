@@ -127,11 +127,12 @@ class NodeTable(InstanceTable):
         instance, _ = self.place_of(number)
         cell = self.view.cell(self.node, instance)
         name = column(f"#{instance}", 8, "strong")
-        if cell.state is not CellState.UNSEEN and not self.view.is_kept(instance):
+        if instance > self.view.before_trace and not self.view.is_kept(instance):
             return [name, Part(GONE, "dim")]
         sign, paint = cell_sign(self.view, self.node, instance, self.signs)
         free = max(1, width - 29)
-        said = NOT_SEEN if cell.state is CellState.UNSEEN else value_text(cell.value, free)
+        is_older = cell.state is CellState.UNSEEN and instance <= self.view.before_trace
+        said = NOT_SEEN if is_older else value_text(cell.value, free)
         return [
             name,
             column(f"{sign} {cell.state.value}", 10, paint),

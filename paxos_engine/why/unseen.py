@@ -1,0 +1,59 @@
+"""Explanations when events are missing: the absence of an event then proves nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import wraps
+from typing import ParamSpec
+
+from paxos_engine.roles import events as ev
+from paxos_engine.trace.matrix import CellState
+from paxos_engine.trace.nodeview import NodeView
+from paxos_engine.trace.resync import UNSEEN
+from paxos_engine.why.evidence import Evidence
+from paxos_engine.why.reason import Explanation, Reason, because
+
+P = ParamSpec("P")
+
+
+def noting_missing_events(explain: Callable[P, Explanation]) -> Callable[P, Explanation]:
+    """Make a function of `evidence` end its explanation with how many events are missing."""
+
+    @wraps(explain)
+    def noting(*args: P.args, **kwargs: P.kwargs) -> Explanation:
+        found = explain(*args, **kwargs)
+        evidence = args[0] if args else kwargs["evidence"]
+        assert isinstance(evidence, Evidence)
+        count = evidence.view.skipped
+        if not count or found.lines[-1].kind == "events missing":
+            return found
+        events = "1 event was" if count == 1 else f"{count:,} events were"
+        return found._replace(reasons=(*found.reasons, because("events missing", events=events)))
+
+    return noting
+
+
+def unseen_instance(evidence: Evidence, instance: int) -> Reason:
+    """Return what is known about an instance whose deciding votes may be missing."""
+    view = evidence.view
+    for leader in view.leaders:
+        cell = view.cell(leader.name, instance)
+        if cell.state in (CellState.CHOSEN, CellState.NOOP):
+            learned = [e for e, _ in evidence.about(instance, ev.Learned) if e.node == leader.name]
+            given = {"leader": leader.name, "value": cell.value, "instance": instance}
+            return because("votes unseen", learned, **given)
+    for leader in view.leaders:
+        if leader.chosen_up_to >= instance:
+            return because("value unseen", instance=instance)
+    return because("instance unseen", instance=instance)
+
+
+def unseen_node(node: NodeView) -> Reason | None:
+    """Return why the status or role of a node cannot be explained; None if it can."""
+    if not node.status_seen:
+        return because("status unseen", node=node.name)
+    if node.status != "up":
+        return because("failure unseen", node=node.name) if node.changed is None else None
+    if node.phase == UNSEEN:
+        return because("role unseen", node=node.name)
+    return None
