@@ -19,6 +19,7 @@ class Reading(Protocol):
 
     line: int
     damage: Damage | None
+    left_out: int
 
     def __next__(self) -> Entry:
         """Return the next entry."""
@@ -128,6 +129,7 @@ class _Passed:
     """Entries that are there, one line each."""
 
     damage: Damage | None = None
+    left_out = 0
 
     def __init__(self, entries: Iterator[Entry], line: int) -> None:
         self.line = line

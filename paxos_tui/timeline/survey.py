@@ -75,6 +75,7 @@ class Survey:
         self.violation: Violation | None = None  # the first
         self.explanation: list[str] = []
         self.damage: Damage | None = None
+        self.has_unknown_events = False
         self.at_end = False
         self._checkpoint_due = 0
         self._t = 0.0  # of the latest entry: the view of a running cluster may be ahead of that
@@ -163,6 +164,7 @@ class ReadSurvey(Survey):
             if isinstance(self._reading, EntryReader) and self._reading.skip is not None:
                 self.skips[self._reading.line] = self._reading.skip
                 self._checker.miss(self._reading.gap)
+            self.has_unknown_events |= self._reading.left_out > 0
             if entry is None:
                 self._note_missed()
                 self.damage, self.at_end, self._ended = self._reading.damage, True, True

@@ -124,6 +124,8 @@ class Timeline:
             notes.append(f"checked {passed}")
         if playback.damage:
             notes.append(playback.damage)
+        if survey.has_unknown_events:
+            notes.append("unknown events are left out")
         return notes
 
     # --- moving --------------------------------------------------------------------------

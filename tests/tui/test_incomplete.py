@@ -61,3 +61,12 @@ def test_the_console_names_missing_lines(tmp_path: Path, kind: str) -> None:
     assert "no primary" not in status
     assert timeline.violation is None
     assert [row.count for row in timeline.playback.rows().rungs if row.what == "missing"] == [299]
+
+
+def test_events_of_a_later_version_are_said_to_be_left_out(tmp_path: Path) -> None:
+    path = saved(tmp_path, [*LINES[:9], b'{"seq": 9, "t": 1.0, "node": "L1", "event": "new"}\n'])
+    assert "1 event that this version" in invoke("explain", path, "--node", "L1").output
+    assert "1 event that this version" in invoke("replay", path, "--ladder").stderr
+    timeline = Recorded(TraceFile(path), "")
+    timeline.playback.survey.go(100)
+    assert "unknown events are left out" in timeline.notes
