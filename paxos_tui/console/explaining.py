@@ -66,7 +66,12 @@ class Explaining:
         elif isinstance(table, ClientPane) and self._app.timeline.view.pending:
             self.wait()
         elif isinstance(table, DiskPane | HeartbeatPane | StatePane):
-            self._say(explain_node(self._evidence(), in_focus))
+            view = self._app.timeline.view
+            rows = (
+                view.leaders if isinstance(table, StatePane) else [*view.leaders, *view.acceptors]
+            )
+            name = rows[table.cursor].name if table.cursor < len(rows) else in_focus
+            self._say(explain_node(self._evidence(), name))
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:

@@ -19,7 +19,7 @@ WITH_SIDES: Final = 3
 CUT_OFF: Final = (("cut off", "cut"), "fault")
 """What stands under a node that is not with most acceptors, and its paint."""
 
-WITH_MOST: Final = ("most", "in")
+WITH_MOST: Final = ("quorum", "most", "in")
 """What stands under a node that is with most acceptors, while there is a partition."""
 
 LATE: Final = 3.0
@@ -59,7 +59,7 @@ def heads(
         rows: how many lines there may be.
         signs: how things are drawn.
     """
-    names, standing = _line("", columns), _line("is", columns)
+    names, standing = _line("", columns), _line("state", columns)
     beat, number = _line("beat", columns), _line("number", columns)
     _, *others = cut_off(view) or [[]]
     away = {name for side in others for name in side} if rows < WITH_SIDES else set()

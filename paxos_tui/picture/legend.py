@@ -30,7 +30,7 @@ LEGEND: Final = {
     "proposed": ("accepted", "this leader has proposed a value"),
     "gap": ("gap", "still open, although later instances are known"),
     "nothing": ("dim", "nothing yet"),
-    "beat": ("dim", "gets heartbeats of the primary on time; else: how long ago the last one came"),
+    "beat": ("dim", "heartbeats arrive on time; otherwise, the time since the last one is shown"),
 }
 """By the name of a sign: its paint, and what it means."""
 
@@ -58,7 +58,7 @@ STATUS: Final = {
     "PAUSED": "it does not run, and messages to it wait",
     "WIPED": "it lost its disk, and never votes or leads again under its name",
     "BROKEN": "it stopped because of an error, which Enter explains",
-    "most": "it is on the side of a partition with most acceptors",
+    "quorum": "it is on the side of a partition that has a quorum of acceptors",
     "cut off": "a partition keeps it from the side with most acceptors",
 }
 """What stands under the name of a node, in full."""
@@ -89,15 +89,15 @@ USUAL: Final = frozenset({"alive", "nothing"})
 
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     "heads": {
-        "is": "How the node stands. Capitals say why it can do nothing.",
-        "side": "The side of a partition that it is on: that with most acceptors, or cut off.",
+        "state": "What the node is doing. A word in capitals says why it is down.",
+        "side": "The side of a partition that it is on: with a quorum, or cut off.",
         "beat": "Whether heartbeats reach it as usual. If not: how long ago the last one came.",
-        "number": "The number under which a leader leads or asks, or the highest that is promised.",
+        "number": "A leader's proposal number, or the highest that an acceptor has promised.",
     },
     "node": {
-        "instance": "A place in the history: #4 is the fourth.",
-        "state": "What this node has of the instance.",
-        "number": "The proposal number under which it has that.",
+        "instance": "A slot in the history: #4 is the fourth.",
+        "state": "What this node knows about the instance.",
+        "number": "The proposal number that belongs to this state.",
         "value": "What it has proposed or accepted there, or learned.",
         "rejected": "How often it has refused a number, because it had promised a higher one.",
     },
@@ -105,9 +105,9 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "time": "When the message left, in seconds since the cluster began.",
         "from  to": "Who sent the message, and to whom.",
         "kind": "What the message is: a prepare, a promise, an accept and so on.",
-        "instance": "The instances that it speaks of.",
+        "instance": "The instances that it is about.",
         "number": "The proposal number under which it was sent.",
-        "value": "What it proposes, asks for or tells.",
+        "value": "What it proposes, asks for or reports.",
         "fate": "→ it arrived   » it is late   ✗ it was lost   ~ it is on its way.",
     },
     "gaps": {
@@ -121,7 +121,7 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "node": "Whose disk it is.",
         "disk": "Where the records are kept: on a disk, or only in memory.",
         "pending": "Records that are written and not on disk yet. ! an answer waits for them.",
-        "synced": "How many records are on disk: no power cut takes those.",
+        "synced": "How many records are on disk: they survive a power cut.",
         "bytes": "How much was written to the disk.",
         "last sync": "How long ago the disk last confirmed what was written.",
     },
@@ -130,21 +130,21 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "count": "The number of such commands.",
         "pending": "They have no answer yet.",
         "answered": "They are chosen and applied, and the client has the result.",
-        "outcome unknown": "The client gave up waiting. They may be chosen or not.",
+        "outcome unknown": "The client gave up waiting. They may or may not be chosen.",
         "retried": "How often a client asked again, because no answer came.",
         "duplicates suppressed": "They were chosen twice, and applied once.",
         "latency": "Time from submitting to the answer. The newest command is at the right.",
     },
     "state": {
         "leader or key": "First each leader, then each key of the store.",
-        "applied and hash, or content": (
+        "progress or value": (
             "How far a leader has applied the history, and a hash of its state: equal states have"
-            " equal hashes. Of a key its content."
+            " equal hashes. For a key, its value."
         ),
     },
     "hearts": {
-        "node": "Who listens. ★ it leads.",
-        "hears": "Whose heartbeats it hears. The leader that leads sends them.",
+        "node": "The node that receives heartbeats. ★ marks the primary.",
+        "hears": "Whose heartbeats it hears. The primary sends them.",
         "since": "How long ago the last one came.",
         "beats": "┃ a heartbeat   · a quarter of a second without one. The newest is at the right.",
     },

@@ -48,7 +48,7 @@ def unusual(view: ClusterView) -> Iterator[str]:
     if sides:
         acceptors = {node.name for node in view.acceptors}
         together = len(acceptors.intersection(sides[0]))
-        yield f"SPLIT: {together} of {len(acceptors)} acceptors connected"
+        yield f"SPLIT: {together} of {len(acceptors)} connected"
     if cuts := view.faults.get("cuts"):
         yield f"{counted(len(cuts), 'link')} cut".upper()
     slow = view.faults.get("disk_delays") or {}

@@ -43,6 +43,7 @@ def test_every_heading_is_explained_by_its_word() -> None:
 @pytest.mark.parametrize("trace", one_in(3, ["two_primaries", "gap", "adversarial"]))
 async def test_every_sign_has_a_meaning(trace: str) -> None:
     everywhere = {getattr(SIGNS, name) for name in LEGEND} | {SIGNS.line, SIGNS.left, *IN_TEXT}
+    everywhere.add(SIGNS.flying_left)  # the legend has its mirror image
     async with open_trace(trace, size=(160, 48)) as console:
         assert {sign for sign in console.screen() if not sign.isascii()} <= everywhere
         for name in SIDE:
@@ -66,3 +67,10 @@ async def test_a_list_explains_its_headings_and_a_node_those_over_its_column() -
         said = await console.why("enter")
         assert "pending  Records that are written and not on disk yet." in said
         assert "\nbeat  " not in said
+
+
+async def test_a_list_of_nodes_explains_the_one_under_the_cursor() -> None:
+    async with open_trace("gap") as console:
+        console.app.main.activate("disks")
+        await console.shows("last sync")
+        assert (await console.why("down", "down", "enter")).startswith("A1 is an acceptor.")

@@ -43,6 +43,8 @@ async def test_every_key_every_sign_and_every_colour_is_explained(signs: Signs) 
 
 
 def test_no_sign_and_no_colour_is_left_out() -> None:
-    assert {*Signs._fields} - {*LEGEND} == {"line", "left"}, "they are parts of an arrow"
+    assert {*Signs._fields} - {*LEGEND} == {"flying_left", "line", "left"}, (
+        "they are parts of an arrow"
+    )
     backgrounds = {"cursor", "title", "badge", "doubt", "alarm"}
     assert {*PAINTS} - {*COLOURS} == {"strong", "head", "key", *backgrounds}

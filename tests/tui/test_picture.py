@@ -129,7 +129,7 @@ def test_the_words_under_the_names_never_run_together(shape: tuple[int, int]) ->
         columns = lay_out(nodes, width)
         _, *below = [text_of(line) for line in heads(view, columns, rows=5)]
         for line in below:
-            _, *words = line.replace("♥ ", "").replace("cut off", "cut").split()
+            _, *words = line.replace(" ago", "").replace("cut off", "cut").split()
             said = [word for word in words if word != "client"]
             assert len(said) == len(columns.places) - 1, f"{width}: {line}"
 
@@ -170,7 +170,7 @@ def test_whoever_asks_is_seen_to_ask_also_when_an_answer_came_back() -> None:
 async def test_a_small_console_shows_who_is_cut_off_and_wastes_no_line() -> None:
     async with open_trace("two_primaries", size=(80, 24)) as console:
         _, standing = console.app.main._heads._lines
-        assert text_of(standing).split() == ["is", "lead", "cut", "cut", "cut", "up", "up", "up"]
+        assert text_of(standing).split() == ["state", "lead", "cut", "cut", "cut", "up", "up", "up"]
         assert "answer #3 ok" in console.ladder()[-1]
 
 

@@ -28,7 +28,7 @@ class StatePane(LineTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the names of the columns."""
-        return [column("leader or key", 14), Part("applied and hash, or content")]
+        return [column("leader or key", 14), Part("progress or value")]
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return one leader, or one key."""
