@@ -1,1 +1,1 @@
-"""What the program costs, and beside what: `make bench`, or `paxos-tui bench` in a checkout."""
+"""Performance benchmarks. Run them with `make bench`, or `paxos-tui bench` in a checkout."""

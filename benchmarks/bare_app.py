@@ -1,4 +1,4 @@
-"""The bare Textual application that the console is measured beside: an input and a line of text."""
+"""A minimal Textual application, the reference for the console benchmarks."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ READY = "bare application"
 
 
 class BareApp(App[None]):
-    """As little as an application can be that shows what is typed."""
+    """A line of text, an input and a footer."""
 
     def compose(self) -> ComposeResult:
         """Return the widgets."""

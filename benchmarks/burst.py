@@ -1,4 +1,4 @@
-"""Commands thrown at a cluster all at once, beside a closed loop: it must not collapse."""
+"""Throughput when all commands are submitted at once, compared with a closed loop."""
 
 from __future__ import annotations
 
@@ -6,20 +6,20 @@ from functools import partial
 from typing import Final
 
 from benchmarks import ours
-from benchmarks.apart import apart
-from benchmarks.harness import Table, Tell, Way, rows_of, take_turns
-from benchmarks.scale import LONG, QUICK, Scale
+from benchmarks.harness import Progress, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
+from benchmarks.scale import LONG, Scale
 
 BURST_AGAINST: Final = 1_024
-"""Outstanding commands of the steady rate that a burst is compared with."""
+"""Outstanding commands in the closed loop that serves as the reference."""
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return the table."""
-    commands = scale.commands if scale is QUICK else LONG.commands
-    ways: dict[str, Way] = {
-        "steady": partial(apart, ours.load, BURST_AGAINST, scale.seconds, scale.warm_up),
-        "burst": partial(apart, ours.burst, commands),
+def measure(scale: Scale, progress: Progress) -> list[Table]:
+    """Return the burst rate and the steady rate."""
+    commands = scale.commands if scale.is_quick else LONG.commands
+    samplers: dict[str, Sampler] = {
+        "steady": partial(run_isolated, ours.load, BURST_AGAINST, scale.seconds, scale.warm_up),
+        "burst": partial(run_isolated, ours.burst, commands),
     }
-    title = f"{commands:,} commands at once, beside {BURST_AGAINST:,} outstanding"
-    return [Table(title, rows_of(take_turns(ways, scale.rounds, tell), ["steady"]))]
+    title = f"{commands:,} commands at once, against {BURST_AGAINST:,} outstanding"
+    return [Table(title, make_rows(interleave(samplers, scale.rounds, progress), ["steady"]))]

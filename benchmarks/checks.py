@@ -1,8 +1,6 @@
-"""What the safety checks cost: microseconds an event, over a trace of a real cluster.
+"""CPU time of each safety check per event, on the trace of a real cluster.
 
-A cluster under load is recorded; then a bare loop over its entries, each check alone and all of
-them together take turns. A check that asks others (for what was chosen, for what acceptors hold)
-is timed together with those, and what they cost alone is taken off again.
+A check that depends on others is timed together with them, and their cost is then subtracted.
 """
 
 from __future__ import annotations
@@ -15,8 +13,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from benchmarks.apart import apart
-from benchmarks.harness import Sample, Table, Tell, Way, rows_of, take_turns
+from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
 from benchmarks.trace import record
 from paxos_engine import Entry, Header, SafetyChecker, read_trace
@@ -29,10 +27,10 @@ from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.quorum import Quorums
 
 BARE: Final = "bare loop"
-NOBODY: Final = "nobody asked"
+DISPATCH_ONLY: Final = "dispatch only"
 ALL: Final = "all together"
 
-ASKS: dict[str, tuple[type[Check], ...]] = {
+DEPENDENCIES: dict[str, tuple[type[Check], ...]] = {
     "ReportsTrue": (Holdings,),
     "DurableBeforeSent": (Holdings,),
     "DurableSurvives": (Holdings,),
@@ -40,46 +38,46 @@ ASKS: dict[str, tuple[type[Check], ...]] = {
     "ChosenWasSubmitted": (Holdings, AgreementChecker),
     "AnsweredOnce": (AgreementChecker,),
 }
-"""Which checks have to observe an entry before another one does."""
+"""For each check, the checks that must observe an entry before it does."""
 
 Observe = Callable[[Entry], object]
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return the table."""
-    tell(f"all checks over {scale.events:,} events, {scale.rounds} rounds")
-    return [apart(table, scale.events, scale.rounds)]
+def measure(scale: Scale, progress: Progress) -> list[Table]:
+    """Return the cost of each check, measured in a new process."""
+    progress(f"all checks over {scale.events:,} events, {scale.rounds} rounds")
+    return [run_isolated(table, scale.events, scale.rounds)]
 
 
 def table(events: int, rounds: int) -> Table:
     """Record a trace and time every check over it."""
-    with tempfile.TemporaryDirectory() as folder:
-        path = Path(folder) / "trace.jsonl"
+    with tempfile.TemporaryDirectory() as directory:
+        path = Path(directory) / "trace.jsonl"
         record(path, events)
         entries = list(read_trace(path))
-    gc.freeze()  # the entries are here to stay, and not what is measured
+    gc.freeze()  # exclude the entries from garbage collection
     header = entries[0].event
     assert isinstance(header, Header)
-    taken = take_turns(ways(header, entries), rounds)
-    each = {name: taken[name] for name in (BARE, NOBODY)}
-    each |= {name: alone(taken, name) for name in names_of(header)}
-    each[ALL] = taken[ALL]
-    notes = [f"a check: its own part, without what {NOBODY!r} and the checks that it asks take"]
-    return Table(f"each check over {len(entries):,} events", rows_of(each, [BARE]), notes)
+    results = interleave(samplers(header, entries), rounds)
+    each = {name: results[name] for name in (BARE, DISPATCH_ONLY)}
+    each |= {name: own_cost(results, name) for name in check_names(header)}
+    each[ALL] = results[ALL]
+    notes = ["the time of a check excludes dispatch and the checks that it depends on"]
+    return Table(f"each check over {len(entries):,} events", make_rows(each, [BARE]), notes)
 
 
-def loop(entries: Sequence[Entry], make: Callable[[], Observe]) -> Sample:
-    """Return what one pass takes."""
+def time_pass(entries: Sequence[Entry], make: Callable[[], Observe]) -> Sample:
+    """Return the CPU time per event of one pass over `entries`."""
     observe = make()
     gc.collect()
-    began = time.process_time()
+    start = time.process_time()
     for entry in entries:
         observe(entry)
-    return {"us an event": (time.process_time() - began) / len(entries) * 1e6}
+    return {"us an event": (time.process_time() - start) / len(entries) * 1e6}
 
 
 def dispatch(checks: Sequence[Check]) -> Observe:
-    """Return what hands an entry to those checks that watch its kind, as `SafetyChecker` does."""
+    """Return an observer that dispatches entries by type, as `SafetyChecker` does."""
     watching: dict[type[Any], list[Observe]] = {kind: [] for kind in (*ALL_EVENTS, *KINDS)}
     for check in checks:
         for kind in check.watches:
@@ -95,43 +93,43 @@ def dispatch(checks: Sequence[Check]) -> Observe:
     return observe
 
 
-def chosen_few(quorums: Quorums, wanted: Sequence[str]) -> list[Check]:
+def select_checks(quorums: Quorums, wanted: Sequence[str]) -> list[Check]:
     """Return new checks of these names, in the order in which they must observe."""
     every = all_checks(quorums, AgreementChecker(quorums))
     return [check for check in every if type(check).__name__ in wanted]
 
 
-def ways(header: Header, entries: Sequence[Entry]) -> dict[str, Way]:
-    """Return what is timed."""
+def samplers(header: Header, entries: Sequence[Entry]) -> dict[str, Sampler]:
+    """Return samplers for the references, and for each check with its dependencies."""
     quorums = Quorums(header.acceptors, *header.quorum)
-    makers: dict[str, Callable[[], Observe]] = {
+    factories: dict[str, Callable[[], Observe]] = {
         BARE: lambda: lambda entry: None,
-        NOBODY: lambda: dispatch(()),
+        DISPATCH_ONLY: lambda: dispatch(()),
         ALL: lambda: SafetyChecker(quorums).observe,
     }
-    groups = [asked_by(name) for name in ASKS]
-    groups += [(*asked_by(name), name) for name in names_of(header)]
-    for some in groups:
-        makers[" ".join(some)] = lambda some=some: dispatch(chosen_few(quorums, some))  # type: ignore[misc]
-    return {name: partial(loop, entries, make) for name, make in makers.items()}
+    groups = [dependencies_of(name) for name in DEPENDENCIES]
+    groups += [(*dependencies_of(name), name) for name in check_names(header)]
+    for group in groups:
+        factories[" ".join(group)] = lambda group=group: dispatch(select_checks(quorums, group))  # type: ignore[misc]
+    return {name: partial(time_pass, entries, make) for name, make in factories.items()}
 
 
-def asked_by(name: str) -> tuple[str, ...]:
-    """Return the names of the checks that one asks."""
-    return tuple(kind.__name__ for kind in ASKS.get(name, ()))
+def dependencies_of(name: str) -> tuple[str, ...]:
+    """Return the names of the checks that the check `name` depends on."""
+    return tuple(kind.__name__ for kind in DEPENDENCIES.get(name, ()))
 
 
-def alone(taken: dict[str, list[Sample]], name: str) -> list[Sample]:
-    """Take off, in each round, what is not a check's own."""
-    asked = " ".join(asked_by(name))
-    together = taken[f"{asked} {name}".strip()]
+def own_cost(results: dict[str, list[Sample]], name: str) -> list[Sample]:
+    """Return a check's samples, minus the cost of dispatch and of its dependencies."""
+    dependencies = " ".join(dependencies_of(name))
+    together = results[f"{dependencies} {name}".strip()]
     return [
-        {unit: max(0.0, whole[unit] - without[unit]) for unit in whole}
-        for whole, without in zip(together, taken[asked or NOBODY], strict=True)
+        {unit: max(0.0, total[unit] - without[unit]) for unit in total}
+        for total, without in zip(together, results[dependencies or DISPATCH_ONLY], strict=True)
     ]
 
 
-def names_of(header: Header) -> list[str]:
+def check_names(header: Header) -> list[str]:
     """Return the names of all checks."""
     quorums = Quorums(header.acceptors, *header.quorum)
     return [type(check).__name__ for check in all_checks(quorums, AgreementChecker(quorums))]

@@ -1,133 +1,109 @@
-"""The console in a real terminal, beside a bare and a naive application measured in the same way.
+"""Start-up time and key latency of the console in a pty, compared with a bare Textual app.
 
-A key is a letter typed into an input, and its paint is that letter on the terminal: the letters
-are of another script, since nothing else on the screen contains them.
+Key latency is the time from typing a letter into an input until the terminal receives it. The
+letters are Cyrillic, because nothing else on the screen is.
 """
 
 from __future__ import annotations
 
-import compileall
 import random
 import re
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
-import benchmarks
-import paxos_engine
-import paxos_tui
-from benchmarks import bare_app, frames, naive_app, terminal, waits
-from benchmarks.harness import Sample, Table, Tell, Way, percentile, rows_of, take_turns
-from benchmarks.scale import QUICK, Scale
+from benchmarks import bare_app, frames, terminal, versions
+from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows, percentile
+from benchmarks.scale import Scale
 from paxos_tui.console.submitting import RATE
 
 CONSOLE: Final = (sys.executable, "-m", "paxos_tui")
 BARE: Final = (sys.executable, "-m", "benchmarks.bare_app")
-NAIVE: Final = (sys.executable, "-m", "benchmarks.naive_app")
 
 LETTERS: Final = "абвгдежзийклмнопрстуфхцчшщъыьэюяАБВГДЕЖЗИЙКЛМНОПРСТУФХЦЧШЩЪЫЬЭЮЯ"
 
 PAUSE: Final = (0.05, 0.15)
-"""Seconds between two keys: drawn between the two, so that no frame rate is met in step."""
+"""The range of the pause between keys, in seconds. It is random to avoid locking to frames."""
 
 LOADS: Final = (1_000, 10_000, 50_000)
-"""Events a second that are asked for; a cluster that cannot do as many does what it can."""
+"""Target loads in events per second. A slower cluster runs at its maximum."""
 
 EVENTS: Final = re.compile(r"([\d,]+) events so far")
-"""How many events there were so far, as the console tells it while its workload runs."""
+"""Matches the event count that the console shows while its workload runs."""
 
-ENTRIES_A_COMMAND: Final = 13
-"""The first guess; how many it really makes depends on how many commands share a message."""
+EVENTS_PER_COMMAND: Final = 13
+"""An initial estimate; the real number depends on how many commands share a message."""
 
 TRIES: Final = 5
-NEAR: Final = 0.1
-"""How far from what is asked for a rate may be, as a part of it."""
+TOLERANCE: Final = 0.1
+"""The allowed relative error of the event rate."""
 
-FULL: Final = 0.95
-"""As much of a rate with fewer commands says that more of them do not raise it."""
+SATURATION: Final = 0.95
+"""The cluster is saturated if a lower command rate gave this fraction of the event rate."""
 
-MOST_COMMANDS: Final = 5_000
-"""The highest rate of its workload that the console takes."""
+MAX_RATE: Final = 5_000
+"""The highest workload that the console accepts, in commands per second."""
 
 SETTLE: Final = 1.5
-LOOK: Final = 2.0
-"""Seconds before, and of, a look at how many events a workload makes."""
+COUNT_SECONDS: Final = 2.0
+"""Seconds to wait after changing the workload, and then to count events."""
 
 FIRST: Final = "paxos-tui"
-"""What stands in the first frame that is painted: the title."""
+"""Text that identifies the first frame: the title."""
 
 READY: Final = "A1"
-"""What stands in the first frame that shows the cluster: a node."""
+"""Text that identifies the first frame with the cluster: a node's name."""
 
 CLEAR: Final = "\x05\x15"
-"""To the end of an input, and take away what lies before: the prompt holds a number already."""
+"""Ctrl+E and Ctrl+U, which clear the prompt's default value."""
 
 STARTS: Final = 5
-"""Starts for each round of anything else: one takes no second, and no two take the same time."""
+"""Start-ups per round. They are quick and noisy, so they get more samples."""
 
 MIB: Final = 2**20
 
-How: TypeAlias = tuple[int, float]
-"""How many letters are typed, and for how many seconds the CPU is watched."""
+IDLE: Final = "console, idle"
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return tables about starting, about keys and CPU, and about frames and pages."""
-    _compile()
-    starts = take_turns(_starts(), STARTS * scale.rounds, tell)
-    loads = LOADS[1:2] if scale is QUICK else LOADS
-    uses = take_turns(_uses(_how(scale), loads), scale.rounds, tell)
-    return [
-        Table("from start to first paint", rows_of(starts, ["bare app"])),
-        Table("from key to paint, and the part of a core", rows_of(uses, ["bare app, idle"])),
-        waits.measure(scale, tell),
-        frames.frames(scale, tell),
-        frames.pages(scale, tell),
-    ]
-
-
-def _how(scale: Scale) -> How:
-    return (15, 1.0) if scale is QUICK else (len(LETTERS), 5.0)
-
-
-def _starts() -> dict[str, Way]:
-    return {
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield tables of start-up time and key latency; a long run adds frames and paging."""
+    versions.precompile(versions.ROOT)
+    starts = {
         "bare app": partial(first_paint, BARE, bare_app.READY),
-        "naive app": partial(first_paint, NAIVE, naive_app.READY),
         "console": partial(first_paint, CONSOLE, FIRST),
-        "console, nodes shown": partial(first_paint, CONSOLE, READY),
     }
+    if scale.is_long:
+        starts["console, nodes shown"] = partial(first_paint, CONSOLE, READY)
+    rounds = scale.capped_rounds(1)
+    results = interleave(starts, 1 if scale.is_quick else STARTS * rounds, progress)
+    yield Table("start to first paint", make_rows(results, ["bare app"]))
+    results = interleave(_key_samplers(scale), rounds, progress)
+    yield Table("key to paint, and CPU share", make_rows(results, [IDLE, "bare app, idle"]))
+    if scale.is_long:
+        yield frames.frames(scale, progress)
+        yield frames.pages(scale, progress)
 
 
-def _uses(how: How, loads: Sequence[int]) -> dict[str, Way]:
-    return {
-        "bare app, idle": partial(typing, BARE, bare_app.READY, *how),
-        "naive app": partial(typing, NAIVE, naive_app.READY, *how),
-        "console, idle": partial(typing, CONSOLE, READY, *how, open_with="s"),
-        **{
-            f"console, {load:,} events/s": partial(
-                typing, CONSOLE, READY, *how, open_with="s", load=load
-            )
-            for load in loads
-        },
-    }
-
-
-def _compile() -> None:
-    """Compile the program as it is once it was started, and as pip leaves Textual."""
-    for package in (paxos_engine, paxos_tui, benchmarks):
-        for path in package.__path__:
-            compileall.compile_dir(path, quiet=2)
+def _key_samplers(scale: Scale) -> dict[str, Sampler]:
+    keys = 15 if scale.is_quick else len(LETTERS)
+    seconds = 5.0 if scale.is_long else 1.0
+    idle = partial(key_to_paint, CONSOLE, READY, keys, seconds, open_with="s")
+    samplers: dict[str, Sampler] = {IDLE: idle}
+    for load in LOADS if scale.is_long else (10_000,):
+        samplers[f"console, {load:,} events/s"] = partial(idle, load=load)
+    if scale.is_long:
+        samplers["bare app, idle"] = partial(key_to_paint, BARE, bare_app.READY, keys, seconds)
+    return samplers
 
 
 def first_paint(command: Sequence[str], ready: str) -> Sample:
-    """Return how long a program takes to paint something of its own."""
+    """Return the time until `command` paints the text `ready`, and its memory use."""
     with terminal.started(command) as screen:
-        return {"ms": screen.until(ready) * 1e3, "MiB": screen.memory() / MIB}
+        return {"ms": screen.wait_for(ready) * 1e3, "MiB": screen.memory() / MIB}
 
 
-def typing(
+def key_to_paint(
     command: Sequence[str],
     ready: str,
     keys: int,
@@ -135,79 +111,77 @@ def typing(
     open_with: str = "",
     load: int = 0,
 ) -> Sample:
-    """Return how long letters take to appear, and what the program does meanwhile.
+    """Return a program's key latency, CPU share and memory use.
 
     Args:
-        command: the program.
-        ready: what it paints first.
-        keys: how many letters.
-        seconds: for which its use of the CPU is watched, and its events counted.
-        open_with: the key that opens its input.
-        load: events a second that the console's own workload is to make.
+        command: the program to run.
+        ready: text that shows that the program has started.
+        keys: the number of letters to type.
+        seconds: how long to measure the CPU share and the event rate.
+        open_with: the key that opens the input.
+        load: the target for the console's workload, in events per second.
     """
     with terminal.started(command) as screen:
-        screen.until(ready)
-        screen.rest(2.0)
+        screen.wait_for(ready)
+        screen.drain(2.0)
         if load:
-            steer(partial(_events, screen), load)
-        watched = screen.watch(seconds, EVENTS if load else None)
+            calibrate_load(partial(_set_workload, screen), load)
+        activity = screen.watch(seconds, EVENTS if load else None)
         screen.press(open_with)
-        screen.rest(1.0)
-        took = list(_took(screen, keys))
+        screen.drain(1.0)
+        durations = list(_key_latencies(screen, keys))
         return {
-            "p50 ms": percentile(took, 0.5) * 1e3,
-            "p95 ms": percentile(took, 0.95) * 1e3,
-            "part of a core": watched.share,
+            "p50 ms": percentile(durations, 0.5) * 1e3,
+            "p95 ms": percentile(durations, 0.95) * 1e3,
+            "CPU share": activity.share,
             "MiB": screen.memory() / MIB,
-            **({"events/s": watched.a_second} if load else {}),
+            **({"events/s": activity.rate} if load else {}),
         }
 
 
-def _took(screen: terminal.Terminal, keys: int) -> Iterator[float]:
-    """Type so many letters, and yield the seconds until each is painted."""
+def _key_latencies(screen: terminal.Terminal, keys: int) -> Iterator[float]:
+    """Type `keys` letters, and yield the seconds until each is painted."""
     rng = random.Random(1)
     for letter in LETTERS[:keys]:
         screen.press(letter)
-        yield screen.until(letter)
-        screen.rest(rng.uniform(*PAUSE))
+        yield screen.wait_for(letter)
+        screen.drain(rng.uniform(*PAUSE))
 
 
-def steer(reach: Callable[[int], float], wanted: int) -> int:
-    """Set a workload until it makes as many events as are asked for, or as many as there can be.
+def calibrate_load(set_rate: Callable[[int], float], target: int) -> int:
+    """Adjust the workload until it gives `target` events per second, or the cluster saturates.
 
-    Args:
-        reach: sets the workload to so many commands a second, and returns the events a second.
-        wanted: events a second.
-
-    Returns:
-        The commands a second that came nearest; the workload is left at them.
+    `set_rate` takes commands per second and returns the resulting events per second. The closest
+    command rate stays in effect and is returned.
     """
     tried: dict[int, float] = {}
-    load = min(MOST_COMMANDS, max(1, wanted // ENTRIES_A_COMMAND))
+    load = min(MAX_RATE, max(1, target // EVENTS_PER_COMMAND))
     while load not in tried and len(tried) < TRIES:
-        tried[load] = reach(load)
-        if abs(tried[load] - wanted) <= NEAR * wanted or _is_full(tried, load, wanted):
+        tried[load] = set_rate(load)
+        if abs(tried[load] - target) <= TOLERANCE * target or _is_saturated(tried, load, target):
             break
-        load = min(MOST_COMMANDS, max(1, round(load * wanted / max(1.0, tried[load]))))
-    nearest = min(tried, key=lambda load: abs(tried[load] - wanted))
+        load = min(MAX_RATE, max(1, round(load * target / max(1.0, tried[load]))))
+    nearest = min(tried, key=lambda load: abs(tried[load] - target))
     if nearest != next(reversed(tried)):
-        reach(nearest)
+        set_rate(nearest)
     return nearest
 
 
-def _is_full(tried: Mapping[int, float], load: int, wanted: int) -> bool:
-    """Say whether fewer commands made as many events, and still too few."""
+def _is_saturated(tried: Mapping[int, float], load: int, target: int) -> bool:
+    """Return whether the event rate is below `target` and no longer rises with the load."""
     events = tried[load]
-    return events < wanted and any(tried[less] > FULL * events for less in tried if less < load)
+    return events < target and any(
+        tried[less] > SATURATION * events for less in tried if less < load
+    )
 
 
-def _events(screen: terminal.Terminal, commands: int) -> float:
-    """Set the console's workload, and return the events a second that it makes."""
+def _set_workload(screen: terminal.Terminal, commands: int) -> float:
+    """Set the workload to `commands` per second, and return the events per second."""
     screen.press("W")
-    screen.until(RATE)
+    screen.wait_for(RATE)
     screen.press(CLEAR)
-    screen.rest(1.0)  # it takes its way through the widgets, and letters do not
+    screen.drain(1.0)  # bindings are handled later than letters, which could overtake them
     screen.press(f"{commands}\r")
-    screen.until(f"workload {commands}/s")
-    screen.rest(SETTLE)
-    return screen.watch(LOOK, EVENTS).a_second
+    screen.wait_for(f"workload {commands}/s")
+    screen.drain(SETTLE)
+    return screen.watch(COUNT_SECONDS, EVENTS).rate

@@ -1,8 +1,7 @@
-"""The workload: a closed loop, in which so many commands are outstanding and never one more.
+"""A closed-loop load generator, which keeps a fixed number of commands outstanding.
 
-Each answer asks the next command, so the pressure comes from the answers: no setting can pile up
-work, and a slower cluster is asked less. The next command is asked where the answer arrives; a
-thread that waited for it would measure how threads are switched.
+Each reply triggers the next command, so no backlog can build up. That command is submitted from the
+reply callback; a waiting thread would add thread switches to the measurement.
 """
 
 from __future__ import annotations
@@ -14,42 +13,41 @@ from typing import Protocol, TypeAlias
 
 from benchmarks.harness import percentile
 
-PATIENCE = 60.0
-"""Seconds for which outstanding commands are waited for in the end."""
+TIMEOUT = 60.0
+"""Seconds to wait for outstanding commands at the end."""
 
-LEAST = 20
-"""Answers that make a rate, however few are outstanding."""
+MIN_REPLIES = 20
+"""The minimum number of replies from which a rate is computed."""
 
-Done: TypeAlias = Callable[[BaseException | None], None]
-"""Told once per command: None, or why it has no answer."""
+OnReply: TypeAlias = Callable[[BaseException | None], None]
+"""Called once per command, with None on success and the exception on failure."""
 
-Ask: TypeAlias = Callable[[Done], None]
+Submit: TypeAlias = Callable[[OnReply], None]
 """Submits one command."""
 
 Clock: TypeAlias = Callable[[], float]
 
 
 class Collector(Protocol):
-    """What looks at the answers."""
+    """Records replies and decides when the load ends."""
 
-    def more(self) -> bool:
-        """Say whether another command shall be asked."""
+    def wants_more(self) -> bool:
+        """Return whether to submit another command."""
 
-    def answered(self, seconds: float) -> None:
-        """Take the latency of one command."""
+    def on_reply(self, seconds: float) -> None:
+        """Record the latency of one command."""
 
 
 class Window:
-    """Collects the answers within a stretch of time, once a steady state is reached.
+    """Collects latencies during a time window in the steady state.
 
-    The first answers only say how work piles up: as many as are outstanding do not count, nor what
-    comes within the warm-up. Where little is answered it stays open for longer, until a rate says
-    something: as many answers as are outstanding.
+    The first `outstanding` replies and those during the warm-up are skipped. The window is extended
+    until it has at least `outstanding` replies, and at least `MIN_REPLIES`.
 
     Args:
-        warm_up: seconds that do not count.
-        seconds: seconds that do, at least.
-        outstanding: how many commands are outstanding.
+        warm_up: seconds to skip.
+        seconds: the minimum length of the window.
+        outstanding: the number of commands in flight.
         clock: a monotonic clock in seconds.
     """
 
@@ -63,23 +61,23 @@ class Window:
         self._clock = clock
         self._seconds = seconds
         self._warm_from = clock() + warm_up
-        self._give_up = self._warm_from + seconds + PATIENCE
-        self._to_pass = outstanding
-        self._enough = max(LEAST, outstanding)
+        self._deadline = self._warm_from + seconds + TIMEOUT
+        self._to_skip = outstanding
+        self._min_replies = max(MIN_REPLIES, outstanding)
         self._begin: float | None = None
         self._last = 0.0
         self.latencies: list[float] = []
 
-    def more(self) -> bool:
-        """Say whether the time is not over."""
+    def wants_more(self) -> bool:
+        """Return whether the window is still open."""
         return self._is_open(self._clock())
 
-    def answered(self, seconds: float) -> None:
-        """Take the latency of one command."""
+    def on_reply(self, seconds: float) -> None:
+        """Record the latency of one command."""
         now = self._clock()
         if self._begin is None:
-            self._to_pass -= 1
-            if self._to_pass <= 0 and now >= self._warm_from:
+            self._to_skip -= 1
+            if self._to_skip <= 0 and now >= self._warm_from:
                 self._begin = now
         elif self._is_open(now):
             self.latencies.append(seconds)
@@ -88,7 +86,7 @@ class Window:
     def figures(self) -> dict[str, float]:
         """Return rate and latencies; RuntimeError if nothing was answered."""
         if self._begin is None or not self.latencies:
-            raise RuntimeError(f"too little was answered within {PATIENCE:.0f} seconds")
+            raise RuntimeError(f"too few replies within {TIMEOUT:.0f} seconds")
         return {
             "commands/s": len(self.latencies) / (self._last - self._begin),
             "p50 us": percentile(self.latencies, 0.5) * 1e6,
@@ -96,49 +94,43 @@ class Window:
         }
 
     def _is_open(self, now: float) -> bool:
-        if self._begin is None or len(self.latencies) < self._enough:
-            return now < self._give_up
+        if self._begin is None or len(self.latencies) < self._min_replies:
+            return now < self._deadline
         return now < self._begin + self._seconds
 
 
 def closed_loop(
-    ask: Ask, outstanding: int, collector: Collector, clock: Clock = time.perf_counter
+    submit: Submit, outstanding: int, collector: Collector, clock: Clock = time.perf_counter
 ) -> None:
-    """Keep commands outstanding for as long as the collector wants more.
-
-    Args:
-        ask: submits one command.
-        outstanding: how many at once.
-        collector: is told every answer.
-        clock: a monotonic clock in seconds.
+    """Keep `outstanding` commands in flight for as long as `collector` wants more.
 
     Raises:
-        BaseException: what a command ended with in place of an answer.
-        RuntimeError: what was outstanding in the end is never answered.
+        BaseException: the error of the first command that failed.
+        RuntimeError: a command was never answered.
     """
     ended = threading.Semaphore(0)
     failures: list[BaseException] = []
 
-    def next_one() -> None:
-        began = clock()
+    def submit_next() -> None:
+        start = clock()
 
         def done(failure: BaseException | None) -> None:
             if failure is not None:
                 failures.append(failure)
             else:
-                collector.answered(clock() - began)
-            if failures or not collector.more():
+                collector.on_reply(clock() - start)
+            if failures or not collector.wants_more():
                 ended.release()
             else:
-                next_one()
+                submit_next()
 
-        ask(done)
+        submit(done)
 
     for _ in range(outstanding):
-        next_one()
+        submit_next()
     for _ in range(outstanding):
-        while not ended.acquire(timeout=PATIENCE):
-            if not collector.more():
-                raise RuntimeError(f"a command was not answered within {PATIENCE:.0f} seconds")
+        while not ended.acquire(timeout=TIMEOUT):
+            if not collector.wants_more():
+                raise RuntimeError(f"a command was not answered within {TIMEOUT:.0f} seconds")
     if failures:
         raise failures[0]

@@ -1,10 +1,10 @@
-"""The console over made-up events, without a cluster beside it: what a frame costs the screen.
+"""Runs the console on synthetic events, without a cluster, to measure the cost of a frame.
 
-python -m benchmarks.frame_app HOW INSTANCES EVENTS FILE
+python -m benchmarks.frame_app MODE INSTANCES EVENTS FILE
 
-HOW is "changed" (as the console paints), "everything" (all panes anew at each frame) or "messages"
-(the log of single messages in the place of the ladder); INSTANCES is how many there are before the
-first frame, and EVENTS how many come with each. The figures go to FILE as JSON.
+MODE is "changed" (normal painting), "everything" (repaint all panes in each frame) or "messages"
+(the message log instead of the ladder). INSTANCES exist before the first frame, and EVENTS arrive
+with each frame. The figures are written to FILE as JSON.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ FRAMES: Final = 20
 ACCEPTORS: Final = ("A1", "A2", "A3", "A4", "A5")
 LEADERS: Final = ("L1", "L2", "L3")
 NUMBER: Final = ProposalNumber(1, 3)
-KEPT: Final = 2_000
-"""Instances that are made for the view to keep; of those before it knows that they were."""
+RETAINED: Final = 2_000
+"""Only this many of the newest instances are generated; the view just counts older ones."""
 
 
 def history(first: int) -> Iterator[Entry]:
-    """Yield what happens from an instance on, some twenty events for each."""
+    """Yield about twenty events for each instance, starting at instance `first`."""
     seq = itertools.count(1)
     for instance in itertools.count(first):
         command = Command("C1", instance, f"value-{instance}")
@@ -57,8 +57,8 @@ def _one_instance(instance: int, command: Command) -> Iterator[tuple[str, Event]
         yield node, ev.Learned(instance, NUMBER, command, "votes", ACCEPTORS[:3])
 
 
-class MadeUp(Survey):
-    """A run that brings so many events at each frame."""
+class SyntheticRun(Survey):
+    """A run that produces a fixed number of events per frame."""
 
     behind = 0.0
     unchecked = ""
@@ -69,49 +69,49 @@ class MadeUp(Survey):
         self.source = LivePast(Entry(0, 0.0, "cluster", header), None)
         super().__init__(self.source.start, ClusterView())
         self._events = events
-        self._history = history(max(1, instances - KEPT))
-        self.begun = False
+        self._history = history(max(1, instances - RETAINED))
+        self.started = False
         self.at_end = True
         while self.view.highest_instance < instances:
             self.fold(Place(self.place.line + 1, next(self._history)))
 
     def go(self, most: int) -> None:
-        """Fold what comes with one frame; where nothing comes, a quarter of a second passes."""
-        if self.begun:
+        """Apply one frame's events, and advance the view's clock by a quarter of a second."""
+        if self.started:
             for entry in itertools.islice(self._history, self._events):
                 self.fold(Place(self.place.line + 1, entry))
             self.view.advance(self.view.now + 0.25)
 
 
-class MadeUpTimeline(Timeline):
-    """The same, as the console looks at it."""
+class SyntheticTimeline(Timeline):
+    """A live timeline over a `SyntheticRun`."""
 
     is_live = True
 
-    def __init__(self, survey: MadeUp) -> None:
+    def __init__(self, survey: SyntheticRun) -> None:
         super().__init__(survey.source, survey, "paxos-tui", follows=True)
 
 
 class FrameApp(PaxosApp):
-    """Paints so many frames one after the other, looks at a table, and ends."""
+    """Times `FRAMES` frames and as many pages of the instance table, then exits."""
 
-    def __init__(self, run: MadeUp, how: str, report: Path) -> None:
-        super().__init__(timeline=MadeUpTimeline(run), fps=0)
-        self._made_up = run
-        self._how = how
+    def __init__(self, run: SyntheticRun, mode: str, report: Path) -> None:
+        super().__init__(timeline=SyntheticTimeline(run), fps=0)
+        self._synthetic = run
+        self._paint_mode = mode
         self._report = report
 
     def on_mount(self) -> None:
-        """Begin."""
+        """Start the measurement."""
         super().on_mount()
         self.run_worker(self._measure())
 
     async def _measure(self) -> None:
-        began = time.thread_time()
+        start = time.thread_time()
         self.frame()
         await self._painted()
-        first = time.thread_time() - began
-        if self._how == "messages":
+        first = time.thread_time() - start
+        if self._paint_mode == "messages":
             self.main.activate("log")
             self.main.zoom()
         await asyncio.sleep(0.5)  # the cards are made and laid out after the first frame
@@ -123,19 +123,19 @@ class FrameApp(PaxosApp):
         self.exit()
 
     async def _frames(self) -> float:
-        """Return the CPU seconds of the thread of the screen for a frame: folding, painting."""
-        self._made_up.begun = True
-        took = []
+        """Return the UI thread's median CPU seconds to apply a frame's events and paint it."""
+        self._synthetic.started = True
+        durations = []
         for _ in range(FRAMES):
-            began = time.thread_time()
+            start = time.thread_time()
             self.frame()
-            if self._how == "everything":
+            if self._paint_mode == "everything":
                 for widget in self.main.query("*"):
                     widget.refresh()
             await self._painted()
-            took.append(time.thread_time() - began)
-        self._made_up.begun = False
-        return statistics.median(took)
+            durations.append(time.thread_time() - start)
+        self._synthetic.started = False
+        return statistics.median(durations)
 
     async def _pages(self) -> float:
         """Return the CPU seconds of going back a page in the table of instances."""
@@ -143,24 +143,24 @@ class FrameApp(PaxosApp):
         await self._painted()
         instances = self.main.table()
         assert instances is not None
-        took = []
+        durations = []
         for _ in range(FRAMES):
-            began = time.thread_time()
+            start = time.thread_time()
             instances.action_page(-1)
             await self._painted()
-            took.append(time.thread_time() - began)
-        return statistics.median(took)
+            durations.append(time.thread_time() - start)
+        return statistics.median(durations)
 
     async def _painted(self) -> None:
-        """Wait until what is due is on the terminal."""
+        """Wait for the next screen refresh."""
         done = asyncio.Event()
         self.call_after_refresh(done.set)
         await done.wait()
 
 
-def main(how: str, instances: str, events: str, report: str) -> None:
-    """Run."""
-    FrameApp(MadeUp(int(instances), int(events)), how, Path(report)).run()
+def main(mode: str, instances: str, events: str, report: str) -> None:
+    """Run the app with the command-line arguments."""
+    FrameApp(SyntheticRun(int(instances), int(events)), mode, Path(report)).run()
 
 
 if __name__ == "__main__":

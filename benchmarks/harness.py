@@ -1,7 +1,7 @@
-"""What all benchmarks share: ways that take turns, medians, ranges, and ratios to a reference.
+"""Interleaved sampling, and tables of medians, ranges and ratios.
 
-Absolute figures move with the machine, and with whatever else it does. A ratio is therefore taken
-within each round, between samples that lie next to each other in time; its median is what holds.
+Absolute figures vary with the machine and its load. Ratios are therefore computed within each
+round, from samples taken close together, and their median is reported.
 """
 
 from __future__ import annotations
@@ -12,21 +12,21 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 Sample: TypeAlias = Mapping[str, float]
-"""One look: figure with its unit -> value."""
+"""One measurement: the values by figure name, which includes the unit."""
 
-Way: TypeAlias = Callable[[], Sample]
-"""Something that can be measured once more."""
+Sampler: TypeAlias = Callable[[], Sample]
+"""Takes one sample."""
 
-Taken: TypeAlias = Mapping[str, Sequence[Sample]]
-"""Way -> its samples, one a round."""
+Samples: TypeAlias = Mapping[str, Sequence[Sample]]
+"""The samples of each row, one per round."""
 
-Tell: TypeAlias = Callable[[str], None]
-"""Told what is measured next."""
+Progress: TypeAlias = Callable[[str], None]
+"""Called with a description of the next step."""
 
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """Where the samples lie."""
+    """The median and range of some values."""
 
     median: float
     low: float
@@ -40,11 +40,11 @@ class Spread:
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """What was measured of one thing.
+    """The measurements of one quantity.
 
     Args:
-        values: one a round.
-        ratios: reference -> value divided by that of the reference, one a round.
+        values: one per round.
+        ratios: for each reference, the value divided by the reference's value in each round.
     """
 
     values: tuple[float, ...]
@@ -62,12 +62,12 @@ class Figure:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One thing that was measured.
+    """The figures of one system or configuration.
 
     Args:
-        name: what it is: ours, or a reference.
-        figures: name with unit -> figure; the first is what the table is about.
-        case: the circumstances, where a table has several.
+        name: the system or configuration.
+        figures: the figures by name; the main figure comes first.
+        case: the workload, if the table has several.
     """
 
     name: str
@@ -77,7 +77,7 @@ class Row:
 
 @dataclass(slots=True)
 class Table:
-    """Rows that may be compared, and what has to be known about them."""
+    """Comparable rows, with a title and footnotes."""
 
     title: str
     rows: list[Row] = field(default_factory=list)
@@ -88,48 +88,41 @@ class Table:
         return next((r for r in self.rows if (r.name, r.case) == (name, case)), None)
 
 
-def take_turns(
-    ways: Mapping[str, Way], rounds: int, tell: Tell = lambda what: None
+def interleave(
+    samplers: Mapping[str, Sampler], rounds: int, progress: Progress = lambda step: None
 ) -> dict[str, list[Sample]]:
-    """Measure every way once a round, in the order given, so that all see the same weather.
+    """Call each sampler once per round, so that changes in machine load affect all alike."""
+    results: dict[str, list[Sample]] = {name: [] for name in samplers}
+    for round_number in range(1, rounds + 1):
+        for name, sampler in samplers.items():
+            progress(f"{name}, {round_number} of {rounds}")
+            results[name].append(sampler())
+    return results
 
-    Args:
-        ways: name -> way.
-        rounds: how often.
-        tell: told what comes next.
+
+def make_rows(results: Samples, references: Iterable[str] = (), case: str = "") -> list[Row]:
+    """Return a row for each sampler, with ratios to the references.
+
+    A ratio is omitted if the reference's figure is missing or zero.
     """
-    taken: dict[str, list[Sample]] = {name: [] for name in ways}
-    for turn in range(1, rounds + 1):
-        for name, way in ways.items():
-            tell(f"{name}, {turn} of {rounds}")
-            taken[name].append(way())
-    return taken
-
-
-def rows_of(taken: Taken, references: Iterable[str] = (), case: str = "") -> list[Row]:
-    """Return a row for each way, with ratios to those of the references that took part.
-
-    A ratio to a reference that was zero is left out, and so is one to a figure that the reference
-    does not have.
-    """
-    present = [name for name in references if name in taken]
+    present = [name for name in references if name in results]
     return [
-        Row(name, {figure: _figure(taken, name, figure, present) for figure in samples[0]}, case)
-        for name, samples in taken.items()
+        Row(name, {figure: _figure(results, name, figure, present) for figure in samples[0]}, case)
+        for name, samples in results.items()
     ]
 
 
-def _figure(taken: Taken, name: str, figure: str, references: Sequence[str]) -> Figure:
-    values = tuple(sample[figure] for sample in taken[name])
+def _figure(results: Samples, name: str, figure: str, references: Sequence[str]) -> Figure:
+    values = tuple(sample[figure] for sample in results[name])
     ratios = {}
     for reference in references:
-        beside = [sample.get(figure, 0.0) for sample in taken[reference]]
-        if reference != name and all(beside):
-            ratios[reference] = tuple(a / b for a, b in zip(values, beside, strict=True))
+        divisors = [sample.get(figure, 0.0) for sample in results[reference]]
+        if reference != name and all(divisors):
+            ratios[reference] = tuple(a / b for a, b in zip(values, divisors, strict=True))
     return Figure(values, ratios)
 
 
-def percentile(values: Sequence[float], part: float) -> float:
-    """Return the value below which `part` (0 to 1) of the values lie; nearest rank."""
+def percentile(values: Sequence[float], fraction: float) -> float:
+    """Return the value below which `fraction` (0 to 1) of the values lie; nearest rank."""
     ordered = sorted(values)
-    return ordered[min(len(ordered) - 1, int(part * len(ordered)))]
+    return ordered[min(len(ordered) - 1, int(fraction * len(ordered)))]

@@ -1,81 +1,38 @@
-"""Latency with one command outstanding, beside the floor, its own datagrams and PySyncObj."""
+"""Latency of a single command, compared with the floor, PySyncObj and etcd."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
+from typing import Final
 
-from benchmarks import datagrams, etcd, floor, ours, peer
-from benchmarks.apart import apart
-from benchmarks.harness import Sample, Table, Tell, Way, rows_of, take_turns
+from benchmarks import etcd, syncobj, systems
+from benchmarks.harness import Progress, Sample, Table, interleave
 from benchmarks.scale import Scale
-from benchmarks.throughput import BARE
+from benchmarks.systems import Case
+from benchmarks.versions import BASELINE
 
-ACCEPTORS = 5
-BARE_ROW = "ours, bare"
-BARE_CALLER = "ours, bare, waiting"
-THRIFTY_ROW = "ours, bare, thrifty"
-FEWEST_ROW = "ours, bare, thrifty, distinguished"
-
-ALONE = {
-    f"{route.datagrams} datagrams alone": route for route in (datagrams.USUAL, datagrams.FEWEST)
+FIVE_VOTERS: Final = Case(1)
+THREE_VOTERS: Final = Case(1, acceptors=3)
+DURABLE: Final = Case(1, acceptors=3, durable=True)
+HEADLINE: Final = {
+    FIVE_VOTERS: ("floor", "ours", BASELINE, "ours, bare", syncobj.PLAIN),
+    THREE_VOTERS: ("ours", "ours, bare", syncobj.PROCESSES),
+    DURABLE: ("ours", etcd.NAME),
 }
-"""Row -> the way of a command that is nothing but its datagrams."""
+"""The rows of each case that are measured without `--long`."""
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return a table in memory, and one with disks."""
-    return [_table(scale, tell, durable=False), _table(scale, tell, durable=True)]
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield a table for each case."""
+    scale = replace(scale, seconds=scale.seconds / 2)  # still hundreds of replies per sample
+    for case, rows in HEADLINE.items():
+        samplers = systems.samplers(case, scale, None if scale.is_long else rows)
+        results = interleave(samplers, scale.capped_rounds(2 if case.durable else 3), progress)
+        yield systems.table(
+            case, {name: list(map(_latency_first, samples)) for name, samples in results.items()}
+        )
 
 
-def _table(scale: Scale, tell: Tell, *, durable: bool) -> Table:
-    where = "durable" if durable else "in memory"
-    table = Table(f"1 outstanding, {ACCEPTORS} acceptors, {where}")
-    taken = take_turns(_ways(scale, durable=durable), scale.rounds, tell)
-    latencies = {name: [_latency(sample) for sample in taken[name]] for name in taken}
-    table.rows = rows_of(latencies, ["floor", *peer.SETTINGS, etcd.NAME])
-    table.notes = [
-        "the next command is asked where the answer arrives, as with the floor and PySyncObj",
-        "waiting: another thread takes each result before it submits the next command",
-        "bare: with one thread for all nodes, no trace and no checks",
-        "thrifty: accepts go to a quorum of acceptors first",
-        "distinguished: votes go to the leader that proposed alone",
-        "datagrams alone: those of ours, and of the fewest, with no protocol behind them",
-    ]
-    if not peer.is_installed():
-        table.notes.append(peer.SKIPPED)
-    elif durable:
-        table.notes.append(peer.JOURNAL)
-    if durable:
-        table.notes.append(etcd.HOW if etcd.is_installed() else etcd.SKIPPED)
-    return table
-
-
-def _ways(scale: Scale, *, durable: bool) -> dict[str, Way]:
-    time = (scale.seconds, scale.warm_up)
-    setting = ours.Setting(acceptors=ACCEPTORS, durable=durable)
-    bare = replace(setting, options=BARE)
-    thrifty = replace(setting, options={**BARE, "thrifty": True})
-    fewest = replace(setting, options={**BARE, "thrifty": True, "distinguished": True})
-    ways: dict[str, Way] = {
-        "floor": partial(apart, floor.run, 1, *time, ACCEPTORS),
-        **{name: partial(apart, datagrams.run, *time, route) for name, route in ALONE.items()},
-        "ours": partial(apart, ours.load, 1, *time, setting),
-        "ours, waiting": partial(apart, ours.wait_for_each, *time, setting),
-        BARE_ROW: partial(apart, ours.load, 1, *time, bare),
-        BARE_CALLER: partial(apart, ours.wait_for_each, *time, bare),
-        THRIFTY_ROW: partial(apart, ours.load, 1, *time, thrifty),
-        FEWEST_ROW: partial(apart, ours.load, 1, *time, fewest),
-    }
-    if peer.is_installed():
-        for name in peer.SETTINGS:
-            how = {"nodes": ACCEPTORS, "size": setting.size, "durable": durable}
-            ways[name] = partial(apart, peer.load, 1, *time, name, **how)
-    if etcd.is_installed() and durable:
-        ways[etcd.NAME] = partial(apart, etcd.load, 1, *time, ACCEPTORS, setting.size)
-    return ways
-
-
-def _latency(sample: Sample) -> Sample:
-    """Put the latency first, since it is what the table is about."""
+def _latency_first(sample: Sample) -> Sample:
     return {name: sample[name] for name in ("p50 us", "p99 us", "commands/s")}

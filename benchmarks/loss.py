@@ -1,17 +1,15 @@
-"""How soon commands are answered over a bad network, beside 56a55b2: on a virtual clock.
+"""Latency and throughput over a faulty network, compared with a calm one.
 
-Time is simulated, so a seed gives the same figures on every machine, and those of 56a55b2 stand
-here as they were measured with its own roles.
+Time is simulated, so a seed gives the same figures on every machine.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from functools import partial
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, TypeAlias
 
-from benchmarks.harness import Figure, Row, Table, Tell
-from benchmarks.scale import QUICK, Scale
+from benchmarks.harness import Progress, Table, make_rows
+from benchmarks.scale import Scale
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly import Shape
 from paxos_engine.roles.election import Standing
@@ -23,44 +21,24 @@ from paxos_engine.simulation.world import World
 SEEDS: Final = (1, 2, 3, 4, 5)
 DEMO: Final = 1_000
 FAILED: Final = ("A1", "A2")
-LONGEST: Final = 300.0
-"""Seconds after which nobody waits any more."""
+TIMEOUT: Final = 300.0
+"""The time limit, in simulated seconds."""
 
-BY_ONE: Final = 30.0
-"""Seconds for which one client asks one command after the other."""
+SERIAL_SECONDS: Final = 30.0
+"""The duration of the serial workload, in simulated seconds."""
 
 SETTLE: Final = 3.0
 
 Measure: TypeAlias = Callable[[str, int], float]
 
-RELEASED: Final = "56a55b2"
-BEFORE: Final[dict[str, dict[str, tuple[float, ...]]]] = {
-    "s for 1,000 commands, A1 and A2 failed": {
-        "calm": (0.275, 0.269, 0.269, 0.272, 0.261),
-        "lossy": (26.5, 21.9, 33.7, 20.1, 24.4),
-        "hostile": (37.4, 38.4, 36.2, 41.6, 36.7),
-    },
-    "answers/s, one after the other": {
-        "calm": (416, 417, 416, 417, 417),
-        "lossy": (1.63, 0.8, 1.67, 1.73, 2.77),
-        "hostile": (1.1, 0.633, 0.867, 0.667, 1.43),
-    },
-    "s from a failed primary to the next answer": {
-        "calm": (0.436, 0.433, 0.443, 0.426, 0.437),
-        "lossy": (1.03, 1.24, 1.25, 1.15, 1.14),
-        "hostile": (1.43, 1.69, 1.85, 1.69, 1.56),
-    },
-}
-"""Figure -> network -> one value a seed."""
 
-
-class Run(World):
-    """A cluster over a bad network, with one client.
+class LossyWorld(World):
+    """A simulated cluster with one client on a faulty network.
 
     Args:
-        network: the name of its faults.
-        seed: of everything.
-        commands: what the client asks at the start.
+        network: the name of a fault profile.
+        seed: the random seed.
+        commands: the number of commands submitted at the start.
         failed: nodes that are down from the start.
     """
 
@@ -80,27 +58,27 @@ class Run(World):
     def _count(self, entry: Entry) -> None:
         self.answered += isinstance(entry.event, Answered)
 
-    def until_answered(self, count: int, longest: float = LONGEST) -> None:
-        """Let time pass until so many commands are answered in all."""
-        self.run(self.now + longest, lambda: self.answered >= count)
+    def until_answered(self, count: int, timeout: float = TIMEOUT) -> None:
+        """Run until `count` commands have been answered in total, or for `timeout` seconds."""
+        self.run(self.now + timeout, lambda: self.answered >= count)
 
 
 def demo(network: str, seed: int) -> float:
-    """Return the seconds that the seed's demo takes: 1,000 commands, two acceptors failed."""
-    run = Run(network, seed, DEMO, FAILED)
+    """Return the seconds that 1,000 commands take with two acceptors down."""
+    run = LossyWorld(network, seed, DEMO, FAILED)
     run.until_answered(DEMO)
     return run.now
 
 
-def by_one(network: str, seed: int) -> float:
-    """Return the answers a second that a client gets who asks one command after the other."""
-    run = Run(network, seed)
+def serial_rate(network: str, seed: int) -> float:
+    """Return the replies per second with one command outstanding."""
+    run = LossyWorld(network, seed)
     run.until_answered(1)
-    end = run.now + BY_ONE
+    end = run.now + SERIAL_SECONDS
     while run.now < end:
         run.ask("C1", "incr n")
         run.until_answered(run.answered + 1, end - run.now)
-    return (run.answered - 1) / BY_ONE
+    return (run.answered - 1) / SERIAL_SECONDS
 
 
 def takeover(network: str, seed: int) -> float:
@@ -109,7 +87,7 @@ def takeover(network: str, seed: int) -> float:
 
 
 def _takeover(network: str, seed: int) -> float:
-    run = Run(network, seed)
+    run = LossyWorld(network, seed)
     run.until_answered(1)
     run.run(run.now + SETTLE + 0.03 * (seed % 7))  # at any moment between two heartbeats
     roles = {name: run.node(name).role for name in run.plan.shape.leader_names}
@@ -118,35 +96,26 @@ def _takeover(network: str, seed: int) -> float:
         for name, role in roles.items()
         if isinstance(role, PaxosLeader) and role.standing is Standing.PRIMARY
     ]
-    began = run.now
-    run.perform(Act(began, "fail", (primary,)))
+    start = run.now
+    run.perform(Act(start, "fail", (primary,)))
     run.ask("C1", "incr n")
     run.until_answered(run.answered + 1)
-    return run.now - began
+    return run.now - start
 
 
 FIGURES: Final[dict[str, Measure]] = {
     "s for 1,000 commands, A1 and A2 failed": demo,
-    "answers/s, one after the other": by_one,
+    "answers/s, one after the other": serial_rate,
     "s from a failed primary to the next answer": takeover,
 }
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     """Return a table for each figure."""
-    seeds = SEEDS[:1] if scale is QUICK else SEEDS
-    return [_table(figure, way, seeds, tell) for figure, way in FIGURES.items()]
-
-
-def _table(figure: str, way: Measure, seeds: Sequence[int], tell: Tell) -> Table:
-    table = Table(f"{figure}, in simulated time")
-    for network in ("calm", "lossy", "hostile"):
-        tell(f"{figure}, {network}")
-        before = BEFORE[figure][network][: len(seeds)]
-        now = tuple(map(partial(way, network), seeds))
-        ratios = tuple(a / b for a, b in zip(now, before, strict=True))
-        table.rows += [
-            Row(RELEASED, {figure: Figure(before)}, network),
-            Row("now", {figure: Figure(now, {RELEASED: ratios})}, network),
-        ]
-    return table
+    seeds = SEEDS[:1] if scale.is_quick else SEEDS
+    for figure, simulate in FIGURES.items():
+        results = {}
+        for network in ("calm", "lossy", "hostile"):
+            progress(f"{figure}, {network}")
+            results[network] = [{figure: simulate(network, seed)} for seed in seeds]
+        yield Table(f"{figure}, in simulated time", make_rows(results, ["calm"]))

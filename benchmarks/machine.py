@@ -1,4 +1,4 @@
-"""On what it was measured: without it no figure means anything."""
+"""Describes the machine, and reads this process's memory use."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def cores() -> int:
 
 
 def cpu_name(cpuinfo: Path) -> str:
-    """Return what the kernel calls the CPU; its architecture where it does not say."""
+    """Return the CPU model from `cpuinfo`, or else the architecture."""
     try:
         for line in cpuinfo.read_text(encoding="utf-8").splitlines():
             key, _, value = line.partition(":")
@@ -37,13 +37,13 @@ def cpu_name(cpuinfo: Path) -> str:
     return platform.machine() or "unknown"
 
 
-def memory_now() -> int:
-    """Return the bytes of memory that this process has now; 0 where the kernel does not say."""
+def current_rss() -> int:
+    """Return this process's resident set size in bytes, or 0 if it is unavailable."""
     return _status("VmRSS")
 
 
-def memory_most() -> int:
-    """Return the most bytes of memory that this process has had; 0 where it is not said."""
+def peak_rss() -> int:
+    """Return this process's peak resident set size in bytes, or 0 if it is unavailable."""
     return _status("VmHWM")
 
 

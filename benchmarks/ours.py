@@ -1,4 +1,4 @@
-"""Our cluster under the workload, by its public face only."""
+"""Runs the workload on our cluster. It uses only the released API, so baselines work too."""
 
 from __future__ import annotations
 
@@ -10,42 +10,42 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from benchmarks.driver import Ask, Collector, Done, Window, closed_loop
+from benchmarks.driver import Collector, OnReply, Submit, Window, closed_loop
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown, Reply, relax_collector
 
-PATIENCE = 60.0
+TIMEOUT = 60.0
 """Seconds within which a healthy cluster answers, however loaded the machine is."""
 
 
 @dataclass(frozen=True, slots=True)
-class Setting:
-    """What is put under load.
+class Setup:
+    """The configuration of the cluster under test.
 
     Args:
-        acceptors: how many.
-        size: bytes of each value.
-        durable: the disks are real.
+        acceptors: the number of acceptors.
+        size: the size of each value in bytes.
+        durable: whether the nodes write to disk.
         options: further options of `ClusterConfig`.
-        relaxed: the garbage collector is set as `paxos-tui run` sets it; else as Python does.
+        relax_gc: whether to tune the garbage collector as `paxos-tui` does.
     """
 
     acceptors: int = 5
     size: int = 16
     durable: bool = False
     options: Mapping[str, Any] = field(default_factory=dict)
-    relaxed: bool = True
+    relax_gc: bool = True
 
 
 @contextmanager
-def running(setting: Setting) -> Iterator[Cluster]:
-    """Run a cluster that has answered once; its disks, if it has any, go with it."""
-    if setting.relaxed:
+def running(setup: Setup) -> Iterator[Cluster]:
+    """Yield a cluster that has answered its first command. Its data is deleted afterwards."""
+    if setup.relax_gc:
         relax_collector()
-    with tempfile.TemporaryDirectory(dir=Path.cwd() if setting.durable else None) as folder:
-        data_dir = Path(folder) / "data" if setting.durable else None
-        options = {"acceptors": setting.acceptors, "data_dir": data_dir, **setting.options}
+    with tempfile.TemporaryDirectory(dir=Path.cwd() if setup.durable else None) as directory:
+        data_dir = Path(directory) / "data" if setup.durable else None
+        options = {"acceptors": setup.acceptors, "data_dir": data_dir, **setup.options}
         with Cluster(ClusterConfig(**options)) as cluster:
-            cluster.submit("first").result(PATIENCE)
+            cluster.submit("first").result(TIMEOUT)
             yield cluster
 
 
@@ -54,84 +54,78 @@ def value_of(size: int) -> str:
     return "v" * size
 
 
-def asking(cluster: Cluster, value: str) -> Ask:
-    """Return what submits `value` once."""
+def submitter(cluster: Cluster, value: str) -> Submit:
+    """Return a function that submits `value` to `cluster`."""
 
-    def ask(done: Done) -> None:
-        def answered(outcome: Reply | OutcomeUnknown) -> None:
+    def submit(done: OnReply) -> None:
+        def on_reply(outcome: Reply | OutcomeUnknown) -> None:
             done(None if isinstance(outcome, Reply) else outcome)
 
-        cluster.submit_then(value, answered)
+        cluster.submit_then(value, on_reply)
 
-    return ask
+    return submit
 
 
 def load(
-    outstanding: int, seconds: float, warm_up: float, setting: Setting | None = None
+    outstanding: int, seconds: float, warm_up: float, setup: Setup | None = None
 ) -> dict[str, float]:
-    """Return rate and latencies with so many commands outstanding."""
-    setting = setting or Setting()
-    with running(setting) as cluster:
+    """Return throughput and latencies with `outstanding` commands in flight."""
+    setup = setup or Setup()
+    with running(setup) as cluster:
         window = Window(warm_up, seconds, outstanding)
-        closed_loop(asking(cluster, value_of(setting.size)), outstanding, window)
+        closed_loop(submitter(cluster, value_of(setup.size)), outstanding, window)
         return checked(cluster, window.figures())
 
 
-def wait_for_each(
-    seconds: float, warm_up: float, setting: Setting | None = None
-) -> dict[str, float]:
-    """Return rate and latencies as a caller sees them that waits for each result."""
-    setting = setting or Setting()
-    value = value_of(setting.size)
-    with running(setting) as cluster:
+def wait_for_each(seconds: float, warm_up: float, setup: Setup | None = None) -> dict[str, float]:
+    """Return throughput and latencies for a caller that blocks on each result."""
+    setup = setup or Setup()
+    value = value_of(setup.size)
+    with running(setup) as cluster:
         window = Window(warm_up, seconds)
-        while window.more():
-            began = time.perf_counter()
-            cluster.submit(value).result(PATIENCE)
-            window.answered(time.perf_counter() - began)
+        while window.wants_more():
+            start = time.perf_counter()
+            cluster.submit(value).result(TIMEOUT)
+            window.on_reply(time.perf_counter() - start)
         return checked(cluster, window.figures())
 
 
-class Count:
-    """Asks so many commands and counts the answers.
-
-    Args:
-        commands: how many, beyond those that are outstanding at the beginning.
-    """
+class CommandLimit:
+    """A collector that allows `commands` more commands after the initial ones."""
 
     def __init__(self, commands: int) -> None:
         self._left = commands
         self.answers = 0
 
-    def more(self) -> bool:
-        """Say whether another command shall be asked."""
+    def wants_more(self) -> bool:
+        """Return whether to submit another command."""
         self._left -= 1
         return self._left >= 0
 
-    def answered(self, seconds: float) -> None:
+    def on_reply(self, seconds: float) -> None:
         """Count an answer."""
         self.answers += 1
 
 
 def submit_all(cluster: Cluster, commands: int, outstanding: int, size: int = 16) -> float:
-    """Have so many commands answered, in a closed loop; return the seconds that it took."""
+    """Run `commands` commands in a closed loop, and return the elapsed seconds."""
     outstanding = min(outstanding, commands)
-    count: Collector = Count(commands - outstanding)
-    began = time.perf_counter()
-    closed_loop(asking(cluster, value_of(size)), outstanding, count)
-    return time.perf_counter() - began
+    count: Collector = CommandLimit(commands - outstanding)
+    start = time.perf_counter()
+    closed_loop(submitter(cluster, value_of(size)), outstanding, count)
+    return time.perf_counter() - start
 
 
-def burst(commands: int, setting: Setting | None = None) -> dict[str, float]:
-    """Throw so many commands at a cluster at once, and wait for all answers."""
-    setting = setting or Setting()
-    with running(setting) as cluster:
-        seconds = submit_all(cluster, commands, commands, setting.size)
+def burst(commands: int, setup: Setup | None = None) -> dict[str, float]:
+    """Submit all commands at once, and return the throughput."""
+    setup = setup or Setup()
+    with running(setup) as cluster:
+        seconds = submit_all(cluster, commands, commands, setup.size)
         return checked(cluster, {"commands/s": commands / seconds})
 
 
 def checked(cluster: Cluster, figures: dict[str, float]) -> dict[str, float]:
-    """Return the figures of a run that was safe; a fast wrong answer is worth nothing."""
+    """Return `figures`, or raise RuntimeError if the cluster violated an invariant."""
     if cluster.violation is not None:
-        raise RuntimeError(f"a rule was broken: {cluster.violation.text}")
+        raise RuntimeError(f"an invariant was violated: {cluster.violation.text}")
     return figures

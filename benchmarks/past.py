@@ -1,108 +1,104 @@
-"""What it costs a cluster to remember its past, and how soon a moment of it is there again.
-
-The cost is CPU time of a command, beside the same cluster without a past. The way back is measured
-on a cluster that has just said so many events, from the newest of them.
-"""
+"""The CPU overhead of recording a cluster's past, and the time to seek back in it."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import partial
 from typing import Final
 
 from benchmarks import ours
-from benchmarks.apart import apart
-from benchmarks.harness import Sample, Table, Tell, rows_of
-from benchmarks.scale import QUICK, Scale
-from benchmarks.trace import Enough
+from benchmarks.harness import Progress, Sample, Table, make_rows
+from benchmarks.isolation import run_isolated
+from benchmarks.scale import Scale
+from benchmarks.trace import EventLimit
 from paxos_engine import ClusterView, Past, relax_collector
 from paxos_engine.trace.hub import TraceReader
 
 OUTSTANDING: Final = (1, 64)
-FEWER: Final = 4
-"""By how much fewer commands are asked where each waits for the one before."""
+SERIAL_DIVISOR: Final = 4
+"""The command count is divided by this when only one command is outstanding."""
 
-TURNS: Final = 20
-"""Into how many pieces a round is cut: the machine's speed moves by more than is measured here, and
-the shorter the pieces, the more alike are two that follow each other."""
+SLICES: Final = 20
+"""Slices per round. Short slices cancel machine noise, which is larger than the overhead."""
 
 WITHOUT: Final = "without a past"
 BYTES: Final = 256 << 20
 LONG_RUN: Final = 1_000_000
-"""Events, so that a way back that grows with the run is seen."""
+"""Enough events to reveal a seek time that grows with the length of the run."""
 
-BACK: Final = (1_000, 10_000, 100_000)
-"""How many events back is gone."""
+DISTANCES: Final = (1_000, 10_000, 100_000)
+"""Seek distances, in events before the newest."""
 
-FOLDED: Final = 500
-"""Entries that a reader folds at once."""
-
-
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return the table of what it costs, and the one of the way back."""
-    return [_cost(scale, tell), _way_back(scale, tell)]
+BATCH: Final = 500
+"""Entries applied to the view at a time."""
 
 
-def _cost(scale: Scale, tell: Tell) -> Table:
-    table = Table("CPU of a command with and without a past, everything told and checked")
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield the tables of overhead and of seek times."""
+    yield _cost(scale, progress)
+    yield _seek_times(scale, progress)
+
+
+def _cost(scale: Scale, progress: Progress) -> Table:
+    table = Table("CPU of a command with and without a past, full trace and all checks")
     for outstanding in OUTSTANDING:
-        tell(f"{outstanding} outstanding")
-        commands = scale.commands // TURNS // (FEWER if outstanding == 1 else 1)
-        taken = apart(spend, commands, outstanding, scale.rounds * TURNS)
-        table.rows += rows_of(taken, [WITHOUT], f"{outstanding:,} out")
+        progress(f"{outstanding} outstanding")
+        commands = scale.commands // SLICES // (SERIAL_DIVISOR if outstanding == 1 else 1)
+        results = run_isolated(cpu_per_command, commands, outstanding, scale.rounds * SLICES)
+        table.rows += make_rows(results, [WITHOUT], f"{outstanding:,} out")
     return table
 
 
-def spend(commands: int, outstanding: int, turns: int) -> dict[str, list[Sample]]:
-    """Return the CPU time of a command with and without a past, of two clusters that take turns."""
+def cpu_per_command(commands: int, outstanding: int, slices: int) -> dict[str, list[Sample]]:
+    """Return the CPU time per command of two alternating clusters, with and without a past."""
     relax_collector()
-    ways = {WITHOUT: 0, "with a past": BYTES}
-    taken: dict[str, list[Sample]] = {way: [] for way in ways}
+    limits = {WITHOUT: 0, "with a past": BYTES}
+    results: dict[str, list[Sample]] = {name: [] for name in limits}
     with ExitStack() as stack:
         clusters = {
-            way: stack.enter_context(ours.running(ours.Setting(options={"past_bytes": past_bytes})))
-            for way, past_bytes in ways.items()
+            name: stack.enter_context(ours.running(ours.Setup(options={"past_bytes": past_bytes})))
+            for name, past_bytes in limits.items()
         }
-        for turn in range(turns + 1):
-            for way, cluster in clusters.items():
-                began = time.process_time()
+        for index in range(slices + 1):
+            for name, cluster in clusters.items():
+                start = time.process_time()
                 ours.submit_all(cluster, commands, outstanding)
-                seconds = time.process_time() - began
-                if turn:  # the first is to warm up
-                    taken[way].append({"CPU us": seconds / commands * 1e6})
+                seconds = time.process_time() - start
+                if index:  # the first is to warm up
+                    results[name].append({"CPU us": seconds / commands * 1e6})
         for cluster in clusters.values():
             ours.checked(cluster, {})
-    return taken
+    return results
 
 
-def _way_back(scale: Scale, tell: Tell) -> Table:
-    events = scale.events if scale is QUICK else LONG_RUN
-    tell(f"going back in {events:,} events")
-    found = apart(go_back, events)
+def _seek_times(scale: Scale, progress: Progress) -> Table:
+    events = scale.events if scale.is_quick else LONG_RUN
+    progress(f"going back in {events:,} events")
+    found = run_isolated(seek_back, events)
     table = Table(f"going back in a run of {events:,} events")
     for case in found:
-        table.rows += rows_of({case: [{"ms": found[case]}]})
-    table.notes.append("view: of the screen; nodes: every role as it was")
+        table.rows += make_rows({case: [{"ms": found[case]}]})
+    table.notes.append("view: the state on the screen; nodes: the state of every role")
     return table
 
 
-def go_back(events: int) -> dict[str, float]:
-    """Return the milliseconds to each moment, by how far back it lies."""
+def seek_back(events: int) -> dict[str, float]:
+    """Return the milliseconds to restore the view and the nodes at each seek distance."""
     relax_collector()
-    with ours.running(ours.Setting(options={"past_bytes": BYTES})) as cluster:
+    with ours.running(ours.Setup(options={"past_bytes": BYTES})) as cluster:
         past = cluster.past
         assert past is not None
         view, reader = cluster.new_view(), cluster.trace.reader()
-        more = Enough(cluster, events)
-        while more.more():
-            ours.submit_all(cluster, FOLDED, 64)
+        limit = EventLimit(cluster, events)
+        while limit.wants_more():
+            ours.submit_all(cluster, BATCH, 64)
             _fold(reader, view, past)
-        time.sleep(0.5)  # until the last turns are written down
+        time.sleep(0.5)  # until the last turns are in the journal
         last = past.newest
         found = {}
-        for back in BACK:
+        for back in DISTANCES:
             if back < last:
                 found[f"view, {back:,} events back"] = _timed(partial(past.view, last - back))
                 found[f"nodes, {back:,} events back"] = _timed(partial(past.roles, last - back))
@@ -110,13 +106,13 @@ def go_back(events: int) -> dict[str, float]:
 
 
 def _fold(reader: TraceReader, view: ClusterView, past: Past) -> None:
-    """Fold what has come, as the console does, and leave copies of the view."""
-    while entries := reader.drain(FOLDED):
+    """Apply new entries to the view and checkpoint it, as the console does."""
+    while entries := reader.drain(BATCH):
         view.apply_all(entries)
         past.remember(view, entries[-1].seq)
 
 
-def _timed(go: Callable[[], object]) -> float:
-    began = time.perf_counter()
-    go()
-    return (time.perf_counter() - began) * 1e3
+def _timed(operation: Callable[[], object]) -> float:
+    start = time.perf_counter()
+    operation()
+    return (time.perf_counter() - start) * 1e3

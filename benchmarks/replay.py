@@ -1,8 +1,7 @@
-"""What a replay costs: to open a trace, to survey it, to go anywhere in it and to step back.
+"""CPU time to open, index, seek and step back in a recording.
 
-A real cluster is recorded once, and its trace is opened as `paxos-tui replay` opens it, without a
-screen. Times are CPU seconds, beside what it takes to parse the same lines with the json module
-alone; how much of an event's time in the survey is reading its line shows where it is read only.
+The recording is opened as `paxos-tui replay` does, but without a screen. The reference parses the
+same lines with the json module. The "read" row shows how much of indexing is decoding.
 """
 
 from __future__ import annotations
@@ -16,11 +15,11 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from benchmarks.apart import apart
-from benchmarks.harness import Sample, Table, Tell, Way, rows_of, take_turns
-from benchmarks.machine import memory_most
+from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
+from benchmarks.machine import peak_rss
 from benchmarks.scale import Scale
-from benchmarks.trace import MIB, PARSE, parse, read, reading, record
+from benchmarks.trace import MIB, PARSE, parse, read, record, time_reader
 from paxos_engine import TraceFile, relax_collector
 from paxos_tui.timeline.playback import Playback
 from paxos_tui.timeline.survey import ReadSurvey
@@ -29,52 +28,52 @@ SEEKS: Final = 8
 STEPS_BACK: Final = 20
 """Steps back after each seek."""
 
-AT_ONCE: Final = 2_000
-"""Entries that the survey looks at between two looks at the keyboard; here there is none."""
+INDEX_BATCH: Final = 2_000
+"""Entries indexed per call; the console handles keys between such calls."""
 
 EVENT: Final = "CPU us an event"
 MEMORY: Final = "MiB"
-MOMENT: Final = "CPU ms"
+WAIT: Final = "CPU ms"
 
-SURVEY: Final = "survey: read, fold and check"
-MOMENTS: Final = (
+INDEX: Final = "index: read, apply and check"
+OPERATIONS: Final = (
     "until the first event can be shown",
     "until the number of events is known",
-    "seek to anywhere, median",
-    "seek to anywhere, longest",
+    "random seek, median",
+    "random seek, longest",
     "one step back, median",
     "one step back, longest",
 )
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return a table about the pass over all events, and one about what a person waits for."""
+def measure(scale: Scale, progress: Progress) -> list[Table]:
+    """Return the tables of a full pass and of interactive operations."""
     with tempfile.TemporaryDirectory(dir=Path.cwd()) as name:
         path = Path(name) / "trace.jsonl"
-        tell(f"recording {scale.events:,} events")
-        apart(record, path, scale.events)
+        progress(f"recording {scale.events:,} events")
+        run_isolated(record, path, scale.events)
         size = path.stat().st_size
-        ways: dict[str, Way] = {
-            PARSE: partial(apart, reading, parse, path),
-            "read": partial(apart, reading, read, path),
-            SURVEY: partial(apart, replay, path),
+        samplers: dict[str, Sampler] = {
+            PARSE: partial(run_isolated, time_reader, parse, path),
+            "read": partial(run_isolated, time_reader, read, path),
+            INDEX: partial(run_isolated, replay, path),
         }
-        taken = take_turns(ways, scale.rounds, tell)
-    whole = {name: _only(samples, (EVENT, MEMORY)) for name, samples in taken.items()}
-    moments: dict[str, list[Sample]] = {
-        PARSE: [{MOMENT: sample[EVENT] * scale.events / 1e3} for sample in taken[PARSE]]
+        results = interleave(samplers, scale.rounds, progress)
+    total = {name: _only(samples, (EVENT, MEMORY)) for name, samples in results.items()}
+    waits: dict[str, list[Sample]] = {
+        PARSE: [{WAIT: sample[EVENT] * scale.events / 1e3} for sample in results[PARSE]]
     }
-    moments |= {name: [{MOMENT: s[name]} for s in taken[SURVEY]] for name in MOMENTS}
+    waits |= {name: [{WAIT: s[name]} for s in results[INDEX]] for name in OPERATIONS}
     return [
         Table(
             f"a pass over {scale.events:,} events, {size / 1e6:,.0f} MB",
-            rows_of(whole, [PARSE]),
-            ["MiB: beyond what the process had before"],
+            make_rows(total, [PARSE]),
+            ["MiB: growth of the peak RSS"],
         ),
         Table(
-            f"what is waited for in {scale.events:,} events",
-            rows_of(moments, [PARSE]),
-            [f"{SEEKS} seeks to events by chance, and {STEPS_BACK} steps back after each"],
+            f"response times with {scale.events:,} events",
+            make_rows(waits, [PARSE]),
+            [f"{SEEKS} random seeks, and {STEPS_BACK} steps back after each"],
         ),
     ]
 
@@ -84,51 +83,53 @@ def _only(samples: Sequence[Sample], figures: Sequence[str]) -> list[Sample]:
 
 
 def replay(path: Path) -> Sample:
-    """Open a trace, survey it, and go about in it; return what each took.
+    """Time opening, indexing and seeking in a recording.
 
     Raises:
-        RuntimeError: the trace is damaged, or breaks a rule.
+        RuntimeError: the recording is damaged or violates an invariant.
     """
     relax_collector()
-    before, now, began = memory_most(), time.process_time, time.process_time()
+    before, now, start = peak_rss(), time.process_time, time.process_time()
     trace = TraceFile(path)
     playback = Playback(trace, ReadSurvey(trace))
     playback.step()
-    first, began = now() - began, now()
+    first, start = now() - start, now()
     while playback.source.look():
         pass
-    count, began = now() - began, now()
-    while playback.work(AT_ONCE):
+    count, start = now() - start, now()
+    while playback.work(INDEX_BATCH):
         pass
-    survey = now() - began
+    survey = now() - start
     if playback.damage or playback.survey.violation is not None:
-        raise RuntimeError(f"a trace to replay: {playback.damage or 'a rule was broken'}")
-    memory = memory_most() - before
-    seeks, steps = _go_about(playback)
-    waits = (first, count, *_typical_and_longest(seeks), *_typical_and_longest(steps))
+        raise RuntimeError(
+            f"cannot replay the trace: {playback.damage or 'an invariant was violated'}"
+        )
+    memory = peak_rss() - before
+    seeks, steps = _time_seeks(playback)
+    waits = (first, count, *_median_and_max(seeks), *_median_and_max(steps))
     return {
         EVENT: survey / playback.source.lines * 1e6,
         MEMORY: memory / MIB,
-        **{name: seconds * 1e3 for name, seconds in zip(MOMENTS, waits, strict=True)},
+        **{name: seconds * 1e3 for name, seconds in zip(OPERATIONS, waits, strict=True)},
     }
 
 
-def _go_about(playback: Playback) -> tuple[list[float], list[float]]:
+def _time_seeks(playback: Playback) -> tuple[list[float], list[float]]:
     """Return the CPU seconds of each seek, and of each step back."""
-    chance, now = random.Random(1), time.process_time
+    rng, now = random.Random(1), time.process_time
     seeks: list[float] = []
     steps: list[float] = []
     while len(seeks) < SEEKS:
-        playback.go_to_event(chance.randrange(playback.count))
-        began = now()
+        playback.go_to_event(rng.randrange(playback.count))
+        start = now()
         playback.settle()
-        seeks.append(now() - began)
+        seeks.append(now() - start)
         for _ in range(STEPS_BACK):
-            began = now()
+            start = now()
             playback.back()
-            steps.append(now() - began)
+            steps.append(now() - start)
     return seeks, steps
 
 
-def _typical_and_longest(seconds: Sequence[float]) -> tuple[float, float]:
+def _median_and_max(seconds: Sequence[float]) -> tuple[float, float]:
     return statistics.median(seconds), max(seconds)

@@ -1,4 +1,4 @@
-"""How results are shown: tables for a person, one JSON object for a program."""
+"""Formats results as tables or as JSON."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from rich.table import Table as Grid
 from benchmarks.harness import Figure, Row, Spread, Table
 
 Results = Mapping[str, Sequence[Table]]
-"""Benchmark -> its tables."""
+"""The tables of each benchmark."""
 
 WIDTH = 200
-"""Columns of what is not printed to a terminal."""
+"""The output width in columns when not printing to a terminal."""
 
 
 def as_data(
     machine: Mapping[str, Any], scale: str, results: Results, aims: Iterable[Mapping[str, Any]] = ()
 ) -> dict[str, Any]:
-    """Return everything as what JSON can hold; docs/bench.md says its shape."""
+    """Return the results as JSON data, in the format that docs/bench.md describes."""
     data = {
         "machine": dict(machine),
         "scale": scale,
@@ -38,8 +38,8 @@ def as_data(
             for name, tables in results.items()
         },
     }
-    told = list(aims)
-    return {**data, "aims": told} if told else data
+    verdicts = list(aims)
+    return {**data, "aims": verdicts} if verdicts else data
 
 
 def _row_data(row: Row) -> dict[str, Any]:
@@ -59,22 +59,35 @@ def _row_data(row: Row) -> dict[str, Any]:
 
 def show(machine: Mapping[str, Any], results: Results, console: Console) -> None:
     """Print the tables."""
-    said = ", ".join(f"{name} {value}" for name, value in machine.items())
-    console.print(said, highlight=False)
+    text = ", ".join(f"{name} {value}" for name, value in machine.items())
+    console.print(text, highlight=False)
     for name, tables in results.items():
         for table in tables:
-            console.print(f"\n{name}: {table.title}", style="bold", highlight=False)
-            if table.rows:
-                console.print(_grid(table))
-            for note in table.notes:
-                console.print(f"  {note}", highlight=False, markup=False)
+            show_table(name, table, console)
+
+
+def show_table(name: str, table: Table, console: Console) -> None:
+    """Print one table of the benchmark `name`, with its notes."""
+    console.print(f"\n{name}: {table.title}", style="bold", highlight=False)
+    if table.rows:
+        console.print(_grid(table))
+    for note in table.notes:
+        console.print(f"  {note}", highlight=False, markup=False)
+
+
+def markdown(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Return a Markdown table with aligned columns, after a blank line."""
+    lines = [headings, *rows]
+    widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
+    lines.insert(1, ["-" * width for width in widths])
+    return "\n" + "".join(f"| {' | '.join(map(str.ljust, line, widths))} |\n" for line in lines)
 
 
 def _grid(table: Table) -> Grid:
-    """Return the table: figures with their range, beside how they stand to the references.
+    """Lay out a table with medians, ranges and ratios.
 
-    The first stands beside all of them, in columns of their own; each of the others beside the
-    first reference that there is, in its cell.
+    The main figure gets a ratio column for each reference. Every other figure shows only its ratio
+    to the first reference, in the same cell.
     """
     figures = list(dict.fromkeys(name for row in table.rows for name in row.figures))
     richest_first = sorted(table.rows, key=lambda row: -len(_first(row).ratios))
@@ -102,32 +115,32 @@ def _first(row: Row) -> Figure:
     return next(iter(row.figures.values()))
 
 
-def _cell(figure: Figure | None, beside: Sequence[str] = ()) -> str:
+def _cell(figure: Figure | None, references: Sequence[str] = ()) -> str:
     if figure is None:
         return ""
-    ratios = [figure.ratio(other).median for other in beside if other in figure.ratios]
-    return " ".join([shown(figure.spread), *(f"{number(ratio)}x" for ratio in ratios)])
+    ratios = [figure.ratio(other).median for other in references if other in figure.ratios]
+    return " ".join([format_spread(figure.spread), *(f"{number(ratio)}x" for ratio in ratios)])
 
 
 def _ratio_cell(figure: Figure, other: str) -> str:
-    return shown(figure.ratio(other)) if other in figure.ratios else ""
+    return format_spread(figure.ratio(other)) if other in figure.ratios else ""
 
 
-def shown(spread: Spread) -> str:
-    """Return median and range in as few digits as say something."""
+def format_spread(spread: Spread) -> str:
+    """Format a spread as "median (low-high)"."""
     if spread.low == spread.high:
         return number(spread.median)
     return f"{number(spread.median)} ({number(spread.low)}-{number(spread.high)})"
 
 
 def number(value: float) -> str:
-    """Return three significant digits, and whole numbers whole."""
+    """Format with three significant digits, but never round beyond a whole number."""
     if value == int(value) or abs(value) >= 100:
         return f"{value:,.0f}"
     return f"{value:.3g}"
 
 
 def console_for(out: TextIO) -> Console:
-    """Return where tables are printed: as wide as the terminal, or as `WIDTH` if it is none."""
+    """Return a Rich console as wide as the terminal, or `WIDTH` columns wide for a file."""
     console = Console(file=out)
     return console if console.is_terminal else Console(file=out, width=WIDTH)

@@ -1,23 +1,25 @@
-"""How much is measured: enough to see that it runs, enough to compare, or everything."""
+"""The size of a run: quick, usual or long."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Final
 
 
 @dataclass(frozen=True, slots=True)
 class Scale:
-    """The size of a run.
+    """The parameters that all benchmarks of a run share.
 
     Args:
         name: quick, usual or long.
-        rounds: how often everything that is compared takes its turn.
-        seconds: how long one sample of a rate or a latency takes, without its warm-up.
-        warm_up: seconds before that which do not count.
-        instances: where time and memory per command are looked at.
-        events: entries of the trace that is written, read and checked.
-        commands: what is thrown at a cluster at once, or has to be caught up with.
+        rounds: the number of samples for each row.
+        seconds: the duration of one sample of a rate or latency, without the warm-up.
+        warm_up: unmeasured seconds before each such sample.
+        instances: the history sizes at which time and memory are measured.
+        events: the length of the trace that is written, read and checked.
+        commands: the size of a burst, or of the backlog that a node recovers.
+        baseline: the directory of an earlier version to measure too, from `versions.staged`.
     """
 
     name: str
@@ -27,8 +29,23 @@ class Scale:
     instances: tuple[int, ...]
     events: int
     commands: int
+    baseline: Path | None = None
+
+    @property
+    def is_quick(self) -> bool:
+        """Whether this is only a smoke test."""
+        return self.name == "quick"
+
+    @property
+    def is_long(self) -> bool:
+        """Whether the sweeps are included."""
+        return self.name == "long"
+
+    def capped_rounds(self, limit: int) -> int:
+        """Return the rounds of a slow measurement: at most `limit`, except in a long run."""
+        return self.rounds if self.is_long else min(limit, self.rounds)
 
 
 QUICK: Final = Scale("quick", 1, 0.2, 0.05, (1_000,), 20_000, 1_000)
-USUAL: Final = Scale("usual", 3, 1.0, 0.3, (1_000, 10_000, 100_000), 100_000, 10_000)
+USUAL: Final = Scale("usual", 3, 1.0, 0.2, (1_000, 10_000, 100_000), 100_000, 10_000)
 LONG: Final = Scale("long", 5, 2.0, 0.5, (1_000, 10_000, 100_000, 1_000_000), 1_000_000, 100_000)

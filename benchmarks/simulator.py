@@ -1,7 +1,7 @@
-"""Deliveries and timers a second in the simulator, beside a bare loop over the same messages.
+"""Simulator speed in deliveries and timers per second, compared with a bare event loop.
 
-The bare loop is what any discrete simulation in Python has to do: a heap of tuples, drawn in order
-of time, with the messages of a command in the shape that ours have.
+The bare loop does the minimum for a discrete-event simulation: it pops tuples from a heap in time
+order, with the same message pattern as ours.
 """
 
 from __future__ import annotations
@@ -9,12 +9,14 @@ from __future__ import annotations
 import heapq
 import random
 import time
+from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
-from benchmarks.apart import apart
-from benchmarks.harness import Table, Tell, Way, rows_of, take_turns
-from benchmarks.scale import QUICK, Scale
+from benchmarks import versions
+from benchmarks.harness import Progress, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
+from benchmarks.scale import Scale
 from paxos_engine import relax_collector
 from paxos_engine.roles.assembly import Shape
 from paxos_engine.simulation.plan import LATENCY, Ask, Plan
@@ -22,47 +24,55 @@ from paxos_engine.simulation.trial import Referee
 from paxos_engine.simulation.world import World
 
 COMMANDS: Final = 2_000
+EXPLORE_RUNS: Final = 200
 ACCEPTORS: Final = 5
 LEADERS: Final = 2
-GAP: Final = 0.002
-"""Seconds between two commands: some are under way at once."""
+INTERVAL: Final = 0.002
+"""Seconds between commands, short enough that several are in flight."""
 
-FIRST: Final = 3.0
+ELECTION_SECONDS: Final = 3.0
 """Seconds within which a leader is elected."""
 
 HEAP: Final = "bare heap loop"
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return the table."""
-    commands = COMMANDS // 10 if scale is QUICK else COMMANDS
-    ways: dict[str, Way] = {
-        HEAP: partial(apart, bare, 10 * commands),
-        "checks off": partial(apart, simulated, commands, checks=False),
-        "checks on": partial(apart, simulated, commands, checks=True),
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield the simulator's speed and, if there is a baseline, the time of `explore`."""
+    commands = COMMANDS // 10 if scale.is_quick else COMMANDS
+    samplers: dict[str, Sampler] = {
+        HEAP: partial(run_isolated, bare, 10 * commands),
+        "checks off": partial(run_isolated, simulated, commands, checks=False),
+        "checks on": partial(run_isolated, simulated, commands, checks=True),
     }
-    table = Table(f"simulator, {commands:,} commands, one core")
-    table.rows = rows_of(take_turns(ways, scale.rounds, tell), [HEAP])
-    return [table]
+    table = Table(f"{commands:,} commands, one core")
+    table.rows = make_rows(interleave(samplers, scale.rounds, progress), [HEAP])
+    yield table
+    if scale.baseline:
+        # The simulator's classes are private, so versions are compared through the command.
+        runs = 10 if scale.is_quick else EXPLORE_RUNS
+        samplers = versions.command_samplers(
+            scale, "explore", "--runs", str(runs), "--seed", "0", "--jobs", "1"
+        )
+        results = interleave(samplers, scale.rounds, progress)
+        yield Table(f"explore, {runs} runs", make_rows(results, [versions.BASELINE]))
 
 
 def simulated(commands: int, *, checks: bool) -> dict[str, float]:
-    """Run a calm world; count what is delivered and what wakes.
-
-    The process is set as `paxos-tui explore` sets its own.
-    """
+    """Time a fault-free simulation, with the garbage collector tuned as in `explore`."""
     relax_collector()
     referee = Referee()
-    asks = tuple(Ask(FIRST + n * GAP, "C1", f"set k{n % 9} {n}") for n in range(commands))
+    asks = tuple(
+        Ask(ELECTION_SECONDS + n * INTERVAL, "C1", f"set k{n % 9} {n}") for n in range(commands)
+    )
     plan = Plan(1, Shape(leaders=LEADERS, acceptors=ACCEPTORS), asks=asks)
     world = World(plan, (referee.observe,) if checks else ())
-    world.run(FIRST - GAP)
+    world.run(ELECTION_SECONDS - INTERVAL)
     first, entries = len(world.steps), world.count
-    began = time.process_time()
-    world.run(FIRST + commands * GAP + 1)
-    seconds = time.process_time() - began
+    start = time.process_time()
+    world.run(ELECTION_SECONDS + commands * INTERVAL + 1)
+    seconds = time.process_time() - start
     if referee.violation is not None:
-        raise RuntimeError(f"a rule was broken: {referee.violation.text}")
+        raise RuntimeError(f"an invariant was violated: {referee.violation.text}")
     turns = [step for step in world.steps[first:] if step.kind == "turn"]
     count = sum(max(1, len(step.what)) for step in turns)
     return {
@@ -73,23 +83,23 @@ def simulated(commands: int, *, checks: bool) -> dict[str, float]:
 
 
 def bare(commands: int) -> dict[str, float]:
-    """Let tuples of the same shape as our messages travel through a heap."""
+    """Time the bare event loop."""
     rng = random.Random(1)
     heap: list[tuple[float, int, str, str, str, int]] = []
-    ticket = 0
+    sequence = 0
     votes: dict[int, int] = {}
     acceptors = [f"A{n}" for n in range(1, ACCEPTORS + 1)]
     leaders = [f"L{n}" for n in range(1, LEADERS + 1)]
 
     def send(now: float, sender: str, to: str, kind: str, instance: int) -> None:
-        nonlocal ticket
-        ticket += 1
+        nonlocal sequence
+        sequence += 1
         at = now + rng.uniform(*LATENCY)
-        heapq.heappush(heap, (at, ticket, sender, to, kind, instance))
+        heapq.heappush(heap, (at, sequence, sender, to, kind, instance))
 
-    began = time.process_time()
+    start = time.process_time()
     for instance in range(commands):
-        send(instance * GAP, "C1", "L2", "request", instance)
+        send(instance * INTERVAL, "C1", "L2", "request", instance)
     count = 0
     while heap:
         now, _, _, to, kind, instance = heapq.heappop(heap)
@@ -105,5 +115,5 @@ def bare(commands: int) -> dict[str, float]:
                 votes[instance] = votes.get(instance, 0) + 1
                 if votes[instance] == ACCEPTORS // 2 + 1:
                     send(now, to, "C1", "reply", instance)
-    seconds = time.process_time() - began
+    seconds = time.process_time() - start
     return {"deliveries and timers/s": count / seconds, "us a command": seconds / commands * 1e6}

@@ -1,24 +1,25 @@
-"""All benchmarks by name, and the running of those that are asked for."""
+"""The registry of benchmarks."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
 from benchmarks import (
+    bit_rot,
     burst,
     checks,
     console,
+    cpu_profile,
     floor,
     growth,
-    hotspots,
     latency,
     loss,
     past,
+    recordings,
     recovery,
     replay,
-    rot,
     simulator,
     storage,
     takeover,
@@ -26,65 +27,48 @@ from benchmarks import (
     throughput,
     trace,
 )
-from benchmarks.harness import Table, Tell
+from benchmarks.harness import Progress, Table
 from benchmarks.scale import Scale
 from paxos_engine import OutcomeUnknown
 
 
 @dataclass(frozen=True, slots=True)
 class Benchmark:
-    """One benchmark.
+    """A benchmark's line in `--list`, and the function that runs it."""
 
-    Args:
-        about: what it measures, beside what.
-        measure: runs it.
-    """
-
-    about: str
-    measure: Callable[[Scale, Tell], list[Table]]
+    description: str
+    measure: Callable[[Scale, Progress], Iterable[Table]]
 
 
 FAILED: Final = "could not be measured"
-"""The title of what stands for a benchmark that failed."""
+"""The title of the table that reports a benchmark's failure."""
 
 BENCHMARKS: Final[dict[str, Benchmark]] = {
-    "floor": Benchmark("the bare shape of a command, with no protocol", floor.measure),
-    "latency": Benchmark("1 outstanding, beside the floor and PySyncObj", latency.measure),
-    "throughput": Benchmark("64 to 4,096 outstanding, beside the same", throughput.measure),
-    "burst": Benchmark("100,000 commands at once, beside a closed loop", burst.measure),
-    "threads": Benchmark("where the time of a command goes, and settings", threads.measure),
-    "profile": Benchmark("CPU, memory and imports, by part of the program", hotspots.measure),
+    "floor": Benchmark("a command's message pattern, with no protocol", floor.measure),
+    "latency": Benchmark("a single command, against PySyncObj and etcd", latency.measure),
+    "throughput": Benchmark("many commands outstanding, against PySyncObj", throughput.measure),
+    "burst": Benchmark("100,000 commands at once, against a closed loop", burst.measure),
+    "threads": Benchmark("CPU time by thread, and process settings", threads.measure),
+    "profile": Benchmark("CPU, memory and imports, by part of the program", cpu_profile.measure),
     "takeover": Benchmark("from the primary's failure to the next answer", takeover.measure),
     "loss": Benchmark("answers over a bad network, on a virtual clock", loss.measure),
     "recovery": Benchmark("restart, catch-up and snapshot", recovery.measure),
-    "simulator": Benchmark("beside a bare heap loop, checks off and on", simulator.measure),
+    "simulator": Benchmark("against a bare heap loop, checks off and on", simulator.measure),
+    "recordings": Benchmark("check, explain and --ladder on 20,000 commands", recordings.measure),
     "checks": Benchmark("each safety check, per event", checks.measure),
     "trace": Benchmark("writing, reading and checking a trace", trace.measure),
-    "past": Benchmark("what it costs to remember a run, and the way back in it", past.measure),
-    "replay": Benchmark("opening, surveying and seeking a trace", replay.measure),
+    "past": Benchmark("the cost of recording a run, and of seeking back", past.measure),
+    "replay": Benchmark("opening, indexing and seeking a trace", replay.measure),
     "growth": Benchmark("time and memory per command as the history grows", growth.measure),
-    "storage": Benchmark("the log beside bare writes, SQLite and LMDB", storage.measure),
-    "rot": Benchmark("what the log notices of flipped bits", rot.measure),
-    "console": Benchmark("first paint, key to paint, CPU, beside a bare app", console.measure),
+    "storage": Benchmark("the log against bare writes, SQLite and LMDB", storage.measure),
+    "rot": Benchmark("detection of flipped bits in the log", bit_rot.measure),
+    "console": Benchmark("first paint, key to paint, CPU, against a bare app", console.measure),
 }
 
 
-def run(names: Sequence[str], scale: Scale, tell: Tell) -> dict[str, list[Table]]:
-    """Run benchmarks; one that fails takes nothing from the others.
-
-    Args:
-        names: which, in this order.
-        scale: how much.
-        tell: told what is measured next.
-    """
-    results = {}
-    for name in names:
-
-        def told(what: str, name: str = name) -> None:
-            tell(f"{name}: {what}")
-
-        try:
-            results[name] = BENCHMARKS[name].measure(scale, told)
-        except (RuntimeError, OSError, OutcomeUnknown) as error:
-            results[name] = [Table(FAILED, notes=[f"{type(error).__name__}: {error}"])]
-    return results
+def run(name: str, scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield a benchmark's tables. A failure becomes a last table, so that the run continues."""
+    try:
+        yield from BENCHMARKS[name].measure(scale, progress)
+    except (RuntimeError, OSError, OutcomeUnknown) as error:
+        yield Table(FAILED, notes=[f"{type(error).__name__}: {error}"])

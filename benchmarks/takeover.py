@@ -1,7 +1,7 @@
-"""How long a client waits when the primary fails: until the next command is answered.
+"""Failover time: from the primary's failure until the next command is answered.
 
-The interval of the heartbeats is the measure, since detection cannot be faster than silence is
-noticed; a cluster is configured for it. The failure comes at any moment between two of them.
+The unit is the heartbeat interval, which limits how fast a failure can be detected. The primary
+fails at a random time between two heartbeats.
 """
 
 from __future__ import annotations
@@ -13,71 +13,71 @@ from functools import partial
 from typing import Final
 
 from benchmarks import ours
-from benchmarks.apart import apart
-from benchmarks.harness import Table, Tell, Way, rows_of, take_turns
-from benchmarks.scale import QUICK, Scale
+from benchmarks.harness import Progress, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
+from benchmarks.scale import Scale
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.roles.events import HeartbeatHeard
 
-SETTLE: Final = 60.0
+TIMEOUT: Final = 60.0
 
 FAILURES: Final = 5
-"""Primaries that fail in turn within one sample."""
+"""Failovers per sample."""
 
-RUNNING: Final = 16
-"""Commands that are outstanding when the primary fails, where there is any load."""
+OUTSTANDING: Final = 16
+"""Commands in flight when the primary fails, in the loaded case."""
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return the table."""
-    failures = 1 if scale is QUICK else FAILURES
-    ways: dict[str, Way] = {
-        "idle": partial(apart, takeovers, failures),
-        f"{RUNNING} outstanding": partial(apart, takeovers, failures, RUNNING),
+def measure(scale: Scale, progress: Progress) -> list[Table]:
+    """Return the failover times, idle and under load."""
+    failures = 1 if scale.is_quick else FAILURES
+    samplers: dict[str, Sampler] = {
+        "idle": partial(run_isolated, takeovers, failures),
+        f"{OUTSTANDING} outstanding": partial(run_isolated, takeovers, failures, OUTSTANDING),
     }
     table = Table("from the primary's failure to the next answered command")
-    table.rows = rows_of(take_turns(ways, scale.rounds, tell))
+    table.rows = make_rows(interleave(samplers, scale.rounds, progress))
     timing = ClusterConfig()
     table.notes = [
-        f"{failures} failures a sample, of which the median counts; a heartbeat every"
+        f"each sample is the median of {failures} failures; a heartbeat every"
         f" {timing.heartbeat_every} s, suspected after {timing.election_timeout} s of silence,"
-        " or more where they are heard less steadily"
+        " or longer if heartbeats are irregular"
     ]
     return [table]
 
 
 def takeovers(failures: int, outstanding: int = 0) -> dict[str, float]:
     """Let primaries fail in turn; return the median time until a command is answered again."""
-    with ours.running(ours.Setting()) as cluster:
-        took = [_takeover(cluster, outstanding) for _ in range(failures)]
-        middle = statistics.median(took)
-        intervals = middle / cluster.config.heartbeat_every
-        return ours.checked(cluster, {"heartbeat intervals": intervals, "ms": middle * 1e3})
+    with ours.running(ours.Setup()) as cluster:
+        elapsed = [_takeover(cluster, outstanding) for _ in range(failures)]
+        median = statistics.median(elapsed)
+        intervals = median / cluster.config.heartbeat_every
+        return ours.checked(cluster, {"heartbeat intervals": intervals, "ms": median * 1e3})
 
 
 def _takeover(cluster: Cluster, outstanding: int) -> float:
     primary = only_primary(cluster)
     time.sleep(random.random() * cluster.config.heartbeat_every)
-    under_way = [cluster.submit("before") for _ in range(outstanding)]
-    began = time.perf_counter()
+    in_flight = [cluster.submit("before") for _ in range(outstanding)]
+    start = time.perf_counter()
     cluster.fail(primary)
-    cluster.submit("after").result(SETTLE)
-    took = time.perf_counter() - began
-    for future in under_way:
-        future.result(SETTLE)
+    cluster.submit("after").result(TIMEOUT)
+    elapsed = time.perf_counter() - start
+    for future in in_flight:
+        future.result(TIMEOUT)
     cluster.recover(primary)
-    return took
+    return elapsed
 
 
 def only_primary(cluster: Cluster) -> str:
-    """Return whose heartbeats are heard, once they are those of one leader only."""
-    end = time.monotonic() + SETTLE
+    """Wait until only one leader sends heartbeats, and return its name."""
+    end = time.monotonic() + TIMEOUT
     while time.monotonic() < end:
         reader = cluster.trace.reader()
         time.sleep(3 * cluster.config.heartbeat_every)
         events = [entry.event for entry in reader.drain()]
         reader.close()
-        heard = {event.from_ for event in events if isinstance(event, HeartbeatHeard)}
-        if len(heard) == 1:
-            return heard.pop()
-    raise RuntimeError(f"no single primary within {SETTLE:.0f} seconds")
+        senders = {event.from_ for event in events if isinstance(event, HeartbeatHeard)}
+        if len(senders) == 1:
+            return senders.pop()
+    raise RuntimeError(f"no single primary within {TIMEOUT:.0f} seconds")

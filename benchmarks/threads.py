@@ -1,9 +1,7 @@
-"""Where the time of a command goes, thread by thread; and what the process may be set to.
+"""CPU time per command by thread, and the effect of process settings.
 
-All nodes share one interpreter, so that what a command costs is the sum over the threads, and the
-waking of each in turn. Settings of the process (the core it is bound to, how long a thread keeps
-the interpreter, how often garbage is looked for, how much a socket holds) are tried here before an
-entry point may use one.
+All nodes share the GIL, so a command costs the sum over all threads plus their wake-ups. Measure a
+setting (CPU affinity, switch interval, GC threshold, socket buffers) here before adopting it.
 """
 
 from __future__ import annotations
@@ -11,83 +9,91 @@ from __future__ import annotations
 import os
 import sys
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from benchmarks import ours
-from benchmarks.apart import apart
-from benchmarks.harness import Sample, Table, Tell, Way, rows_of, take_turns
+from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
-from benchmarks.throughput import BATCH, at
+from benchmarks.systems import BATCH
 from paxos_engine import TraceLevel
 from paxos_engine.wire import pump
 
 OUTSTANDING: Final = (1, 64, 1_024)
 WARM_UP: Final = 300
-"""Commands after which everything that is made once has been made."""
+"""Commands that run first, so that one-time initialisation is not measured."""
 
-FEWER: Final = 4
-"""By how much fewer commands are asked where each waits for the one before."""
+SERIAL_DIVISOR: Final = 4
+"""The command count is divided by this when only one command is outstanding."""
 
-STOCK_BUFFER: Final = 106_496
-"""Bytes to ask for that come to the receive buffer which Linux grants by itself."""
+DEFAULT_BUFFER: Final = 106_496
+"""The SO_RCVBUF value that gives Linux's default receive buffer."""
 
 
-def ask_for_stock_buffers() -> None:
-    """Have sockets hold what they hold where nothing is asked for."""
-    pump.RECEIVE_BUFFER = STOCK_BUFFER  # type: ignore[misc]
+def use_default_buffers() -> None:
+    """Give new sockets the kernel's default receive buffer."""
+    pump.RECEIVE_BUFFER = DEFAULT_BUFFER  # type: ignore[misc]
 
 
 SETTINGS: Final[Mapping[str, Callable[[], None]]] = {
-    "as it is": lambda: None,
+    "unchanged": lambda: None,
     "one core": lambda: os.sched_setaffinity(0, {max(os.sched_getaffinity(0))}),
     "switch interval 1 ms": lambda: sys.setswitchinterval(0.001),
     "switch interval 0.2 ms": lambda: sys.setswitchinterval(0.0002),
-    "the kernel's own buffers": ask_for_stock_buffers,
+    "default socket buffers": use_default_buffers,
 }
-"""What a process may be set to; Python's own switch interval is 5 ms."""
+"""The process settings to compare. Python's default switch interval is 5 ms."""
 
 ALL: Final = "all threads"
-WALL: Final = "the wall"
+WALL: Final = "wall time"
 
 EACH: Final = {"threads": "each"}
-COUNTERS: Final = {**EACH, **at(TraceLevel.COUNTERS)}
+COUNTERS: Final = {**EACH, "trace_level": TraceLevel.COUNTERS}
 
 PLAIN: Final = "counters only"
 BATCHING: Final = "batching, counters only"
-SHAPES: Final = {
-    PLAIN: ours.Setting(options=COUNTERS),
-    BATCHING: ours.Setting(options={"batch": BATCH, **COUNTERS}),
-    "everything": ours.Setting(options=EACH),
+SETUPS: Final = {
+    PLAIN: ours.Setup(options=COUNTERS),
+    BATCHING: ours.Setup(options={"batch": BATCH, **COUNTERS}),
+    "everything": ours.Setup(options=EACH),
 }
 """Every node has a thread of its own here, so that each can be seen by itself."""
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return the table of threads, and the one of settings."""
-    return [_threads(scale, tell), _settings(scale, tell)]
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield the tables of threads and of settings."""
+    yield _threads(scale, progress)
+    yield _settings(scale, progress)
 
 
-def _threads(scale: Scale, tell: Tell) -> Table:
-    table = Table("CPU us a command, by thread, beside all of them")
+def _threads(scale: Scale, progress: Progress) -> Table:
+    table = Table("CPU us a command, by thread")
     for outstanding in OUTSTANDING:
-        for name, setting in SHAPES.items():
-            tell(f"{outstanding:,} outstanding, {name}")
-            commands = max(outstanding, scale.commands // (FEWER if outstanding == 1 else 1))
-            looks = [apart(spend, commands, outstanding, setting) for _ in range(scale.rounds)]
-            rows = {thread: [{"CPU us": look[thread]} for look in looks] for thread in looks[0]}
-            table.rows += rows_of(rows, [ALL], f"{outstanding:,} out, {name}")
-    table.notes.append(f"{WALL}: how long it was from one answer to the next")
-    table.notes.append("what that has beyond all threads together is waiting to be woken")
+        for name, setup in SETUPS.items():
+            progress(f"{outstanding:,} outstanding, {name}")
+            commands = max(
+                outstanding, scale.commands // (SERIAL_DIVISOR if outstanding == 1 else 1)
+            )
+            samples = [
+                run_isolated(cpu_per_command, commands, outstanding, setup)
+                for _ in range(scale.rounds)
+            ]
+            rows = {
+                thread: [{"CPU us": sample[thread]} for sample in samples] for thread in samples[0]
+            }
+            table.rows += make_rows(rows, [ALL], f"{outstanding:,} out, {name}")
+    table.notes.append(f"{WALL}: the interval between replies")
+    table.notes.append("wall time above the sum of all threads is wake-up latency")
     return table
 
 
-def spend(commands: int, outstanding: int, setting: ours.Setting) -> dict[str, float]:
-    """Return the CPU time of a command in microseconds, by who spends it."""
-    with ours.running(setting) as cluster:
+def cpu_per_command(commands: int, outstanding: int, setup: ours.Setup) -> dict[str, float]:
+    """Return the CPU microseconds per command of each thread."""
+    with ours.running(setup) as cluster:
         ours.submit_all(cluster, WARM_UP, outstanding)
         before = cpu_of_threads()
         seconds = ours.submit_all(cluster, commands, outstanding)
@@ -109,36 +115,36 @@ def cpu_of_threads() -> dict[str, int]:
     return spent
 
 
-def _settings(scale: Scale, tell: Tell) -> Table:
-    table = Table("the process set otherwise, counters only")
-    for outstanding, shape in ((1, PLAIN), (64, PLAIN), (1_024, PLAIN), (1_024, BATCHING)):
+def _settings(scale: Scale, progress: Progress) -> Table:
+    table = Table("process settings, counters only")
+    for outstanding, variant in ((1, PLAIN), (64, PLAIN), (1_024, PLAIN), (1_024, BATCHING)):
         common = (outstanding, scale.seconds, scale.warm_up)
-        setting = SHAPES[shape]
-        ways: dict[str, Way] = {
-            name: partial(apart, load_with, name, *common, setting) for name in SETTINGS
+        setup = SETUPS[variant]
+        samplers: dict[str, Sampler] = {
+            name: partial(run_isolated, load_with, name, *common, setup) for name in SETTINGS
         }
-        ways["Python's own collector"] = partial(
-            apart, ours.load, *common, replace(setting, relaxed=False)
+        samplers["default GC threshold"] = partial(
+            run_isolated, ours.load, *common, replace(setup, relax_gc=False)
         )
-        one = {**setting.options, "threads": "one"}
-        ways["one thread for all nodes"] = partial(
-            apart, ours.load, *common, replace(setting, options=one)
+        one = {**setup.options, "threads": "one"}
+        samplers["one thread for all nodes"] = partial(
+            run_isolated, ours.load, *common, replace(setup, options=one)
         )
-        case = f"{outstanding:,} out, {shape}"
+        case = f"{outstanding:,} out, {variant}"
 
-        def told(what: str, case: str = case) -> None:
-            tell(f"{case}, {what}")
+        def case_progress(step: str, case: str = case) -> None:
+            progress(f"{case}, {step}")
 
-        taken = take_turns(ways, scale.rounds, told)
-        table.rows += rows_of(taken, [next(iter(SETTINGS))], case)
-    table.notes.append("the last row: the cluster set otherwise, with --threads one")
+        results = interleave(samplers, scale.rounds, case_progress)
+        table.rows += make_rows(results, [next(iter(SETTINGS))], case)
+    table.notes.append("the last row: the cluster option --threads one")
     table.notes.append("one core: fine for a process alone; two of them would share that core")
     return table
 
 
 def load_with(
-    name: str, outstanding: int, seconds: float, warm_up: float, setting: ours.Setting
+    name: str, outstanding: int, seconds: float, warm_up: float, setup: ours.Setup
 ) -> Sample:
-    """Return rate and latencies in a process that is set so."""
+    """Apply the process setting `name`, then return throughput and latencies."""
     SETTINGS[name]()
-    return ours.load(outstanding, seconds, warm_up, setting)
+    return ours.load(outstanding, seconds, warm_up, setup)

@@ -1,9 +1,8 @@
-"""What a trace costs: bytes and seconds to write, seconds and memory to read and to check.
+"""CPU time, file size and memory to write, read and check a trace.
 
-A real cluster is recorded once, until it has said enough; its trace is written plain, as gzip and
-as zstd, then read back in a process of its own, so that the memory is what reading takes. Times are
-CPU seconds: the ratio to parsing the same lines with the json module alone moves least with the
-machine. A trace of a tenth of the length shows whether memory grows.
+A real cluster is recorded once. The trace is rewritten plain, as gzip and as zstd, and each file is
+read in a new process to isolate its memory use. The reference parses the same lines with the json
+module. Checking a tenth of the trace shows whether memory grows with its length.
 """
 
 from __future__ import annotations
@@ -12,16 +11,16 @@ import itertools
 import json
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from benchmarks import ours
-from benchmarks.apart import apart
 from benchmarks.driver import closed_loop
-from benchmarks.harness import Sample, Table, Tell, Way, rows_of, take_turns
-from benchmarks.machine import memory_most
+from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows
+from benchmarks.isolation import run_isolated
+from benchmarks.machine import peak_rss
 from benchmarks.scale import Scale
 from paxos_engine import Cluster, read_trace, relax_collector
 from paxos_engine.checks.safety import SafetyChecker
@@ -30,77 +29,76 @@ from paxos_engine.trace.recorder import TraceWriter
 OUTSTANDING: Final = 64
 VALUE: Final = 16
 BLOCK: Final = 2_000
-ENDINGS: Final = (".jsonl", ".gz", ".zst")
+SUFFIXES: Final = (".jsonl", ".gz", ".zst")
 MIB: Final = 2**20
 PARSE: Final = "parse .jsonl with json alone"
 
 
-def measure(scale: Scale, tell: Tell) -> list[Table]:
-    """Return a table about writing and one about reading."""
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield the tables of writing and of reading."""
     with tempfile.TemporaryDirectory(dir=Path.cwd()) as name:
-        folder = Path(name)
-        tell(f"recording {scale.events:,} events")
-        apart(record, folder / "source.jsonl", scale.events)
-        apart(rewrite, folder / "source.jsonl", folder / "tenth.jsonl", scale.events // 10)
-        written = take_turns(_writing(folder, scale.events), scale.rounds, tell)
-        read = take_turns(_reading(folder), scale.rounds, tell)
-    return [
-        Table(f"{scale.events:,} events written", rows_of(written, ["write .jsonl"])),
-        Table(f"{scale.events:,} events read", rows_of(read, [PARSE])),
-    ]
+        directory = Path(name)
+        progress(f"recording {scale.events:,} events")
+        run_isolated(record, directory / "source.jsonl", scale.events)
+        run_isolated(
+            rewrite, directory / "source.jsonl", directory / "tenth.jsonl", scale.events // 10
+        )
+        written = interleave(_writing(directory, scale.events), scale.rounds, progress)
+        yield Table(f"{scale.events:,} events written", make_rows(written, ["write .jsonl"]))
+        read = interleave(_reading(directory), scale.rounds, progress)
+    yield Table(f"{scale.events:,} events read", make_rows(read, [PARSE]))
 
 
-def _writing(folder: Path, events: int) -> dict[str, Way]:
-    source = folder / "source.jsonl"
+def _writing(directory: Path, events: int) -> dict[str, Sampler]:
+    source = directory / "source.jsonl"
     return {
-        f"write {ending}": partial(apart, rewrite, source, folder / f"trace{ending}", events)
-        for ending in ENDINGS
+        f"write {suffix}": partial(
+            run_isolated, rewrite, source, directory / f"trace{suffix}", events
+        )
+        for suffix in SUFFIXES
     }
 
 
-def _reading(folder: Path) -> dict[str, Way]:
-    plain = folder / "trace.jsonl"
-    ways: dict[str, Way] = {PARSE: partial(apart, reading, parse, plain)}
-    for ending in ENDINGS:
-        ways[f"read {ending}"] = partial(apart, reading, read, folder / f"trace{ending}")
-    ways["check a tenth"] = partial(apart, reading, check, folder / "tenth.jsonl")
-    ways["check"] = partial(apart, reading, check, plain)
-    return ways
+def _reading(directory: Path) -> dict[str, Sampler]:
+    plain = directory / "trace.jsonl"
+    samplers: dict[str, Sampler] = {PARSE: partial(run_isolated, time_reader, parse, plain)}
+    for suffix in SUFFIXES:
+        samplers[f"read {suffix}"] = partial(
+            run_isolated, time_reader, read, directory / f"trace{suffix}"
+        )
+    samplers["check a tenth"] = partial(run_isolated, time_reader, check, directory / "tenth.jsonl")
+    samplers["check"] = partial(run_isolated, time_reader, check, plain)
+    return samplers
 
 
-class Enough:
-    """Asks commands until the trace of a cluster has so many entries, or can have no more.
-
-    Args:
-        cluster: which is asked.
-        events: entries of its trace, the header among them.
-    """
+class EventLimit:
+    """A collector that runs until `events` entries are checked, or the checker stops."""
 
     def __init__(self, cluster: Cluster, events: int) -> None:
         self._cluster = cluster
         self._events = events
 
-    def more(self) -> bool:
-        """Say whether another command shall be asked."""
+    def wants_more(self) -> bool:
+        """Return whether to submit another command."""
         cluster = self._cluster
         stopped = cluster.violation is not None or bool(cluster.checked)
         return not stopped and cluster.checked_events < self._events
 
-    def answered(self, seconds: float) -> None:
-        """Take an answer: it is no part of what is measured."""
+    def on_reply(self, seconds: float) -> None:
+        """Ignore the latency."""
 
 
 def record(path: Path, events: int) -> None:
-    """Record a cluster under load: exactly so many entries, the header among them, not compressed.
+    """Write an uncompressed recording of exactly `events` entries, including the header.
 
     Raises:
-        RuntimeError: it was not safe, or the file has fewer.
+        RuntimeError: an invariant was violated, or too few entries were recorded.
     """
-    with ours.running(ours.Setting(options={"record": path})) as cluster:
-        # How many entries a command makes depends on how many messages are joined: they are counted
-        # where the checker has seen them, and what was said beyond is cut off.
+    with ours.running(ours.Setup(options={"record": path})) as cluster:
+        # The number of entries per command depends on coalescing, so count them at the checker
+        # and truncate the excess afterwards.
         closed_loop(
-            ours.asking(cluster, ours.value_of(VALUE)), OUTSTANDING, Enough(cluster, events)
+            ours.submitter(cluster, ours.value_of(VALUE)), OUTSTANDING, EventLimit(cluster, events)
         )
         ours.checked(cluster, {})
     with path.open("r+b") as file:
@@ -111,29 +109,29 @@ def record(path: Path, events: int) -> None:
 
 
 def rewrite(source: Path, to: Path, events: int) -> Sample:
-    """Write the first entries of a trace once more; the time to read them does not count."""
+    """Copy the first `events` entries of a trace, and time only the writing."""
     writer, seconds, count = TraceWriter(to), 0.0, 0
     entries = itertools.islice(read_trace(source), events)
     while block := list(itertools.islice(entries, BLOCK)):
-        began = time.process_time()
+        start = time.process_time()
         writer.write(block)
-        seconds += time.process_time() - began
+        seconds += time.process_time() - start
         count += len(block)
     writer.close()
     return {"CPU us an event": seconds / count * 1e6, "bytes an event": to.stat().st_size / count}
 
 
-def reading(way: Callable[[Path], int], path: Path) -> Sample:
-    """Return what one way to read costs, where the collector is set as `paxos-tui` sets it."""
+def time_reader(reader: Callable[[Path], int], path: Path) -> Sample:
+    """Return the CPU time and memory of `reader`, with the GC tuned as in `paxos-tui`."""
     relax_collector()
-    before, began = memory_most(), time.process_time()
-    count = way(path)
-    seconds = time.process_time() - began
-    return {"CPU us an event": seconds / count * 1e6, "MiB": (memory_most() - before) / MIB}
+    before, start = peak_rss(), time.process_time()
+    count = reader(path)
+    seconds = time.process_time() - start
+    return {"CPU us an event": seconds / count * 1e6, "MiB": (peak_rss() - before) / MIB}
 
 
 def parse(path: Path) -> int:
-    """Do what no reader can do without: split and parse the lines of a plain file."""
+    """Parse each line with the json module, and return the number of events."""
     with path.open("rb") as file:
         return sum("event" in json.loads(line) for line in file)
 
@@ -151,5 +149,5 @@ def check(path: Path) -> int:
         checker.observe(entry)
         count += 1
     if checker.violation is not None:
-        raise RuntimeError(f"a rule was broken: {checker.violation.text}")
+        raise RuntimeError(f"an invariant was violated: {checker.violation.text}")
     return count

@@ -1,4 +1,4 @@
-"""Says of every wrong rule how many blind runs it takes to show itself, and how small it gets.
+"""Prints how many random runs expose each wrong rule, and the size of the shrunk failure.
 
 python -m benchmarks.wrong_rules [NAME ...]
 """
@@ -18,38 +18,38 @@ from paxos_engine.simulation.swarm import draw
 from paxos_engine.simulation.trial import Outcome, play
 
 BLIND = 2_000
-"""Runs within which a wrong rule has to show itself in one that can be made small."""
+"""Random search must find a shrinkable failure within this many runs."""
 
-PORTION = 500
-"""Runs after which the shortest failing ones so far are tried."""
+BATCH = 500
+"""After each batch of this many runs, the shortest failures so far are shrunk."""
 
 DELIVERIES = 15
-"""Messages that a run which breaks a rule delivers at the most, once it is made small."""
+"""The maximum number of deliveries in a shrunk counterexample."""
 
 THREE_CLAIMS = 17
-"""What it takes where a rule errs only if two values are reported: one more than the least."""
+"""The limit for rules that fail only when two values are reported: the minimum plus one."""
 
 AT_MOST = {"first-reply": THREE_CLAIMS, "most-common": THREE_CLAIMS, "apply-twice": 16}
 """The rules with a bound of their own."""
 
 SMALL_RUN = "violated invariant | deliveries | between servers | cluster"
-HEADS = {
+HEADERS = {
     "safety": f"| wrong rule | runs | {SMALL_RUN} |",
     "liveness": "| wrong rule | runs | what is left of the plan |",
 }
 
 
 def main() -> None:
-    """Print a table for what breaks safety, and one for what costs progress."""
+    """Print one table for safety violations and one for liveness failures."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="a wrong rule (default: all)")
     names = parser.parse_args().names
     unknown = [name for name in names if name not in WRONG_RULES]
     if unknown:
         parser.error(f"no wrong rule {unknown[0]!r}: choose among {', '.join(WRONG_RULES)}")
-    asked = [WRONG_RULES[name] for name in names or WRONG_RULES]
-    for breaks, head in HEADS.items():
-        rules = [rule for rule in asked if rule.breaks == breaks]
+    selected = [WRONG_RULES[name] for name in names or WRONG_RULES]
+    for breaks, head in HEADERS.items():
+        rules = [rule for rule in selected if rule.breaks == breaks]
         if rules:
             print(f"\n{head} seconds |\n{'|---' * (head.count('|') - 1)}|---|")
         for rule in rules:
@@ -59,12 +59,7 @@ def main() -> None:
 
 
 def line(rule: WrongRule, begin: int = 0) -> str:
-    """Return the row of one rule, as far as it is the same on each machine.
-
-    Args:
-        rule: that is searched for.
-        begin: the seed to begin with, where it is known that none before it fails.
-    """
+    """Return a rule's table row, without the timing. The search starts at seed `begin`."""
     outcome = next(failures(rule, begin))
     row = f"| `{rule.name}` | {outcome.seed + 1:,} |"
     if outcome.violation is None:
@@ -81,7 +76,7 @@ def line(rule: WrongRule, begin: int = 0) -> str:
 
 
 def failures(rule: WrongRule, begin: int) -> Iterator[Outcome]:
-    """Search seed after seed, without knowing what for, and yield what fails."""
+    """Run the seeds from `begin` on, and yield the failing outcomes."""
     for seed in range(begin, BLIND):
         outcome = play(draw(seed, rule.rules))
         if outcome.violation is not None if rule.breaks == "safety" else outcome.stuck:
@@ -89,19 +84,19 @@ def failures(rule: WrongRule, begin: int) -> Iterator[Outcome]:
 
 
 def small_run(rule: WrongRule, begin: int) -> tuple[int, Shrunk] | None:
-    """Return the seed of a run that is small once it is made so, and what is left of it."""
+    """Return the seed and the shrunk run of a small counterexample, or None."""
     return smallest_of(_short_ones(rule, begin), rule.rules, AT_MOST.get(rule.name, DELIVERIES))
 
 
 def _short_ones(rule: WrongRule, begin: int) -> Iterator[int]:
-    """Yield the first failing seed, then the shortest runs of ever more that break its rule."""
+    """Yield the first failing seed, then each batch's shortest runs with the same violation."""
     first = next(failures(rule, begin))
     assert first.violation is not None
     yield first.seed
-    tally, tried, portions = Tally(), {first.seed}, first.seed // PORTION
+    tally, tried, batches = Tally(), {first.seed}, first.seed // BATCH
     for outcome in failures(rule, first.seed):
-        if outcome.seed // PORTION > portions:
-            portions = outcome.seed // PORTION
+        if outcome.seed // BATCH > batches:
+            batches = outcome.seed // BATCH
             shortest = {seed for _, seed in tally.failures[first.violation.rule].shortest}
             yield from sorted(shortest - tried)
             tried |= shortest

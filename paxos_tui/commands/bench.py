@@ -1,6 +1,6 @@
-"""`paxos-tui bench`: measure what the program costs, in a checkout of it.
+"""`paxos-tui bench`: run the benchmarks of a checkout.
 
-The benchmarks measure the insides of the engine, and are no part of what is installed.
+The benchmarks measure the engine's internals, and are not installed with the program.
 """
 
 from __future__ import annotations
@@ -19,38 +19,49 @@ HOME = Path(__file__).resolve().parents[2] / "benchmarks"
 @click.command()
 @click.option("--only", multiple=True, metavar="NAMES", help="Run only these: latency,throughput")
 @click.option("--quick", "scale", flag_value="quick", help="One short round, as a test.")
-@click.option("--long", "scale", flag_value="long", help="More rounds and every combination.")
+@click.option("--long", "scale", flag_value="long", help="All benchmarks and sweeps; takes hours.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
-@click.option("--aims", "with_aims", is_flag=True, help="Say which aims are met.")
+@click.option("--aims", "with_aims", is_flag=True, help="Show which aims are met.")
 @click.option("--list", "listing", is_flag=True, help="List the benchmarks, and run none.")
+@click.option(
+    "--baseline",
+    type=click.Path(path_type=Path),
+    metavar="DIR",
+    help="Also measure the earlier checkout in DIR.",
+)
 def bench(
-    only: tuple[str, ...], scale: str | None, as_json: bool, with_aims: bool, listing: bool
+    *,
+    only: tuple[str, ...],
+    scale: str | None,
+    as_json: bool,
+    with_aims: bool,
+    listing: bool,
+    baseline: Path | None,
 ) -> None:
-    """Measure latency, throughput, takeover and others, and compare them with references.
+    """Measure latency, throughput, the console and more, and compare them with references.
 
     Compare ratios: absolute figures depend on the machine. This needs a checkout of the program.
     "paxos-tui help bench" explains the output. The exit code is 1 if something could not be
     measured.
     """
-    if not is_here():
+    if not in_checkout():
         raise click.ClickException(
             "bench needs a checkout of paxos-tui, which has the benchmarks: run it there"
         )
-    from benchmarks import entry, suite  # noqa: PLC0415 - only where they are
+    from benchmarks import runner, suite  # noqa: PLC0415 - only a checkout has them
 
     if listing:
         for name, each in suite.BENCHMARKS.items():
-            click.echo(f"{name:12}{each.about}")
+            click.echo(f"{name:12}{each.description}")
         return
-    names = merge_lists(only)
-    if wrong := entry.unknown(names):
-        raise click.ClickException(f"--only: {wrong}")
-    wish = entry.Wish(names, scale or "usual", as_json, with_aims)
-    if not entry.bench(wish, sys.stdout, sys.stderr):
+    options = runner.Options(merge_lists(only), scale or "usual", as_json, with_aims, baseline)
+    if error := options.error():
+        raise click.ClickException(error)
+    if not runner.bench(options, sys.stdout, sys.stderr):
         raise click.exceptions.Exit(1)
 
 
-def is_here() -> bool:
-    """Say whether the benchmarks lie beside this package, and nobody else's would be run."""
+def in_checkout() -> bool:
+    """Return whether `benchmarks` resolves to this checkout's package, and not to another."""
     found = importlib.util.find_spec("benchmarks")
     return found is not None and found.origin == str(HOME / "__init__.py")

@@ -1,4 +1,4 @@
-"""What benchmarks set in their process is put back: other tests look at it."""
+"""Restores the process settings that benchmarks change."""
 
 from __future__ import annotations
 
@@ -19,6 +19,6 @@ def _collector_as_before() -> Iterator[None]:
 
 @pytest.fixture
 def _in_this_process(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have samples taken here: a process for each costs more than what a small one measures."""
+    """Take samples in this process, because spawning costs more than a small sample."""
     for module in (recovery, replay):
-        monkeypatch.setattr(module, "apart", lambda task, *args, **how: task(*args, **how))
+        monkeypatch.setattr(module, "run_isolated", lambda task, *args, **how: task(*args, **how))

@@ -1,7 +1,8 @@
-"""`paxos-tui bench`: one command, and one clear line where it cannot."""
+"""The options, output and errors of `paxos-tui bench`."""
 
 from __future__ import annotations
 
+import io
 import json
 import subprocess
 import sys
@@ -10,8 +11,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from benchmarks import suite
-from benchmarks.harness import Table, Tell, rows_of
+from benchmarks import headline, runner, suite
+from benchmarks.harness import Progress, Table, make_rows
 from benchmarks.scale import Scale
 from paxos_tui.commands import bench
 
@@ -36,29 +37,31 @@ def test_a_quick_run_ends_with_one_json_object_of_the_shape_that_is_documented()
     assert {aim["verdict"] for aim in data["aims"]} == {"not measured"}
 
 
-def test_a_benchmark_that_fails_takes_nothing_from_the_others(
+def test_a_benchmark_that_fails_does_not_stop_the_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    def failing(scale: Scale, tell: Tell) -> list[Table]:
-        raise RuntimeError("a rule was broken")
+    def failing(scale: Scale, progress: Progress) -> list[Table]:
+        raise RuntimeError("an invariant was violated")
 
-    def working(scale: Scale, tell: Tell) -> list[Table]:
-        return [Table("a table", rows_of({"ours": [{"s": 1.0}]}))]
+    def working(scale: Scale, progress: Progress) -> list[Table]:
+        return [Table("a table", make_rows({"ours": [{"s": 1.0}]}))]
 
-    made = {name: suite.Benchmark(name, way) for name, way in (("a", failing), ("b", working))}
+    made = {
+        name: suite.Benchmark(name, sampler) for name, sampler in (("a", failing), ("b", working))
+    }
     monkeypatch.setattr(suite, "BENCHMARKS", made)
     done = CliRunner().invoke(bench.bench, ["--only", "a,b", "--json"])
     assert done.exit_code == 1
     shown = json.loads(done.stdout)["benchmarks"]
-    assert shown["a"][0]["notes"] == ["RuntimeError: a rule was broken"]
+    assert shown["a"][0]["notes"] == ["RuntimeError: an invariant was violated"]
     assert shown["b"][0]["rows"][0]["figures"]["s"]["median"] == 1
 
 
-def test_a_name_that_is_none_is_one_line() -> None:
+def test_an_unknown_name_gives_a_one_line_error() -> None:
     done = CliRunner().invoke(bench.bench, ["--only", "latency,speed"])
     assert done.exit_code == 1
     (line,) = done.output.splitlines()
-    assert line.startswith("Error: --only: no benchmark 'speed': choose of floor, latency")
+    assert line.startswith("Error: --only: no benchmark 'speed': choose from floor, latency")
 
 
 def test_outside_a_checkout_it_says_what_it_needs(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -74,3 +77,29 @@ def test_the_list_names_every_benchmark() -> None:
     done = CliRunner().invoke(bench.bench, ["--list"])
     named = [line.split()[0] for line in done.output.splitlines()]
     assert named == list(suite.BENCHMARKS)
+
+
+def test_a_table_is_printed_before_the_next_is_measured_and_survives_a_failure(monkeypatch):
+    out, err = io.StringIO(), io.StringIO()
+
+    def measure(scale, progress):
+        progress("step one")
+        yield Table("first table")
+        assert "first table" in out.getvalue()
+        raise OSError("disk full")
+
+    monkeypatch.setitem(suite.BENCHMARKS, "floor", suite.Benchmark("", measure))
+    assert not runner.bench(runner.Options(["floor"]), out, err)
+    assert "disk full" in out.getvalue()
+    assert err.getvalue() == "[1/1] floor: step one\n"
+
+
+def test_only_a_long_run_includes_every_benchmark():
+    assert runner.Options().names == headline.BENCHMARKS
+    assert runner.Options(scale="long").names == tuple(suite.BENCHMARKS)
+
+
+def test_a_baseline_must_be_a_checkout(tmp_path):
+    done = CliRunner().invoke(bench.bench, ["--baseline", str(tmp_path)])
+    assert done.exit_code == 1
+    assert done.output == f"Error: --baseline: '{tmp_path}' is not a checkout of paxos-tui\n"

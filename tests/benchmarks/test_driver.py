@@ -1,4 +1,4 @@
-"""The workload is a closed loop: so many commands outstanding, and never one more."""
+"""The closed-loop load generator."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from collections import deque
 
 import pytest
 
-from benchmarks.driver import LEAST, Ask, Done, Window, closed_loop
-from benchmarks.ours import Count
+from benchmarks.driver import MIN_REPLIES, OnReply, Submit, Window, closed_loop
+from benchmarks.ours import CommandLimit
 
 
 class Clock:
@@ -30,19 +30,19 @@ class Server:
     """
 
     def __init__(self, clock: Clock, fail_after: int = 1_000_000) -> None:
-        self.most = 0
+        self.peak = 0
         self._clock = clock
         self._left = fail_after
-        self._waiting: deque[Done] = deque()
+        self._waiting: deque[OnReply] = deque()
         self._outstanding = 0
         self._arrived = threading.Semaphore(0)
         self._ended = False
         self._thread = threading.Thread(target=self._serve)
 
-    def ask(self, done: Done) -> None:
+    def submit(self, done: OnReply) -> None:
         """Take a command."""
         self._outstanding += 1
-        self.most = max(self.most, self._outstanding)
+        self.peak = max(self.peak, self._outstanding)
         self._waiting.append(done)
         self._arrived.release()
 
@@ -67,25 +67,25 @@ class Server:
 def test_so_many_are_outstanding_and_never_one_more(outstanding: int) -> None:
     clock = Clock()
     with Server(clock) as server:
-        closed_loop(server.ask, outstanding, Count(500), clock)
-    assert 1 <= server.most <= outstanding
+        closed_loop(server.submit, outstanding, CommandLimit(500), clock)
+    assert 1 <= server.peak <= outstanding
 
 
 def test_every_command_that_was_asked_is_waited_for() -> None:
-    clock, count = Clock(), Count(100)
+    clock, count = Clock(), CommandLimit(100)
     with Server(clock) as server:
-        closed_loop(server.ask, 8, count, clock)
+        closed_loop(server.submit, 8, count, clock)
     assert count.answers == 108
 
 
-def steady(clock: Clock, seconds: float) -> Ask:
+def steady(clock: Clock, seconds: float) -> Submit:
     """Return a server that answers at once, after so long."""
 
-    def ask(done: Done) -> None:
+    def submit(done: OnReply) -> None:
         clock.now += seconds
         done(None)
 
-    return ask
+    return submit
 
 
 def test_a_rate_counts_what_is_answered_after_the_warm_up() -> None:
@@ -103,30 +103,30 @@ def test_while_work_piles_up_no_answer_counts() -> None:
     window = Window(warm_up=0.0, seconds=0.1, outstanding=100, clock=clock)
     clock.now = 5.0
     for _ in range(100):
-        window.answered(5.0)
+        window.on_reply(5.0)
     assert window.latencies == []
     clock.now += 0.01
-    window.answered(0.01)
+    window.on_reply(0.01)
     assert window.latencies == [0.01]
 
 
-@pytest.mark.parametrize(("outstanding", "least"), [(1, LEAST), (100, 100)])
+@pytest.mark.parametrize(("outstanding", "minimum"), [(1, MIN_REPLIES), (100, 100)])
 def test_a_window_stays_open_until_enough_is_answered_for_a_rate(
-    outstanding: int, least: int
+    outstanding: int, minimum: int
 ) -> None:
     clock = Clock()
     window = Window(warm_up=0.0, seconds=1.0, outstanding=outstanding, clock=clock)
     closed_loop(steady(clock, 0.2), 1, window, clock)
-    assert len(window.latencies) == least
+    assert len(window.latencies) == minimum
     assert window.figures()["commands/s"] == pytest.approx(5.0)
 
 
 def test_with_too_little_answered_there_is_no_figure() -> None:
-    with pytest.raises(RuntimeError, match="too little was answered within 60 seconds"):
+    with pytest.raises(RuntimeError, match="too few replies within 60 seconds"):
         Window(0, 1.0, clock=Clock()).figures()
 
 
 def test_a_command_that_ends_otherwise_ends_the_run() -> None:
     clock = Clock()
     with Server(clock, fail_after=10) as server, pytest.raises(RuntimeError, match="out of order"):
-        closed_loop(server.ask, 4, Count(1_000), clock)
+        closed_loop(server.submit, 4, CommandLimit(1_000), clock)

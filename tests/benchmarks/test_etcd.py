@@ -1,4 +1,4 @@
-"""The client that asks etcd: it counts whole answers, and says what went wrong."""
+"""The HTTP client for etcd."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from benchmarks.driver import PATIENCE, closed_loop
-from benchmarks.etcd import Client, is_installed, is_whole, load
-from benchmarks.ours import Count
+from benchmarks.driver import TIMEOUT, closed_loop
+from benchmarks.etcd import Client, is_complete, is_installed, load
+from benchmarks.ours import CommandLimit
 
 
 class Member(BaseHTTPRequestHandler):
@@ -48,9 +48,9 @@ def port() -> Iterator[int]:
 
 
 def test_every_command_of_a_closed_loop_is_answered(port: int) -> None:
-    count = Count(40)
+    count = CommandLimit(40)
     with Client(port, 8, 16) as client:
-        closed_loop(client.ask, 8, count)
+        closed_loop(client.submit, 8, count)
     assert count.answers == 48
 
 
@@ -59,22 +59,22 @@ def test_an_answer_that_says_no_ends_the_loop_with_what_it_said(
 ) -> None:
     monkeypatch.setattr(Member, "status", 503)
     with Client(port, 2, 16) as client, pytest.raises(RuntimeError, match=r"etcd: .*503"):
-        closed_loop(client.ask, 2, Count(10))
+        closed_loop(client.submit, 2, CommandLimit(10))
 
 
 def test_nobody_asks_on_a_connection_that_failed(
     port: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(Member, "status", 503)
-    told: queue.SimpleQueue[BaseException | None] = queue.SimpleQueue()
+    outcomes: queue.SimpleQueue[BaseException | None] = queue.SimpleQueue()
     with Client(port, 2, 16) as client:
         for _ in range(2):  # the second is asked once the first has failed
-            client.ask(told.put)
-            assert isinstance(told.get(timeout=PATIENCE), RuntimeError)
+            client.submit(outcomes.put)
+            assert isinstance(outcomes.get(timeout=TIMEOUT), RuntimeError)
 
 
 @pytest.mark.parametrize(
-    ("answer", "whole"),
+    ("answer", "complete"),
     [
         (b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", True),
         (b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{", False),
@@ -82,8 +82,8 @@ def test_nobody_asks_on_a_connection_that_failed(
         (b"", False),
     ],
 )
-def test_an_answer_is_whole_with_its_body(answer: bytes, whole: bool) -> None:
-    assert is_whole(answer) is whole
+def test_an_answer_is_whole_with_its_body(answer: bytes, complete: bool) -> None:
+    assert is_complete(answer) is complete
 
 
 @pytest.mark.soak

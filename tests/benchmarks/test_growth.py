@@ -1,4 +1,4 @@
-"""Growth is shown with its range, each look beside the first of the same run."""
+"""The figures at each history size."""
 
 from __future__ import annotations
 
@@ -6,26 +6,26 @@ from benchmarks.growth import (
     BY_DEFAULT,
     CASES,
     FIGURES,
-    at_mark,
+    figure_key,
     grow,
-    looks_of,
-    marks_of,
+    history_sizes,
     rounds_of,
+    rows_by_size,
 )
 from benchmarks.harness import Spread
 from benchmarks.scale import LONG, QUICK, USUAL
 
-MARKS = (1_000, 10_000)
+SIZES = (1_000, 10_000)
 
 
 def run(first: float, second: float) -> dict[str, float]:
     """Return the sample of a run in which every figure is the same at a mark."""
-    looks = zip(MARKS, (first, second), strict=True)
-    return {at_mark(figure, mark): value for mark, value in looks for figure in FIGURES}
+    pairs = zip(SIZES, (first, second), strict=True)
+    return {figure_key(figure, size): value for size, value in pairs for figure in FIGURES}
 
 
 def test_each_mark_has_median_range_and_its_ratio_to_the_first_of_its_own_run() -> None:
-    first, second = looks_of([run(100, 110), run(200, 240)], MARKS, "a case")
+    first, second = rows_by_size([run(100, 110), run(200, 240)], SIZES, "a case")
     assert [(row.case, row.name) for row in (first, second)] == [
         ("a case", "1,000"),
         ("a case", "10,000"),
@@ -43,13 +43,15 @@ def test_a_range_needs_two_rounds_and_only_the_longest_history_has_one() -> None
 
 def test_a_compacted_history_alone_is_looked_at_up_to_a_million() -> None:
     for scale, last in ((QUICK, 1_000), (USUAL, 1_000_000), (LONG, 1_000_000)):
-        assert marks_of(BY_DEFAULT, scale)[-1] == last
-        assert marks_of(BY_DEFAULT, scale)[: len(scale.instances)] == scale.instances
-        assert {marks_of(case, scale) for case in CASES if case != BY_DEFAULT} == {scale.instances}
+        assert history_sizes(BY_DEFAULT, scale)[-1] == last
+        assert history_sizes(BY_DEFAULT, scale)[: len(scale.instances)] == scale.instances
+        assert {history_sizes(case, scale) for case in CASES if case != BY_DEFAULT} == {
+            scale.instances
+        }
 
 
 def test_a_run_has_every_figure_at_every_mark() -> None:
-    marks = (320, 340)
-    sample = grow(marks, {})
-    assert set(sample) == {at_mark(figure, mark) for mark in marks for figure in FIGURES}
-    assert all(sample[at_mark("us a command", mark)] > 0 for mark in marks)
+    sizes = (320, 340)
+    sample = grow(sizes, {})
+    assert set(sample) == {figure_key(figure, size) for size in sizes for figure in FIGURES}
+    assert all(sample[figure_key("us a command", size)] > 0 for size in sizes)

@@ -1,4 +1,4 @@
-"""Ways take turns, and a ratio compares what lies next to each other in time."""
+"""Interleaved sampling and ratios."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from benchmarks.harness import Figure, Sample, Spread, percentile, rows_of, take_turns
+from benchmarks.harness import Figure, Sample, Spread, interleave, make_rows, percentile
 
 
 class Machine:
@@ -18,63 +18,63 @@ class Machine:
         self.order: list[str] = []
 
     def work(self, name: str, seconds: float) -> Callable[[], Sample]:
-        """Return a way that takes so long on the machine as it was at first."""
+        """Return a sampler that takes so long on the machine as it was at first."""
 
-        def way() -> Sample:
-            began = self.now
+        def sampler() -> Sample:
+            start = self.now
             self.now += seconds * self.slowness
             self.order.append(name)
-            return {"s": self.now - began}
+            return {"s": self.now - start}
 
-        return way
+        return sampler
 
     def tire(self) -> Sample:
-        """Become ten times as slow; a way that takes no time."""
+        """Become ten times as slow; a sampler that takes no time."""
         self.slowness *= 10
         return {"s": 0.0}
 
 
-def test_every_way_has_its_turn_in_every_round() -> None:
+def test_every_sampler_runs_in_every_round() -> None:
     machine = Machine()
-    ways = {name: machine.work(name, 1) for name in ("ours", "floor", "peer")}
-    taken = take_turns(ways, 3)
+    samplers = {name: machine.work(name, 1) for name in ("ours", "floor", "peer")}
+    results = interleave(samplers, 3)
     assert machine.order == ["ours", "floor", "peer"] * 3
-    assert [len(samples) for samples in taken.values()] == [3, 3, 3]
+    assert [len(samples) for samples in results.values()] == [3, 3, 3]
 
 
-def test_it_says_what_comes_next() -> None:
-    machine, told = Machine(), list[str]()
-    take_turns({"ours": machine.work("ours", 1)}, 2, told.append)
-    assert told == ["ours, 1 of 2", "ours, 2 of 2"]
+def test_progress_names_each_step() -> None:
+    machine, output = Machine(), list[str]()
+    interleave({"ours": machine.work("ours", 1)}, 2, output.append)
+    assert output == ["ours, 1 of 2", "ours, 2 of 2"]
 
 
 def test_a_machine_that_slows_down_moves_the_figures_and_not_the_ratio() -> None:
     machine = Machine()
-    ways = {
+    samplers = {
         "floor": machine.work("floor", 2),
         "ours": machine.work("ours", 3),
         "weather": machine.tire,
     }
-    floor, ours, _ = rows_of(take_turns(ways, 3), ["floor"])
+    floor, ours, _ = make_rows(interleave(samplers, 3), ["floor"])
     assert ours.figures["s"].spread == Spread(30, 3, 300)
     assert ours.figures["s"].ratio("floor") == Spread(1.5, 1.5, 1.5)
     assert floor.figures["s"].ratios == {}
 
 
 def test_a_reference_that_did_not_take_part_gives_no_ratio() -> None:
-    (ours,) = rows_of({"ours": [{"s": 1.0}]}, ["PySyncObj"])
+    (ours,) = make_rows({"ours": [{"s": 1.0}]}, ["PySyncObj"])
     assert ours.figures["s"].ratios == {}
 
 
 @pytest.mark.parametrize("reference", [{"s": 0.0}, {"bytes": 5.0}])
-def test_nor_does_one_that_was_zero_or_measured_something_else(reference: Sample) -> None:
-    taken = {"ours": [{"s": 1.0}], "floor": [reference]}
-    ours, _ = rows_of(taken, ["floor"])
+def test_a_zero_or_missing_figure_gives_no_ratio(reference: Sample) -> None:
+    results = {"ours": [{"s": 1.0}], "floor": [reference]}
+    ours, _ = make_rows(results, ["floor"])
     assert ours.figures["s"].ratios == {}
 
 
 def test_a_row_carries_its_case() -> None:
-    (row,) = rows_of({"ours": [{"s": 1.0}]}, case="64 outstanding")
+    (row,) = make_rows({"ours": [{"s": 1.0}]}, case="64 outstanding")
     assert (row.name, row.case) == ("ours", "64 outstanding")
 
 

@@ -5,17 +5,20 @@ import sys
 from pathlib import Path
 
 PROGRAM = """
-import pathlib, psutil, socket
-from benchmarks import peer
+import contextlib, psutil, socket
+from benchmarks import syncobj
 from paxos_engine import Cluster, ClusterConfig
 
 inet_ntop = socket.inet_ntop
-replicas = peer._start(3, peer.SETTINGS["PySyncObj"], pathlib.Path(), False)
-socket.inet_ntop = inet_ntop  # PySyncObj replaces it with one that works on Windows only
-for replica in replicas:
-    replica.waitBinded()
-with Cluster(ClusterConfig(leaders=1, acceptors=3)):
-    print(*(each.laddr.ip for each in psutil.Process().net_connections() if not each.raddr))
+with contextlib.ExitStack() as stack, Cluster(ClusterConfig(leaders=1, acceptors=3)):
+    deployment = syncobj.Deployment(3, processes=True)
+    syncobj._leader(syncobj.start_cluster(stack, syncobj.SETTINGS[syncobj.PLAIN], deployment))
+    socket.inet_ntop = inet_ntop  # PySyncObj replaces it with one that works on Windows only
+    followers = psutil.Process().children()
+    assert len(followers) == 2
+    for process in (psutil.Process(), *followers):
+        print(*(each.laddr.ip for each in process.net_connections() if not each.raddr))
+assert not psutil.Process().children()
 """
 
 

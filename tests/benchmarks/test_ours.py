@@ -1,4 +1,4 @@
-"""Our own cluster under the workload: it is measured as it answers, and leaves nothing behind."""
+"""Our cluster under the workload."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ def test_a_cluster_has_latencies_in_a_closed_loop_and_for_a_caller_that_waits(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, durable: bool
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    setting = ours.Setting(acceptors=3, durable=durable)
-    for figures in (ours.load(4, 0.0, 0.0, setting), ours.wait_for_each(0.0, 0.0, setting)):
+    setup = ours.Setup(acceptors=3, durable=durable)
+    for figures in (ours.load(4, 0.0, 0.0, setup), ours.wait_for_each(0.0, 0.0, setup)):
         assert 0 < figures["p50 us"] <= figures["p99 us"]
         assert figures["commands/s"] > 0
     assert list(tmp_path.iterdir()) == []

@@ -1,4 +1,4 @@
-"""Every way to come back stands beside its reference."""
+"""The recovery benchmark."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from benchmarks.scale import QUICK
 
 @pytest.mark.usefixtures("_in_this_process")
 def test_restarts_and_both_ways_of_a_snapshot_have_a_ratio_each() -> None:
-    restarts, behind, snapshots = recovery.measure(replace(QUICK, commands=60), lambda what: None)
+    restarts, behind, snapshots = recovery.measure(replace(QUICK, commands=60), lambda step: None)
     for name in ("acceptor", "leader"):
         row = restarts.find(name)
         assert row is not None
@@ -32,5 +32,5 @@ def test_a_node_that_takes_back_its_log_forgets_nothing(
 ) -> None:
     known = recovery.values(20)
     monkeypatch.setattr(recovery, "values", lambda count: known[:-1])
-    with pytest.raises(RuntimeError, match="19 of 20 instances came back"):
+    with pytest.raises(RuntimeError, match="19 of 20 instances were restored"):
         restart(20)

@@ -1,4 +1,4 @@
-"""A replay that is measured: every wait of a person, beside the same reference."""
+"""The replay benchmark."""
 
 from __future__ import annotations
 
@@ -6,17 +6,17 @@ from dataclasses import replace
 
 import pytest
 
-from benchmarks.replay import MOMENTS, SURVEY, measure
+from benchmarks.replay import INDEX, OPERATIONS, measure
 from benchmarks.scale import QUICK
 from benchmarks.trace import PARSE
 
 
 @pytest.mark.usefixtures("_in_this_process")
 def test_the_pass_and_every_wait_stand_beside_parsing_the_same_file() -> None:
-    a_pass, waits = measure(replace(QUICK, events=600, rounds=2), lambda what: None)
+    a_pass, waits = measure(replace(QUICK, events=600, rounds=2), lambda step: None)
     assert a_pass.title.startswith("a pass over 600 events")
-    assert [row.name for row in a_pass.rows] == [PARSE, "read", SURVEY]
-    assert [row.name for row in waits.rows] == [PARSE, *MOMENTS]
+    assert [row.name for row in a_pass.rows] == [PARSE, "read", INDEX]
+    assert [row.name for row in waits.rows] == [PARSE, *OPERATIONS]
     for row in a_pass.rows:
         assert list(row.figures) == ["CPU us an event", "MiB"]
     for row in [*a_pass.rows[1:], *waits.rows[1:]]:

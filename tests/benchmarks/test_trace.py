@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.trace import Enough, check, record, rewrite
+from benchmarks.trace import EventLimit, check, record, rewrite
 from paxos_engine import Header, read_trace
 
 
@@ -44,15 +44,15 @@ class Asked:
 
 
 @pytest.mark.parametrize(
-    ("cluster", "more"),
+    ("cluster", "wants_more"),
     [
         (Asked(checked_events=99), True),
         (Asked(checked_events=100), False),
-        (Asked(checked_events=99, violation="a rule was broken"), False),
+        (Asked(checked_events=99, violation="an invariant was violated"), False),
         (Asked(checked_events=99, checked="the checker stopped"), False),
     ],
 )
 def test_commands_are_asked_until_enough_was_said_or_nothing_is_looked_at(
-    cluster: Asked, more: bool
+    cluster: Asked, wants_more: bool
 ) -> None:
-    assert Enough(cluster, 100).more() is more  # type: ignore[arg-type]
+    assert EventLimit(cluster, 100).wants_more() is wants_more  # type: ignore[arg-type]

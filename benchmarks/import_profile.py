@@ -1,4 +1,4 @@
-"""What the console imports before it can paint, by package, beside a bare application."""
+"""Import time of the console by package, compared with a bare Textual app."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from functools import partial
 from typing import Final
 
 from benchmarks.console import STARTS
-from benchmarks.harness import Sample, Table, Tell, Way, rows_of, take_turns
+from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows
 from benchmarks.scale import Scale
 
 IMPORTS: Final = {
@@ -26,46 +26,48 @@ GROUPS: Final[Mapping[str, str]] = {
     "paxos_tui": "paxos_tui",
     "click": "click",
 }
-"""Package -> the group that it is told in."""
+"""The table row for each package."""
 
 STANDARD, OTHER, ALL = "standard library", "other packages", "all"
 
 LINE: Final = re.compile(r"^import time:\s*(\d+) \|\s*\d+ \|\s*(\S+)\s*$", re.MULTILINE)
-"""A line of `-X importtime`: us of the module itself, us with what it imports, its name."""
+"""Matches a line of `-X importtime`: self time, cumulative time (both in us) and module."""
 
 
-def table(scale: Scale, tell: Tell) -> Table:
-    """Return the table."""
-    ways: dict[str, Way] = {name: partial(importing, code) for name, code in IMPORTS.items()}
-    for way in ways.values():
-        way()  # compiles what is not compiled yet
-    taken = take_turns(ways, STARTS * scale.rounds, tell)
+def table(scale: Scale, progress: Progress) -> Table:
+    """Return the import time of each group of packages."""
+    samplers: dict[str, Sampler] = {
+        name: partial(import_times, code) for name, code in IMPORTS.items()
+    }
+    for sampler in samplers.values():
+        sampler()  # fills the bytecode cache
+    results = interleave(samplers, STARTS * scale.rounds, progress)
     groups = dict.fromkeys([*GROUPS.values(), STANDARD, OTHER, ALL])
     rows = {
         group: [
-            {f"{name}, ms": samples[turn][group] for name, samples in taken.items()}
+            {f"{name}, ms": samples[turn][group] for name, samples in results.items()}
             for turn in range(STARTS * scale.rounds)
         ]
         for group in groups
     }
     notes = [
-        "of the modules of each package themselves, without what they import in turn",
-        "by python -X importtime, which takes some time for each module too; nothing is run",
+        "self time of each package's modules, without their own imports",
+        "measured with python -X importtime, which adds some overhead per module",
     ]
-    return Table("imports at the start", rows_of(rows), notes)
+    return Table("imports at the start", make_rows(rows), notes)
 
 
-def importing(code: str) -> Sample:
+def import_times(code: str) -> Sample:
     """Return the milliseconds that a fresh interpreter spends on imports, by group, and in all."""
     command = (sys.executable, "-X", "importtime", "-c", code)
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     return {group: us / 1e3 for group, us in by_group(done.stderr).items()}
 
 
-def by_group(told: str) -> dict[str, int]:
-    """Return the microseconds of each group, and of all, from what `-X importtime` told."""
+def by_group(output: str) -> dict[str, int]:
+    """Parse `-X importtime` output into microseconds per group and in total."""
     spent: Counter[str] = Counter(dict.fromkeys([*GROUPS.values(), STANDARD, OTHER], 0))
-    for us, module in LINE.findall(told):
+    for us, module in LINE.findall(output):
         spent[group_of(module)] += int(us)
     return {**spent, ALL: spent.total()}
 

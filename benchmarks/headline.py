@@ -1,0 +1,133 @@
+"""The headline table: figure, reference, ratio and command, as Markdown."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Final
+
+from benchmarks import console, etcd, latency, recordings, simulator, syncobj, throughput
+from benchmarks.harness import Figure, Spread
+from benchmarks.report import Results, format_spread, markdown, number
+from benchmarks.scale import Scale
+from benchmarks.systems import Case
+
+BENCHMARKS: Final = ("latency", "throughput", "simulator", "recordings", "console")
+"""The benchmarks that run by default. They also cover every aim."""
+
+
+@dataclass(frozen=True, slots=True)
+class Metric:
+    """A label for one figure, and where to find that figure in the results.
+
+    Args:
+        label: the text to print.
+        benchmark: a name that `--only` accepts.
+        title: a part of the table's title.
+        row: the name of the row.
+        unit: the name of the figure in that row.
+        case: the row's case, if the table has several.
+    """
+
+    label: str
+    benchmark: str
+    title: str
+    row: str
+    unit: str
+    case: str = ""
+
+    def find(self, results: Results, row: str = "") -> Figure | None:
+        """Return the figure, or the same figure of another `row`; None if it was not measured."""
+        for table in results.get(self.benchmark, ()):
+            if self.title in table.title and (found := table.find(row or self.row, self.case)):
+                return found.figures.get(self.unit)
+        return None
+
+    def ratio(self, results: Results, reference: str) -> Spread | None:
+        """Return the ratio to the row `reference`, or None if either was not measured."""
+        figure = self.find(results)
+        return figure.ratio(reference) if figure and reference in figure.ratios else None
+
+
+def cluster_metric(case: Case, row: str = "ours") -> Metric:
+    """Return the median latency of a single command, or the throughput of several."""
+    benchmark, unit = (
+        ("latency", "p50 us") if case.outstanding == 1 else ("throughput", "commands/s")
+    )
+    settings = row.partition(", ")[2] or "default"
+    return Metric(f"{case} ({settings})", benchmark, str(case), row, unit)
+
+
+KEY_TO_PAINT: Final = Metric(
+    "key to paint at 10,000 events/s",
+    "console",
+    "key to paint",
+    "console, 10,000 events/s",
+    "p95 ms",
+)
+FIRST_PAINT: Final = Metric("start to first paint", "console", "first paint", "console", "ms")
+SIMULATOR: Final = Metric(
+    "simulator, checks on", "simulator", "one core", "checks on", "deliveries and timers/s"
+)
+RECORDINGS: Final = [
+    Metric(f"`{command}` on a recording", "recordings", "", "ours", "s", command)
+    for command in ("check", "explain", "replay --ladder")
+]
+IN_PROCESS: Final = [
+    (cluster_metric(case, row), reference)
+    for case in throughput.HEADLINE
+    for row, reference in (
+        ("ours", syncobj.PLAIN),
+        ("ours, bare", syncobj.PLAIN),
+        ("ours, batching, bare", syncobj.BATCHING),
+    )
+]
+"""Throughput against PySyncObj in one process, with batching off or on for both."""
+
+COMPARISONS: Final = [
+    *(
+        (cluster_metric(case, row), reference)
+        for case, reference in (
+            (latency.FIVE_VOTERS, syncobj.PLAIN),
+            (latency.THREE_VOTERS, syncobj.PROCESSES),
+        )
+        for row in ("ours", "ours, bare")
+    ),
+    (cluster_metric(latency.DURABLE), etcd.NAME),
+    *IN_PROCESS,
+    (cluster_metric(throughput.SMALL), syncobj.BATCHING_PROCESSES),
+    (cluster_metric(throughput.SMALL, "ours, batching, bare"), syncobj.BATCHING_PROCESSES),
+    (SIMULATOR, simulator.HEAP),
+    *((metric, recordings.JSON) for metric in RECORDINGS),
+    (FIRST_PAINT, "bare app"),
+    (KEY_TO_PAINT, console.IDLE),
+]
+
+
+def as_markdown(results: Results, scale: Scale) -> str:
+    """Return the table, or an empty string if no headline figure was measured."""
+    rows = list(_rows(results, "" if scale.name == "usual" else f" --{scale.name}"))
+    return (
+        markdown(("measurement", "figure", "reference", "ratio", "command"), rows) if rows else ""
+    )
+
+
+def _rows(results: Results, flag: str) -> Iterator[tuple[str, ...]]:
+    for metric, reference in COMPARISONS:
+        if figure := metric.find(results):
+            ratio = metric.ratio(results, reference)
+            yield (
+                metric.label,
+                _with_unit(figure, metric.unit),
+                f"{reference}: {_with_unit(metric.find(results, reference), metric.unit)}",
+                format_spread(ratio) if ratio else "",
+                f"`paxos-tui bench --only {metric.benchmark}{flag}`",
+            )
+
+
+def _with_unit(figure: Figure | None, unit: str) -> str:
+    if figure is None:
+        return "not measured"
+    unit = re.sub(r"^(p\d+) (.*)", r"\2 (\1)", unit)  # "p50 us" becomes "us (p50)"
+    return f"{number(figure.spread.median)} {unit}"
