@@ -60,8 +60,8 @@ def test_a_full_disk_ends_the_past_and_says_so(monkeypatch: pytest.MonkeyPatch) 
 
     monkeypatch.setattr(past._reel, "append", full)
     past.take([], [Entry(1, 0.0, "A1", Overflowed(1))])
-    assert past.error == "the past is not kept any more: No space left on device"
-    assert past.newest == 0
+    assert past.error == "the temporary file could not be written: No space left on device"
+    assert past.newest == 1
     past.close()
 
 

@@ -46,7 +46,10 @@ async def test_what_is_submitted_is_chosen_told_and_shown() -> None:
         state = console.cluster.applied("L1")[1]
         await console.until(lambda: state in "".join(console.rows("state")))
         for value in HARMFUL:
-            console.app.submit._submit(value)
+            if value.strip():
+                console.app.submit._submit(value)
+            else:  # blanks cannot be typed as a value, but a program can submit them
+                console.cluster.submit(value)
         await console.answered(3 + len(HARMFUL))
         await console.until(lambda: console.values()[3:] == list(HARMFUL))
         await console.until(lambda: console.pane("instances").row_count() == 11)

@@ -52,6 +52,7 @@ class LongReading:
 
     damage: Damage | None = None
     hole = ""
+    left_out = 0
 
     def __init__(self, trace: LongTrace, line: int) -> None:
         self.line = line
@@ -76,7 +77,7 @@ async def opening(trace: LongTrace) -> AsyncIterator[Console]:
 async def test_the_first_event_is_on_the_screen_while_a_violation_is_looked_for() -> None:
     async with opening(LongTrace()) as console:
         assert not console.app.timeline.playback.is_surveyed
-        assert "cluster has 3 acceptors" in console.progress()
+        assert "cluster starts with 3 acceptors" in console.progress()
         assert "looking for a violation (" in console.status()
         assert "There is no primary." in console.status()
 
