@@ -1,4 +1,4 @@
-"""Takes the picture of the README from the running program: `make picture`."""
+"""Takes the README's screenshot from the running console: `make picture`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ PICTURE = Path(__file__).parent / "console.svg"
 
 
 async def play(pilot: Pilot[None], app: PaxosApp, cluster: Cluster) -> None:
-    """Have a value chosen while no leader knows it, and fail the leader that proposed it."""
+    """Get a value chosen without any leader learning it, then fail the leader that proposed it."""
 
     async def ask(value: str) -> None:
         await asyncio.wrap_future(cluster.submit(value))
@@ -41,7 +41,7 @@ async def play(pilot: Pilot[None], app: PaxosApp, cluster: Cluster) -> None:
 
 
 async def main() -> None:
-    """Run the console without a terminal and save what it shows."""
+    """Run the console headless and save a screenshot."""
     cluster = Cluster(ClusterConfig(seed=9))
     app = PaxosApp(cluster)
     async with app.run_test(size=SIZE) as pilot:

@@ -1,8 +1,8 @@
-"""One turn of a node: messages in, records to disk, one sync, messages out.
+"""One turn of a node: handle messages, append to the WAL, fsync once, then send.
 
-Both drivers use this code, so the order on which safety depends is written only once: whatever a
-step has to remember is durable before its messages leave. Records on which no message depends are
-written with the others, or a little later, and delay nothing.
+Both drivers use this code, so the ordering that safety depends on exists only once: a step's
+records are durable before its messages are sent. Lazy records, on which no message depends, are
+synced with the others or a little later, and delay nothing.
 """
 
 from __future__ import annotations
@@ -17,35 +17,35 @@ from paxos_engine.roles.joining import all_together
 from paxos_engine.roles.messages import Envelope
 
 NOTED_FOR: Final = 0.1
-"""Seconds for which what is only noted may wait for a sync."""
+"""Seconds for which lazy records (`Effects.record_lazily`) may stay unsynced."""
 
 
 class Publish(Protocol):
-    """How a node states what happened."""
+    """The callback through which a node publishes trace events."""
 
     def __call__(self, node: str, /, *events: Event) -> None:
-        """Tell the trace what happened on `node`, in this order."""
+        """Append the `events` of `node` to the trace, in order."""
 
 
 class CycleDisk(Protocol):
-    """What a turn needs of storage."""
+    """The part of the `Disk` interface that a turn uses."""
 
     @property
     def kind(self) -> str:
-        """What the trace calls this kind of storage."""
+        """The name of this kind of storage in the trace."""
 
     def append(self, records: Sequence[Record]) -> None:
-        """Add records."""
+        """Buffer records at the end of the WAL."""
 
     def sync(self) -> int:
-        """Make them durable; return the bytes written."""
+        """Make the buffered records durable; return the bytes written."""
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Keep `records` in place of everything so far."""
+        """Replace the contents of the WAL with the checkpoint `records`."""
 
 
 class Transport(Protocol):
-    """What a turn needs of the network; the next message gets the number `next_id`."""
+    """The network interface that a turn uses; `next_id` numbers the next message."""
 
     next_id: int
 
@@ -54,15 +54,15 @@ class Transport(Protocol):
 
 
 class NodeCycle:
-    """The turns of one node.
+    """Steps one role and applies its effects, with one sync per turn (group commit).
 
     Args:
         role: the pure protocol object.
-        disk: where its records go before its messages leave.
-        transport: how its messages leave.
-        publish: how the trace is told.
-        sync_after: seconds for which a sync may wait for more records (a slow disk).
-        tells_messages: whether deliveries are published.
+        disk: the node's WAL.
+        transport: sends the node's messages.
+        publish: publishes events to the trace.
+        sync_after: returns the seconds by which a sync is delayed (a slow disk).
+        traces_messages: whether deliveries are published.
     """
 
     def __init__(
@@ -75,12 +75,12 @@ class NodeCycle:
         tells_messages: bool = True,
     ) -> None:
         self.role = role
-        self.answers: list[int | float] = []  # what the disk and `sync_after` said; others clear it
+        self.answers: list[int | float] = []  # for the journal; `Node` clears it
         self._tells_messages = tells_messages
-        self.sync_at: float | None = None  # when what was appended will be synced
+        self.sync_at: float | None = None  # when the pending records will be synced
         self._mark = 0
         self._count = 0
-        self.holds_back = False  # what was said depends on what is not durable yet
+        self.holds_back = False  # the outbox depends on records that are not durable yet
         self._compact = False
         self._outbox: dict[str, list[Outgoing]] = defaultdict(list)
         self._sync_after = sync_after
@@ -89,7 +89,7 @@ class NodeCycle:
         self._publish = publish
 
     def resume(self, other: NodeCycle) -> None:
-        """Go on where another cycle stands."""
+        """Copy the sync state and the outbox of `other`, to continue from a checkpoint."""
         self.sync_at, self.holds_back = other.sync_at, other.holds_back
         self._mark, self._count, self._compact = other._mark, other._count, other._compact
         self._outbox.update((to, batch.copy()) for to, batch in other._outbox.items())
@@ -98,17 +98,17 @@ class NodeCycle:
         """Publish that a message was delivered, and pass it to the role.
 
         Raises:
-            DiskFailure: the disk could not take what has to be remembered.
+            DiskFailure: appending to the WAL failed.
         """
         if self._tells_messages:
             self._publish(self.role.name, Delivered(envelope.id, envelope.sender))
         self.take(self.role.receive(envelope, now), envelope.id)
 
     def tick(self, now: float) -> None:
-        """Let the role do what is due; publish which timers ran out if that had any effect.
+        """Tick the role; if that has any effect, publish which timers expired.
 
         Raises:
-            DiskFailure: the disk could not take what has to be remembered.
+            DiskFailure: appending to the WAL failed.
         """
         timers = self.role.timers
         effects = self.role.tick(now)
@@ -118,14 +118,14 @@ class NodeCycle:
         self.take(effects, "timer")
 
     def take(self, effects: Effects, cause: str = "") -> None:
-        """Take the effects of a step: publish its events, keep its records and messages.
+        """Publish a step's events, append its records and queue its messages.
 
         Args:
-            effects: that.
-            cause: what it follows from; see `Sent`.
+            effects: the output of the step.
+            cause: the trigger of the step; see `Sent`.
 
         Raises:
-            DiskFailure: the disk could not take what has to be remembered.
+            DiskFailure: appending to the WAL failed.
         """
         if effects.events:
             self._publish(self.role.name, *effects.events)
@@ -134,7 +134,7 @@ class NodeCycle:
             self._mark = effects.mark
             self._count += len(effects.records)
             if effects.binds and not self.holds_back:
-                # What was noted before goes to the disk with it, whenever that was to be.
+                # Reschedule the sync; pending lazy records are written with this one.
                 self.holds_back, self.sync_at = True, None
         if effects.compact:
             self._compact = True
@@ -143,13 +143,13 @@ class NodeCycle:
             self._outbox[outgoing.to].append(outgoing)
 
     def end_turn(self, now: float) -> None:
-        """Sync once, then send the messages of this turn.
+        """Sync the WAL if due, and send the queued messages once their records are durable.
 
         Args:
             now: the time of this turn, in seconds on the driver's clock.
 
         Raises:
-            DiskFailure: the disk could not; nothing that rests on it was sent.
+            DiskFailure: the write or fsync failed; no message that depends on it was sent.
         """
         if not self.holds_back:
             self._speak(now)
@@ -168,12 +168,12 @@ class NodeCycle:
         self.sync_at, self._count, self.holds_back = None, 0, False
 
     def _speak(self, now: float) -> None:
-        """Send what was said, all of which rests on what is durable by now."""
+        """Send the outbox, whose records must be durable, then compact the WAL if requested."""
         if self._outbox:
             outbox = all_together(self._outbox)
             self._outbox.clear()
-            # Nothing but `end_turn` may call this: an answer that overtakes its record is a lie
-            # after a crash.
+            # Only `end_turn` may call this: a crash could undo a promise or vote that was sent
+            # before its record was synced.
             self._transport.send(outbox, now)
         if self._compact:
             self._compact = False

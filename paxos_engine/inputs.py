@@ -1,7 +1,7 @@
-"""The inputs of a node, as data: its turns, the calls of its role, and its failures.
+"""The inputs of a node, as data: its turns, the calls to its role, and its failures.
 
-Roles are pure: a node that gets the same inputs again does the same again, to the last event. So
-these inputs are a record of the whole run. `journal/` writes them down and replays them.
+Roles are deterministic: the same inputs produce exactly the same events. So the inputs are a
+complete record of a run. `journal/` stores and replays them.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Name: TypeAlias = Literal[
 
 
 class Call(Struct, frozen=True, array_like=True):
-    """A call of a role by its driver, apart from messages and time."""
+    """A driver's call to a role, other than delivering a message or a tick."""
 
     name: Name
     arguments: tuple[Any, ...] = ()
@@ -34,10 +34,10 @@ SUSPECT: Final = Call("suspect")
 
 
 def carry_out(call: Call, role: Role, now: float) -> Effects:
-    """Make a call of a role.
+    """Invoke the role method that `call` names, and return its effects.
 
     Raises:
-        TypeError: it is nothing that this role can do.
+        TypeError: the role does not support the call.
     """
     match call, role:
         case Call("submit", values), PaxosClient():
@@ -60,16 +60,16 @@ def carry_out(call: Call, role: Role, now: float) -> Effects:
 
 
 class Turn(Struct, frozen=True, array_like=True, tag=0):
-    """One turn of a node.
+    """The inputs of one turn of a node.
 
     Args:
         now: the time on the node's clock, in seconds.
-        letters: the datagrams that have come since the turn before, as `wire.codec` reads them.
-        taken: how many messages the turn took, of those that had come by then.
-        calls: what was asked of the role, after the messages.
-        answers: what the disk and its delay answered, in the order in which they were asked: bytes
-            written, and seconds; empty if all were 0.
-        failure: what the disk failed with, which ended the turn; empty if it did not.
+        letters: the datagram payloads received since the previous turn; see `wire.codec`.
+        taken: the number of messages that the turn consumed from the inbox.
+        calls: the calls to the role, made after the messages.
+        answers: the results of disk operations (bytes written) and sync delays (seconds), in call
+            order; empty if all were 0.
+        failure: the disk error that ended the turn, or empty.
     """
 
     now: float
@@ -81,7 +81,7 @@ class Turn(Struct, frozen=True, array_like=True, tag=0):
 
 
 class Aside(Struct, frozen=True, array_like=True, tag=1):
-    """A call of a role between two turns."""
+    """A call to a role between two turns."""
 
     now: float
     call: Call
@@ -92,11 +92,11 @@ class Order(Struct, frozen=True, array_like=True, tag=2):
 
     Args:
         what: fail, pause, recover, restore, break down, the kind of a crash, or missed.
-        text: the note of a restore, or why it broke down.
+        text: the note of a restore, or the reason for a breakdown.
         is_first: see `Node.restore`.
-        mark: how many records the disk had ever held, before a restart read them.
-        records: what a restart read from the disk; None if there was none, or it read nothing.
-        written_off: the leaders for whose snapshots the new role waits no more, after a crash.
+        mark: the disk's mark before the restart.
+        records: the records read at a restart; None if there was no restart or reading failed.
+        written_off: the written-off leaders of the role that was created after a crash.
         answers: see `Turn`.
         failure: see `Turn`.
     """
@@ -112,11 +112,11 @@ class Order(Struct, frozen=True, array_like=True, tag=2):
 
 
 MISSED: Final = Order("missed")
-"""Stands where inputs are missing: the node cannot be played on from there."""
+"""Marks dropped inputs: the node cannot be replayed past this point."""
 
 Input: TypeAlias = Turn | Aside | Order
 
 
 def written_off(role: Role) -> tuple[str, ...]:
-    """Return the leaders for whose snapshots a role waits no more."""
+    """Return the leaders that `role` has written off; empty unless it is a leader."""
     return tuple(sorted(role.copies.written_off)) if isinstance(role, PaxosLeader) else ()

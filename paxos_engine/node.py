@@ -1,8 +1,7 @@
-"""A node, between its driver and its role: its status, and what failures do to it.
+"""The layer between a driver and a role: node status, failures and crash recovery.
 
-A driver (a thread over UDP, or the simulator's clock) gives it messages and the time. What a crash
-forgets, what a disk restores and which node may then take part is decided here, once for both
-drivers.
+A driver (a thread over UDP, or the simulator) supplies messages and the time. This module defines,
+for both drivers, which state a crash loses, how the WAL is replayed, and when a node may rejoin.
 """
 
 from __future__ import annotations
@@ -39,18 +38,21 @@ from paxos_engine.roles.values import value_size
 from paxos_engine.storage.disk import EMPTY_NOTE, Disk, DiskFailure, StorageError
 
 Action: TypeAlias = Callable[[float], Effects]
-"""A call into the role: now -> effects. What a replay has to repeat goes through `Node.call`."""
+"""A call into the role: now -> effects. It must use `Node.call` to be replayable."""
 
 Write: TypeAlias = Callable[[Input], None]
 """Called with each input of a node, in order."""
 
 Status: TypeAlias = Literal["up", "failed", "paused", "crashed", "broken"]
-"""What a node can do: a failed one neither sends nor receives but keeps its memory, a paused one
-does not run, a crashed one has lost its memory, and a broken one has a failed disk or a defect."""
+"""A node's status.
+
+A failed node neither sends nor receives but keeps its memory, a paused node does not run, a crashed
+node has lost its memory, and a broken node has had a disk failure or hit a bug.
+"""
 
 TOLD: Final = 500
 TOLD_BYTES: Final = 100_000
-"""Instances, and bytes of their values, that a node tells of its disk where a trace begins."""
+"""Limits on the instances, and value bytes, in the `Restarted` event at the start of a trace."""
 
 CRASHES: Final = ("crash", "power cut", "wipe")
 
@@ -58,16 +60,17 @@ CRASHES: Final = ("crash", "power cut", "wipe")
 class Node:
     """One node, without a thread or a clock of its own.
 
-    Args:
-        make: makes the role, at the start and after each crash.
-        disk: where its records go; it survives crashes.
-        transport: how its messages leave.
-        publish: how the trace is told.
-        sync_after: seconds for which a sync may wait for more records (a slow disk).
-        allow_empty: let it come back with an empty disk after a wipe. Unsafe, and said so.
-        tells_messages: whether what becomes of the messages to it is published.
+    If `on_input` is set, it is called with every input, for the journal. The driver must then
+    append the received datagram payloads to `payloads`.
 
-    `write` is told what goes into it, if it is set; whoever sets it adds what comes to `letters`.
+    Args:
+        make_role: creates the role, at the start and after each crash.
+        disk: the node's WAL, which survives crashes.
+        transport: sends the node's messages.
+        publish: publishes events to the trace.
+        sync_after: returns the seconds by which a sync is delayed (a slow disk).
+        allow_empty: allow a restart with an empty disk after a wipe; traced as unsafe.
+        traces_messages: whether deliveries and losses of incoming messages are published.
     """
 
     def __init__(
@@ -81,7 +84,7 @@ class Node:
         tells_messages: bool = True,
     ) -> None:
         self.write: Write | None = None
-        self.letters: list[bytes] = []  # the datagrams that have come since the last turn
+        self.letters: list[bytes] = []  # received since the last turn
         self._taken = 0  # messages of this turn
         self._calls: list[Call] = []  # of this turn
         self._in_turn = False
@@ -89,7 +92,7 @@ class Node:
         self.defect = ""  # why it is broken
         self.error: BaseException | None = None  # the exception behind `defect`
         self.disk = disk
-        self.lives = 1  # how often its role was made
+        self.lives = 1  # incremented by each crash
         self.role = make()
         self._make = make
         self._transport = transport
@@ -107,7 +110,7 @@ class Node:
 
     @property
     def deadline(self) -> float | None:
-        """When the next turn has something to do, if no message comes before."""
+        """The time of the next timer or sync; None if there is none or the node is down."""
         if self.standing != "up":
             return None
         tick_at, sync_at = self.role.deadline, self._cycle.sync_at
@@ -117,11 +120,11 @@ class Node:
 
     @property
     def holds_back(self) -> bool:
-        """Whether its messages wait for its disk."""
+        """Whether outgoing messages are waiting for a WAL sync."""
         return self._cycle.holds_back
 
     def turn(self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float) -> None:
-        """Handle messages, carry out actions, do what is due, sync once, and send.
+        """Handle messages, actions and expired timers, then sync once and send.
 
         A node that is not up loses the messages. A paused one must not be given any.
         """
@@ -150,10 +153,10 @@ class Node:
         self._cycle.resume(other._cycle)
 
     def call(self, call: Call, now: float) -> Effects:
-        """Call the role, and record that as an input.
+        """Call the role, and journal the call as an input.
 
-        An action of a turn does so, and the effects are carried out. Those of a call between two
-        turns are left to the caller.
+        Within a turn, the calling action returns the effects for the turn to apply. Between turns,
+        the caller is responsible for them.
         """
         if self.write is not None:
             if self._in_turn:
@@ -163,7 +166,7 @@ class Node:
         return carry_out(call, self.role, now)
 
     def forgets(self, kind: str) -> str:
-        """Say in one line what a crash of this kind would forget now."""
+        """Describe in one line the state that a crash of this kind would lose now."""
         counts = Counter(_word(record) for record in [*self.disk.pending])
         unsynced = ", ".join(f"{n} {word}{'s' if n > 1 else ''}" for word, n in counts.items())
         waiting = f"{unsynced} not yet on disk" if unsynced else "nothing else: all is on disk"
@@ -211,15 +214,15 @@ class Node:
         elif kind == "power cut":
             self.disk.power_cut()
         self._publish(self.name, Crashed(kind, forgotten))
-        # Nothing of the old memory may speak any more: neither the role, nor what it had said and
-        # was held back until a sync.
+        # No volatile state may survive: neither the role, nor messages that were waiting for a
+        # sync.
         self.lives += 1
         self.role = self._make()
         self._cycle = self._new_cycle()
         self._note(Order(kind, written_off=written_off(self.role)))
 
     def recover(self) -> None:
-        """Come back: failed or paused with the memory, crashed with what the disk holds."""
+        """Resume a failed or paused node, or restart a crashed node from its WAL."""
         match self.standing:
             case "crashed":
                 self.restore()
@@ -233,11 +236,11 @@ class Node:
                 self._publish(self.name, Resumed())
 
     def restore(self, note: str = "", *, is_first: bool = False) -> None:
-        """Give the role what the disk holds, what was written but not synced included.
+        """Sync any pending records, then replay the WAL into the role.
 
         Args:
-            note: what is unusual about the disk.
-            is_first: whether the trace begins with it, and has told nothing of what the disk holds.
+            note: any anomaly of the disk, for the `Restarted` event.
+            is_first: whether the trace starts here, so that the event must carry the log's tail.
         """
         disk, role, self.standing = self.disk, self.role, "up"
         mark, held, failure = disk.mark, None, ""
@@ -274,7 +277,7 @@ class Node:
         )
 
     def break_down(self, reason: str) -> None:
-        """Stop for good, and say why: a wrong answer would be worse than none."""
+        """Stop permanently and report `reason`: a wrong answer would be worse than none."""
         self._note(Order("break down", reason))
         self._break(reason)
 
@@ -308,14 +311,14 @@ class Node:
         cycle.end_turn(now)
 
     def _lose(self, envelopes: Iterable[Envelope]) -> None:
-        """Take what has come in any case: what is left would call for a turn again."""
+        """Consume and drop the messages; any left in the inbox would trigger another turn."""
         for envelope in envelopes:
             self._taken += 1
             if self._tells_messages:
                 self._publish(self.name, Lost(envelope.id, envelope.sender, self.standing))
 
     def _write_turn(self, now: float, failure: str) -> None:
-        """Write down what went into this turn."""
+        """Pass the inputs of this turn to `on_input`."""
         answers = self._cycle.answers
         if self.write is not None:
             given = tuple(answers) if failure or any(answers) else ()
@@ -341,7 +344,7 @@ class Node:
 
 
 def _as_many_as_told(newest: Iterable[AcceptedReport]) -> tuple[AcceptedReport, ...]:
-    """Return the first reports, as many as one event carries, in the order of their instances."""
+    """Return as many of the newest reports as fit one event, in ascending order of instance."""
     told: list[AcceptedReport] = []
     left = TOLD_BYTES
     for report in islice(newest, TOLD):

@@ -1,6 +1,6 @@
-"""Where the program begins, as `paxos-tui` and as `python -m paxos_tui`.
+"""The entry point of `paxos-tui` and `python -m paxos_tui`.
 
-Nothing heavy is imported before Ctrl-C is one line instead of a traceback.
+Slow imports are deferred, so that Ctrl-C during startup prints one line, not a traceback.
 """
 
 import contextlib
@@ -9,7 +9,7 @@ import sys
 import traceback
 
 DEFECT = 70
-"""The exit code after a defect of the program. Python's own, 1, says that a rule is broken."""
+"""The exit code for an uncaught exception. Python's default, 1, means a violation here."""
 
 
 def main() -> None:

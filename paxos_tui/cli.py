@@ -1,6 +1,6 @@
-"""The command line: `paxos-tui` opens the console, `paxos-tui run` does without one.
+"""The command line: `paxos-tui` opens the console, and `paxos-tui run` runs headless.
 
-Textual is imported only when the console opens, so that `run` and `--help` answer at once.
+Textual is imported only when the console opens, so that `run` and `--help` start quickly.
 """
 
 from __future__ import annotations
@@ -50,12 +50,11 @@ from paxos_tui.picture.selection import Span, parse_span
 from paxos_tui.signals import handle_signals
 
 PAST_BYTES: Final = 256 << 20
-"""What the console's record of its own cluster may take, in a temporary place: some twenty million
-events."""
+"""Size limit of the console's temporary journal: about twenty million events."""
 
 
 class Commands(click.Group):
-    """The commands; who names a file in place of one is told which command opens it."""
+    """A click group that suggests the right command when given a file name instead."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the options of the console."""
@@ -119,7 +118,7 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
 
 
 def need_terminal(instead: str) -> None:
-    """Leave with one line unless there is a terminal; `instead` is what works without."""
+    """Exit with an error unless on a terminal; `instead` is the headless command to suggest."""
     if not (sys.stdin.isatty() and sys.stderr.isatty()):
         fail(f"the console needs a terminal; without one, use: {instead}")
     if (term := os.environ.get("TERM", "")).lower() in ("dumb", "unknown"):
@@ -127,16 +126,16 @@ def need_terminal(instead: str) -> None:
 
 
 def looks(theme: str, plain: bool) -> dict[str, Any]:
-    """Return the options of a console that say how it looks.
+    """Return the `PaxosApp` keyword arguments for the theme and the glyph set.
 
     Args:
-        theme: one that ships, or a file.
-        plain: whether only signs are drawn that every terminal has.
+        theme: the name of a built-in theme, or the path of a theme file.
+        plain: whether to draw only ASCII glyphs.
     """
     from paxos_tui.console.terminal import draws_wide  # noqa: PLC0415 - as above
     from paxos_tui.picture.parts import SIGNS, signs_for  # noqa: PLC0415 - as above
 
-    # Only there are these signs as wide as two letters, in some terminals.
+    # Only in CJK locales do some terminals draw these glyphs two cells wide.
     is_eastern = str(locale.getlocale(locale.LC_CTYPE)[0])[:2] in ("ja", "ko", "zh")
     wide = is_eastern and not plain and draws_wide("".join(SIGNS))
     return {**_themed(theme), "signs": signs_for(plain=plain or wide)}
@@ -156,7 +155,7 @@ def _themed(theme: str) -> dict[str, Any]:
 
 
 def _refuse_misplaced(context: click.Context) -> None:
-    """Leave with one line if options of the console stand before a subcommand."""
+    """Exit with an error if console options precede a subcommand, which would ignore them."""
     command = context.invoked_subcommand
     for parameter in context.command.params:
         given = context.get_parameter_source(parameter.name or "")
@@ -166,7 +165,7 @@ def _refuse_misplaced(context: click.Context) -> None:
 
 
 def _finite(context: click.Context, parameter: click.Parameter, seconds: float) -> float:
-    """Refuse what lies in every range, since it compares with nothing."""
+    """Reject infinity and NaN; NaN passes every range check."""
     if not math.isfinite(seconds):
         raise click.BadParameter(f"{seconds} is not a number of seconds")
     return seconds
@@ -180,7 +179,7 @@ def _span(context: click.Context, parameter: click.Parameter, text: str | None) 
 
 
 def price(config: ClusterConfig) -> str:
-    """Say what an even number of acceptors costs; empty for an odd one."""
+    """Return a warning if the number of acceptors is even, else ""."""
     return config.explain() if config.acceptors % 2 == 0 else ""
 
 
@@ -440,7 +439,7 @@ cli.add_command(show_help)
 
 
 def _refuse_strangers(exhaustive: bool) -> None:
-    """Leave with one line if an option was given that means nothing in this kind of exploring."""
+    """Exit with an error if an option does not apply to the selected kind of search."""
     context = click.get_current_context()
     for parameter in context.command.params:
         name = parameter.name or ""
@@ -451,7 +450,7 @@ def _refuse_strangers(exhaustive: bool) -> None:
 
 
 def make_config(**options: Any) -> ClusterConfig:
-    """Return what the options describe, or leave with one line about them."""
+    """Build a `ClusterConfig` from the options, or exit with a one-line error."""
     try:
         return ClusterConfig(command=command_line(), **options)
     except ConfigError as error:
@@ -459,7 +458,7 @@ def make_config(**options: Any) -> ClusterConfig:
 
 
 def make_cluster(config: ClusterConfig) -> Cluster:
-    """Return the cluster that is described, or leave with one line about why it cannot be."""
+    """Create the cluster, or exit with a one-line error."""
     try:
         return Cluster(config)
     except (PortInUse, RecorderError, StorageError) as error:
@@ -469,13 +468,13 @@ def make_cluster(config: ClusterConfig) -> Cluster:
 
 
 def command_line() -> str:
-    """Return what was typed, for the header of a trace: the program's name and its arguments."""
+    """Return the full command line, for the header of a trace."""
     return str(click.get_current_context().find_root().obj or "")
 
 
 @contextlib.contextmanager
 def stopping(cluster: Cluster) -> Iterator[None]:
-    """Stop the cluster however this ends: normally, by Ctrl-C, SIGTERM or a dying terminal."""
+    """Stop the cluster when the context exits, also on Ctrl-C, SIGTERM or SIGHUP."""
     with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
         try:
             yield
@@ -484,14 +483,14 @@ def stopping(cluster: Cluster) -> Iterator[None]:
 
 
 def fail(text: str) -> NoReturn:
-    """Leave with one line on standard error and exit code 2."""
-    with contextlib.suppress(OSError):  # where nobody can be told, the code still says it
+    """Print `text` to standard error and exit with code 2."""
+    with contextlib.suppress(OSError):  # if stderr is closed, the exit code must suffice
         click.echo(f"paxos-tui: {text}", err=True)
     sys.exit(2)
 
 
 def main() -> None:
-    """Run the command line; what went wrong is one line, never a traceback."""
+    """Run the command line, reporting usage errors in one line without a traceback."""
     typed = shlex.join(["paxos-tui", *sys.argv[1:]])
     relax_collector()  # whatever the command is: this process runs, plays or checks a cluster
     try:

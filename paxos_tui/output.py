@@ -1,4 +1,4 @@
-"""Standard output that takes every sign, and whose failures are told apart from all others."""
+"""A standard output wrapper that escapes unencodable text and reports write errors distinctly."""
 
 from __future__ import annotations
 
@@ -10,30 +10,30 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 UNWRITTEN: Final = 2
-"""The exit code where a report cannot be written."""
+"""The exit code when writing to standard output fails."""
 
 READER_LEFT: Final = 128 + signal.SIGPIPE
-"""The exit code where the reader has enough, as `head` has: that of a program which dies of it."""
+"""The exit code when a reader such as `head` closes the pipe: the same as death by SIGPIPE."""
 
 
 class Unwritten(Exception):
-    """Standard output has not taken what was printed.
+    """Writing to standard output failed.
 
-    It is no `OSError`: whoever reads a file and prints would take it for one of that file.
+    Not an `OSError`, so that code which reads a file and prints cannot mistake it for a read error.
     """
 
 
 @contextlib.contextmanager
 def checked_output() -> Iterator[None]:
-    """Leave with a code that says so if standard output does not take what is printed meanwhile."""
+    """Wrap standard output, and exit with the matching code if a write fails."""
     given = sys.stdout
-    if not isinstance(given, io.TextIOWrapper):  # none at all, or not that of the process
+    if not isinstance(given, io.TextIOWrapper):  # missing, or already redirected
         yield
         return
     checked = io.TextIOWrapper(
         io.BufferedWriter(_Output(given.fileno(), "w", closefd=False)),
         encoding=given.encoding,
-        errors="backslashreplace",  # for signs that the locale lacks
+        errors="backslashreplace",  # for characters that the locale cannot encode
         line_buffering=given.line_buffering,
     )
     try:
@@ -51,12 +51,12 @@ def checked_output() -> Iterator[None]:
 
 
 class _Output(io.FileIO):
-    """The file behind it. Once it has failed it drops everything, so that it fails only once."""
+    """The raw standard output. After one failure it discards all data, so it raises only once."""
 
     _has_failed = False
 
     def write(self, data: Any) -> int:
-        """Write bytes; raises `Unwritten` if that fails."""
+        """Write bytes; raise `OutputError` on failure."""
         if self._has_failed:
             return len(data)
         try:

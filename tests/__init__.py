@@ -1,4 +1,4 @@
-"""The tests, beside the rooms they are about."""
+"""The test suite, with one directory per package."""
 
 import os
 import sys

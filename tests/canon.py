@@ -1,4 +1,4 @@
-"""The scenarios that ship, read once, and each played once: enough for all who only look."""
+"""The bundled scenarios, parsed once, with cached results for read-only tests."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from functools import cache
 from paxos_engine.scenarios import Performance, perform, shipped_scenarios
 
 CANON = {scenario.id: scenario for scenario in shipped_scenarios()}
-"""Every scenario that ships, by its id, in their order."""
+"""All bundled scenarios by id, in order."""
 
 
 def played(scenario: str, wrong: bool = False) -> Performance:
-    """Return a performance of a scenario under the right rules, or its wrong one."""
+    """Return the cached result of a scenario, run under its wrong rule if `wrong` is set."""
     return _played(scenario, wrong)
 
 

@@ -1,4 +1,4 @@
-"""What holds for every test: how much it may do, and how many examples a property gets."""
+"""Settings for all tests: the work budget and the Hypothesis profiles."""
 
 from __future__ import annotations
 
@@ -38,6 +38,6 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(autouse=True)
 def _no_test_takes_long(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Hold each test that is not marked `soak` to ten seconds' work."""
+    """Limit each test that is not marked `soak` to about ten seconds of work."""
     with bounded_work(soak=request.node.get_closest_marker("soak") is not None):
         yield

@@ -1,4 +1,4 @@
-"""What `docs/architecture.md` says about files and imports is true."""
+"""The file paths and the import table in `docs/architecture.md` match the code."""
 
 from __future__ import annotations
 

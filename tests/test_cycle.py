@@ -1,4 +1,4 @@
-"""One turn of a node: durable first, sent after, and few messages where few will do."""
+"""One turn of a node: records are synced before messages are sent, and votes are coalesced."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ONE, TWO = ProposalNumber(1, 1), ProposalNumber(2, 2)
 
 
 class Notebook:
-    """A disk, a network and a trace that write down in one list what is asked of them."""
+    """A fake disk, network and trace that log all calls to one list."""
 
     kind = "notebook"
 
@@ -127,7 +127,7 @@ def test_a_disk_that_fails_lets_nothing_leave() -> None:
 
 
 class Secretary(Role):
-    """Notes what is chosen at each accept, uses a round at each prepare, and answers both."""
+    """Writes a lazy record per accept and a round record per prepare, and replies to both."""
 
     name = "L1"
 

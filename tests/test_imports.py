@@ -1,4 +1,4 @@
-"""The import rules of the design, held by reading every module's imports."""
+"""The import rules, enforced by parsing every module."""
 
 from __future__ import annotations
 
@@ -38,34 +38,34 @@ MAY_IMPORT = {
         "journal",
     },
 }
-"""Room of the engine -> the other rooms that it may import."""
+"""Engine package -> the other engine packages that it may import."""
 
 FACES = {"paxos_engine", "paxos_engine.scenarios", "paxos_engine.simulation"}
 """The packages that export the public API."""
 
 PURE = {"socket", "threading", "time", "os", "asyncio", "selectors", "pathlib", "secrets", "io"}
-"""What a role must not touch: the protocol does no I/O and has no clock."""
+"""Modules that roles must not import: the protocol does no I/O and has no clock."""
 
 
 SCREEN = {"paxos_tui", "textual", "rich", "click"}
-"""What the engine must do without."""
+"""Modules that the engine must not import."""
 
 ACTS = {"open", "eval", "exec", "compile", "__import__", "input", "print", "breakpoint"}
-"""What a role must not call, though it needs no import for it."""
+"""Built-in functions that roles must not call."""
 
 
 @cache
 def tree(source: str) -> ast.Module:
-    """Return a source as Python reads it: several rules look at the same ones."""
+    """Parse `source`; cached, because several rules inspect the same files."""
     return ast.parse(source)
 
 
 @cache
 def imports(source: str) -> set[str]:
-    """Return the modules that a source imports, wherever in it; a relative one begins with a dot.
+    """Return all modules that `source` imports; relative imports start with a dot.
 
-    `from package import name` is the package: whether `name` is a module in it does not matter,
-    since the rooms are always named in full.
+    `from package import name` counts as the package, even if `name` is a module, because engine
+    packages are always imported by their full name.
     """
     found: set[str] = set()
     for node in ast.walk(tree(source)):
@@ -77,14 +77,14 @@ def imports(source: str) -> set[str]:
 
 
 def only_types(source: str) -> set[str]:
-    """Return the modules that are imported only to name their types: none is there at run time."""
+    """Return the modules imported under `if TYPE_CHECKING`."""
     blocks = [node for node in ast.walk(tree(source)) if isinstance(node, ast.If)]
     found = [node for node in blocks if ast.unparse(node.test) == "TYPE_CHECKING"]
     return {module for node in found for module in imports("\n".join(map(ast.unparse, node.body)))}
 
 
 def violations(source: str, room: str) -> list[str]:
-    """Return what a module of a room of the engine imports or calls, and must not."""
+    """Return the forbidden imports and calls in a module of an engine package."""
     wrong = []
     for module in sorted(imports(source) - only_types(source)):
         top, *inside = module.split(".")
@@ -102,7 +102,7 @@ def violations(source: str, room: str) -> list[str]:
 
 
 def files(room: str) -> list[Path]:
-    """Return the modules of a room of the engine."""
+    """Return the source files of an engine package."""
     folder = ENGINE / room
     return sorted(folder.rglob("*.py")) if folder.is_dir() else [ENGINE / f"{room}.py"]
 

@@ -1,4 +1,4 @@
-"""What the package says of itself to who installs it."""
+"""The package metadata declares only dependencies that are used."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The model of the rules: what it says, what its runner makes of it, and what SPIN finds."""
+"""The Promela model: its rules, its runner and the results from SPIN."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def run(*arguments: str, path: str | None = None) -> subprocess.CompletedProcess
 
 
 def put_program(folder: Path, name: str, says: str) -> None:
-    """Put a program into `folder` that prints one line and is content."""
+    """Write a script into `folder` that prints one line and exits with status 0."""
     program = folder / name
     program.write_text(f"#!/bin/sh\necho '{says}'\n", encoding="utf-8")
     program.chmod(0o755)

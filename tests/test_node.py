@@ -1,4 +1,4 @@
-"""A node between its driver and its role: what each failure would forget, said before it does."""
+"""`Node`: the state that each kind of failure loses, and disk errors."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Nowhere:
     """A network in which nothing arrives."""
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
-        """Lose it all."""
+        """Drop all messages."""
 
 
 def acceptor(sync_after: float) -> Node:
@@ -38,7 +38,7 @@ def acceptor(sync_after: float) -> Node:
 
 
 def hear(node: Node, *messages: tuple[str, Message]) -> None:
-    """Hand a node messages in one turn."""
+    """Deliver messages to a node in one turn."""
     envelopes = [
         Envelope(f"{sender}.{n}", sender, "A1", message)
         for n, (sender, message) in enumerate(messages)
@@ -125,10 +125,10 @@ def test_a_node_that_has_failed_takes_what_comes_to_it_whether_it_tells_or_not(
 
 
 class Unwipeable(MemoryDisk):
-    """A disk that cannot be emptied."""
+    """A disk on which `wipe` fails."""
 
     def wipe(self) -> None:
-        """Refuse."""
+        """Raise `DiskFailure`."""
         raise DiskFailure("read-only file system")
 
 

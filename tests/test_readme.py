@@ -1,4 +1,4 @@
-"""What the README shows works as it is shown."""
+"""The example in the README runs as shown."""
 
 from __future__ import annotations
 

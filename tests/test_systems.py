@@ -1,4 +1,4 @@
-"""Systems and Pythons that lack something: only what needs it says so, in one line."""
+"""Missing platform features affect only the code that needs them, with a one-line error."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 
 
 def run(program: str, *arguments: str) -> tuple[int, str]:
-    """Run a program; return its exit code and what it says."""
+    """Run Python source in a subprocess; return its exit code and output."""
     command = [sys.executable, "-c", program, *arguments]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=120)
     return done.returncode, done.stdout + done.stderr

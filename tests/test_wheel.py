@@ -47,7 +47,7 @@ def _run(*command: str, cwd: Path | None = None) -> str:
 
 
 def program(installed: Path) -> tuple[str, str]:
-    """Return the command that runs it; its own first line names the Python that installed it."""
+    """Return the command line for the installed script, whose shebang names another Python."""
     return str(installed / "python"), str(installed / "paxos-tui")
 
 

@@ -1,4 +1,4 @@
-"""A test that does too much fails, whatever the clock says."""
+"""A test that exceeds its work budget fails, regardless of elapsed time."""
 
 from __future__ import annotations
 

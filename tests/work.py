@@ -1,4 +1,4 @@
-"""What a test may cost, counted as work: the same on each machine, however busy it is."""
+"""A per-test budget counted in operations, so that machine speed and load do not matter."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ from paxos_engine.simulation.cast import Cast
 TURNS, COMMANDS = "turns of simulated nodes", "commands submitted to a real cluster"
 
 ALLOWED: Final = {TURNS: 50_000, COMMANDS: 10_000}
-"""Each takes five seconds at the most where nothing else runs, and ten on a slow machine."""
+"""Each limit is at most five seconds of work on an idle machine, or ten on a slow one."""
 
 
 def seeds(few: int, many: int) -> pytest.MarkDecorator:
-    """Give a test `seeds`: a few, and with `make soak` all that follow up to `many`."""
+    """Parametrize `seeds` with the first `few` seeds, and under `make soak` the rest to `many`."""
     soak = pytest.param(range(few, many), id=f"{few} to {many}", marks=pytest.mark.soak)
     return pytest.mark.parametrize("seeds", [pytest.param(range(few), id=f"{few} seeds"), soak])
 
 
 def one_in(every: int, parameters: Iterable[Any]) -> list[Any]:
-    """Give a test one in `every` parameters, and with `make soak` the others."""
+    """Mark all parameters as `soak`, except one in `every`."""
     return [
         pytest.param(
             *(each if isinstance(each, tuple) else (each,)),
@@ -38,7 +38,7 @@ def one_in(every: int, parameters: Iterable[Any]) -> list[Any]:
 
 @contextmanager
 def bounded_work(soak: bool = False) -> Iterator[Counter[str]]:
-    """Count the work that this process does meanwhile; that of its children is not counted.
+    """Count the work that this process does in the block; child processes are not counted.
 
     Args:
         soak: whether any amount is allowed; if not, the test fails with one line.

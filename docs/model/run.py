@@ -1,11 +1,11 @@
-"""Searches every state of the model in paxos.pml, under the right rules and each wrong one.
+"""Model-checks paxos.pml with SPIN, under the right rules and under each wrong rule.
 
     make model
     make model ARGS='--story --rule AcceptKeepsThePromise'
 
-SPIN makes a program of the model, the C compiler makes it fast, and each verdict is compared with
-the one expected. It needs nothing but the standard library; without SPIN or a compiler it says so
-and is content.
+SPIN generates a verifier in C, which is compiled and run; each verdict is compared with the
+expected one. The script needs only the standard library. Without SPIN or a compiler it prints
+"skipped" and exits with 0.
 """
 
 from __future__ import annotations
@@ -29,9 +29,9 @@ LEADERS: Final = 2
 COMPILERS: Final = ("gcc", "cc", "clang")
 VALUES: Final = "xyzw"
 
-# Every step reads or writes what the others do, so a partial order reduction would find nothing to
-# leave out: without it the search is complete by construction. Violations are searched breadth
-# first, which finds a shortest path; the right rules depth first, which takes less memory.
+# Every step accesses shared state, so partial order reduction would prune nothing; without it the
+# search is complete by construction. Violations are searched breadth first, which finds a shortest
+# path; the right rules depth first, which takes less memory.
 COMPLETE: Final = ("-w", "-O2", "-DSAFETY", "-DNOREDUCE")
 SHORTEST: Final = ("-w", "-O0", "-DSAFETY", "-DNOREDUCE", "-DBFS")
 DEPTH_MAX: Final = 10_000
@@ -39,7 +39,7 @@ DEPTH_MAX: Final = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """One search: which rules, within which bounds, and what must come out.
+    """One search: its rules, its bounds and the expected verdict.
 
     Args:
         rule: "right", or a name out of wrong_rules.h.
@@ -66,7 +66,7 @@ class Case:
 
     @property
     def definitions(self) -> list[str]:
-        """What the preprocessor is told."""
+        """The -D flags for the preprocessor."""
         said = {"ACCEPTORS": self.acceptors, "NUMBERS": self.numbers, "LEADERS": LEADERS}
         if self.quorum1:
             said |= {"QUORUM1": self.quorum1, "QUORUM2": self.quorum2}
@@ -85,7 +85,7 @@ DEEP: Final = (
     replace(SMALLEST, acceptors=4, numbers=3, quorum1=3, quorum2=2),
     replace(SMALLEST, numbers=4),
 )
-"""Minutes, and gigabytes of memory."""
+"""Cases that take minutes, and gigabytes of memory."""
 
 WRONG: Final = (
     Case("LastReplyOnly"),
@@ -107,7 +107,7 @@ WRONG: Final = (
     Case("NothingIsChosen", "refuted"),
     Case("NothingIsAdopted", "refuted"),
 )
-"""Each within the smallest bounds in which it shows."""
+"""Cases that must fail, each with the smallest bounds that expose the failure."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,14 +120,14 @@ class Tools:
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What a search found.
+    """The result of one search.
 
     Args:
         found: "safe", "broken", "refuted", "unfinished", or "mistake": the model itself is wrong.
-        states: how many different states were visited.
-        seconds: how long the search took, without compiling.
-        story: the shortest path to the violation, a line for each step and what follows from it.
-        remark: what SPIN said of a search that proves nothing, or nothing.
+        states: the number of distinct states visited.
+        seconds: the duration of the search, without compiling.
+        story: the shortest counterexample, one line for each step and each consequence.
+        remark: SPIN's message if the search was inconclusive, otherwise empty.
     """
 
     found: str
@@ -138,16 +138,16 @@ class Verdict:
 
     @property
     def steps(self) -> int:
-        """How many steps the path has: prepares, deliveries, crashes."""
+        """The number of steps in the counterexample: prepares, deliveries, crashes."""
         return sum(line.startswith("- ") for line in self.story)
 
 
 class ToolError(Exception):
-    """A program that the search needs did not do its work; the message is one line."""
+    """SPIN or the compiler failed; the message is one line."""
 
 
 def find_tools() -> Tools | str:
-    """Return the programs needed, or the reason why there is nothing to run."""
+    """Return the paths of SPIN and a C compiler, or a message naming the missing tool."""
     spin = shutil.which("spin")
     compiler = next((path for name in COMPILERS if (path := shutil.which(name))), None)
     if spin is None or compiler is None:
@@ -200,12 +200,12 @@ def search(case: Case, tools: Tools, memory_mb: int) -> Verdict:
 
 
 def read_verdict(case: Case, printed: str, seconds: float) -> Verdict:
-    """Read the verdict out of what the search printed.
+    """Parse the verdict from the verifier's output.
 
     Only the model's own assertion counts as a violation: the search also stops at mistakes in the
     model, such as an index out of bounds, and those prove nothing.
     """
-    # Breadth first, `nominal` leaves out the states inside the one atomic step that starts it all.
+    # In a breadth-first search, `nominal` excludes the states inside the initial atomic step.
     counts = re.search(r"(\d+) nominal states", printed) or re.search(r"(\d+) states, st", printed)
     states = int(counts[1]) if counts else 0
     complaint = re.search(r"^(?:pan:1: |pan: reached |error: )(.*)$", printed, re.MULTILINE)
@@ -221,7 +221,7 @@ def read_verdict(case: Case, printed: str, seconds: float) -> Verdict:
 
 
 def read_story(case: Case, told: str) -> tuple[str, ...]:
-    """Return the steps that SPIN replayed, with the numbers and values by their names."""
+    """Parse SPIN's replay of a trail into steps, with readable proposal numbers and values."""
 
     def name(match: re.Match[str]) -> str:
         which = int(match[2])

@@ -1,1 +1,1 @@
-"""Checkers: folds over a trace that say whether a rule was kept."""
+"""Safety checks: streaming verifiers of the Paxos invariants over a trace."""

@@ -1,7 +1,7 @@
 """Agreement: at most one value is ever chosen for an instance.
 
-A fold over all `accepted` events, counted by distinct acceptors for one number: leaders are not
-asked, since a leader that is wrong would only confirm itself. ("Paxos Made Simple", 2.1: only a
+The check counts `accepted` events by distinct acceptor and proposal number. It does not rely on the
+leaders, because a faulty leader would confirm its own mistake. ("Paxos Made Simple", 2.1: only a
 single value is chosen.)
 """
 
@@ -30,8 +30,10 @@ ONE_VALUE: Final = "at most one value is chosen"
 ONE_PER_NUMBER: Final = "one value per number and instance"
 
 REMEMBERED: Final = 10_000
-"""For how many of the last decided instances the value and all votes are kept for a report; of
-older ones a digest, the number and the deciding vote, which is enough to catch a violation."""
+"""Number of recent decisions whose value and votes are kept for reports.
+
+Older ones keep only a digest, the number and the deciding vote: enough to detect a violation.
+"""
 
 
 _Vote: TypeAlias = tuple[AcceptedValue, int]
@@ -47,8 +49,10 @@ class Decided(NamedTuple):
 
 
 _Decision: TypeAlias = tuple[int, int, int, int]
-"""What is kept of every decided instance: digest of the value, round, rank, and the `seq` of the
-vote that completed the quorum. Plain numbers, so that the collector leaves a million alone."""
+"""A compact decision: value digest, round, rank, and the `seq` of the deciding vote.
+
+It holds only integers, so the garbage collector need not track a million of them.
+"""
 
 
 @dataclass(slots=True)
@@ -62,16 +66,16 @@ class _Ballot:
 
 
 class AgreementChecker(Check):
-    """Watches that no instance gets two values.
+    """Checks that no two values are chosen for one instance.
 
-    A vote counts once a `synced` of its node covers it; a crash cancels the uncovered ones.
-    `when_decided` is asked about each value as it is chosen, for checks that judge what is chosen.
+    A vote counts once a `synced` event of its node covers it; a crash discards unsynced votes.
+    `on_decided` is called for each newly chosen value, so that other checks can validate it.
 
-    Bound: a row of numbers for each instance that some quorum of acceptors has not compacted, the
-    votes of undecided ones, and `REMEMBERED` values.
+    Memory: one `_Decision` per instance that some quorum of acceptors has not compacted, the votes
+    of undecided instances, and `MAX_RECENT_DECISIONS` values.
 
     Args:
-        quorums: the acceptors, and how many make a quorum of phase 2.
+        quorums: the acceptors and the phase 2 quorum size.
     """
 
     watches: ClassVar[Watched] = (AcceptedValue, Dropped, Skipped, *FORGETFUL)
@@ -100,14 +104,14 @@ class AgreementChecker(Check):
         self._open: dict[int, dict[ProposalNumber, _Ballot]] = {}
         self._decided: dict[int, _Decision] = {}
         self._disputed: set[int] = set()
-        self._dropped: dict[str, int] = {}  # acceptor -> up to where it has dropped
+        self._dropped: dict[str, int] = {}  # acceptor -> last compacted instance
         self._settled_up_to = 0
         self._settled = 0
         self._recent: OrderedDict[int, tuple[Value, tuple[int, ...]]] = OrderedDict()
 
     @property
     def checked(self) -> bool:
-        """Whether everything was seen; if not, `unchecked` says why "safe" cannot be said."""
+        """Whether every entry was checked; if not, `unchecked` gives the reason."""
         return not self.unchecked
 
     @property
@@ -117,20 +121,20 @@ class AgreementChecker(Check):
 
     @property
     def undecided(self) -> int:
-        """How many instances have votes that are kept because more could follow."""
+        """The number of instances with votes that could still grow into a quorum."""
         return len(self._open)
 
     def holds(self, instance: int, value: Value) -> bool | None:
-        """Say whether `value` is the one chosen for `instance`; None if none is chosen yet."""
+        """Return whether `value` is chosen for `instance`; None if nothing is chosen yet."""
         if 0 < instance <= self._settled_up_to:
-            # Nothing can be chosen there any more; what was may be forgotten.
+            # The instance is compacted. If its value was evicted, assume that it matches.
             recent = self._recent.get(instance)
             return recent is None or digest(recent[0]) == digest(value)
         decision = self._decided.get(instance)
         return None if decision is None else decision[0] == digest(value)
 
     def chosen(self, instance: int) -> Value | None:
-        """Return the value chosen for `instance` by the votes, while it is remembered."""
+        """Return the value chosen for `instance`; None if undecided or evicted."""
         found = self._recent.get(instance)
         return found[0] if found else None
 
@@ -140,7 +144,7 @@ class AgreementChecker(Check):
         return _number(decision) if decision else None
 
     def evidence(self, instance: int) -> tuple[int, ...]:
-        """Return the votes that decided `instance`: all while it is remembered, else the last."""
+        """Return the `seq` of each deciding vote; for an old decision, only the last."""
         recent = self._recent.get(instance)
         if recent is not None:
             return recent[1]
@@ -148,7 +152,7 @@ class AgreementChecker(Check):
         return (decision[3],) if decision else ()
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry of the trace; return the violation if it shows one."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case AcceptedValue() as event:
                 vote = (event, entry.seq)
@@ -158,7 +162,7 @@ class AgreementChecker(Check):
                 self._dropped[entry.node] = up_to
                 self._settle()
             case Crashed(kind=kind) if kind == WIPE:
-                # One that comes back with an empty disk can vote anywhere again.
+                # With an empty disk, the acceptor can vote in compacted instances again.
                 self._dropped.pop(entry.node, None)
             case Skipped(count=count):
                 self.unchecked = self.unchecked or f"{count} entries of the trace were missed"
@@ -177,7 +181,7 @@ class AgreementChecker(Check):
         code = digest(event.value)
         decision = self._decided.get(event.instance)
         if decision is not None and (decision[1], decision[2]) == event.number:
-            # The deciding number has done its part; only another value under it would matter.
+            # A late vote under the deciding number matters only if its value differs.
             if decision[0] == code:
                 return None
             return self._two_under_one(event, (decision[3], seq), self._text(event.instance))
@@ -217,7 +221,7 @@ class AgreementChecker(Check):
         return self._report(ONE_VALUE, (*before, *evidence), text)
 
     def _choose_settled(self, event: AcceptedValue, evidence: tuple[int, ...]) -> Violation | None:
-        """Judge a choice by acceptors that have forgotten the instance: it was decided before."""
+        """Check a new quorum in an instance that was already decided and compacted."""
         self._open.pop(event.instance, None)
         if self.holds(event.instance, event.value):
             return None
@@ -230,9 +234,9 @@ class AgreementChecker(Check):
         return self._report(ONE_VALUE, (*before, *evidence), text)
 
     def _settle(self) -> None:
-        """Forget what can never be decided again.
+        """Discard the state of instances that can never be decided again.
 
-        An acceptor that has dropped an instance votes there no more; once those that have not are
+        An acceptor does not vote in an instance that it has compacted. Once the other acceptors are
         too few for a quorum, no second value can be chosen.
         """
         count, needed = len(self._acceptors), self._quorums.phase2

@@ -1,4 +1,4 @@
-"""What leaders applied to the key-value machine, and whether it was that machine."""
+"""Tracks applied commands, and detects a state machine other than the key-value store."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ Name: TypeAlias = tuple[str, int, str]
 
 
 def key_of(command: str) -> str | None:
-    """Return the key that a command is about; None for what touches no key."""
+    """Return the key that `command` accesses, or None if it is not a key-value command."""
     match command.split():
         case ["set", key, _, *_] | ["get" | "del" | "incr", key] | ["cas", key, _, _]:
             return key
@@ -22,28 +22,28 @@ def key_of(command: str) -> str | None:
 
 
 def fits(command: str, result: str | None, expected: str) -> bool:
-    """Say whether the key-value machine gives `result` where it is to give `expected`.
+    """Return whether `result` is valid for `command`, given the store's `expected` result.
 
-    Earlier versions of it said "ok" to a command with too few or too many words.
+    Earlier versions of the store returned "ok" for a command with the wrong number of arguments.
     """
     return result == expected or (result == "ok" and key_of(command) is None)
 
 
 class AppliedCommands:
-    """Where each command on a key had its effect, by the leader that was first to apply it.
+    """Maps each key-value command to the instance in which it was first applied.
 
-    Bound: none for commands on keys.
+    Memory: grows with the number of key-value commands.
     """
 
     def __init__(self) -> None:
         self.instances: dict[Name, int] = {}
         self.up_to = 0  # the highest instance that anybody has applied
-        self.stranger = ""  # a result that is not the key-value store's; empty if there is none
+        self.stranger = ""  # the first result that differs from the key-value store's
         self._whole = WholeInstances()
-        self._machine: KeyValueStore | None = KeyValueStore()  # None: how it began is not known
+        self._machine: KeyValueStore | None = KeyValueStore()  # None if the state is unknown
 
     def take(self, entry: Entry, event: Applied) -> None:
-        """Take what a leader applied."""
+        """Record an applied command, and compare its result with a reference store's."""
         rows = self._whole.take(entry, event)
         if not rows or event.instance <= self.up_to:
             return
@@ -64,7 +64,7 @@ class AppliedCommands:
                     self.stranger = f"{value!r:.60} returned {row.result!r:.60}"
 
     def restart(self, node: str, applied: int) -> None:
-        """Be told that a leader is back, with what it had `applied`."""
+        """Handle a leader that restarts with the instances up to `applied` applied."""
         self._whole.forget(node)
         if applied > self.up_to:
             self.up_to, self._machine = applied, None

@@ -1,4 +1,4 @@
-"""The entries by which a leader applies an instance, put together: one for each command."""
+"""Groups a leader's `Applied` events, one per command, by instance."""
 
 from __future__ import annotations
 
@@ -7,22 +7,22 @@ from typing import TypeAlias
 from paxos_engine.roles.events import Applied, Entry
 
 Row: TypeAlias = tuple[int, Applied]
-"""What applying one command did, with the `seq` of the entry that says so."""
+"""The `seq` and the `Applied` event of one command."""
 
 
 class WholeInstances:
-    """Waits, leader by leader, for the last entry of an instance of several commands.
+    """Buffers each leader's `Applied` events until their instance is complete.
 
-    What other leaders say comes in between, so that half of an instance is nothing to compare.
+    The events of different leaders interleave, and only complete instances can be compared.
 
-    Bound: the rows of one instance for each leader.
+    Memory: the rows of one instance per leader.
     """
 
     def __init__(self) -> None:
         self._begun: dict[str, list[Row]] = {}
 
     def take(self, entry: Entry, event: Applied) -> list[Row]:
-        """Return the rows of the instance if `event` is its last; nothing before."""
+        """Add `event`; return all rows of its instance if complete, else an empty list."""
         row = (entry.seq, event)
         if event.more:
             self._begun.setdefault(entry.node, []).append(row)
@@ -30,5 +30,5 @@ class WholeInstances:
         return [*self._begun.pop(entry.node, ()), row]
 
     def forget(self, node: str) -> None:
-        """Forget what a leader had begun: it has lost its memory."""
+        """Discard the partial instance of a leader that has restarted."""
         self._begun.pop(node, None)

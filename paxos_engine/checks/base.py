@@ -1,4 +1,4 @@
-"""What all checks share: their shape, what a disk has vouched for, and compact sets of numbers."""
+"""Shared parts of the checks: the base class, fsync tracking, and compact integer sets."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from paxos_engine.roles.values import Command, Value, commands_of
 T = TypeVar("T")
 
 FORGETFUL: Final = (Synced, Crashed, Failed, Restarted)
-"""The events that decide what is durable: every check that uses `Durability` watches them."""
+"""The events that affect durability; every user of `DurabilityTracker` must watch them."""
 
 Watched: TypeAlias = tuple[type[Any], ...]
-"""Event types; and message types, which stand for the sending of such a message."""
+"""Event types and message types; a message type selects the `Sent` events that carry it."""
 
 
 class Invariant(NamedTuple):
-    """One rule that is checked.
+    """The description of one safety rule.
 
     Args:
-        name: as a violation names it.
-        source: the paper and section that it comes from.
-        sentence: what it says, for a person.
+        name: the name used in `Violation.rule`.
+        source: the paper and section that state the rule.
+        sentence: the rule in plain words, for the user.
     """
 
     name: str
@@ -32,11 +32,11 @@ class Invariant(NamedTuple):
 
 
 class Check:
-    """A fold over a trace that checks one rule, or a few that need the same data.
+    """Base class for a streaming check of one invariant, or of a few that share state.
 
-    `watches` names the events that it needs; it ignores others. `rules` are the rules whose
-    violations it reports. A check that `needs_messages` is left out for traces without messages,
-    where it would blame nodes for what was not recorded.
+    `watches` lists the event types that the check needs, and `rules` the invariants that it
+    reports. A check with `needs_messages` is disabled for traces without message events, where it
+    would report false violations.
     """
 
     watches: ClassVar[Watched] = ()
@@ -44,37 +44,37 @@ class Check:
     needs_messages: ClassVar[bool] = False
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         raise NotImplementedError
 
 
 class Durability(Generic[T]):
-    """Keeps what nodes have written and not synced yet.
+    """Buffers the items that nodes have written until they are synced.
 
-    A record counts from the `synced` that covers its mark. A crash takes back the rest, unless the
-    restart says that the disk holds more than was synced.
+    An item is durable once a `synced` event covers its mark. A crash loses unsynced items, unless
+    the restart shows that they reached the disk anyway.
     """
 
     def __init__(self) -> None:
-        self.forgot = False  # whether the last entry observed took something back
+        self.forgot = False  # whether the last entry lost unsynced items
         self._synced: dict[str, int] = {}
         self._pending: dict[str, list[tuple[int, T]]] = {}
         self._in_doubt: dict[str, list[tuple[int, T]]] = {}
 
     def add(self, node: str, mark: int, item: T) -> bool:
-        """Take an item; return whether it is durable already, and therefore not kept."""
+        """Buffer `item` until `mark` is synced; return True instead if it already is."""
         if mark <= self._synced.get(node, -1):
             return True
         self._pending.setdefault(node, []).append((mark, item))
         return False
 
     def observe(self, entry: Entry) -> list[T]:
-        """Take an entry; return what has become durable by it."""
+        """Process one entry, and return the items that it makes durable."""
         self.forgot = False
         match entry.event:
             case Synced(mark=mark):
                 return self._sync(entry.node, mark)
-            case Crashed(kind=kind) if kind != "crash":  # which keeps what was written
+            case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
                 self._forget(entry.node)
             case Failed(kind=kind) if kind != "fail":  # a plain failure keeps the memory
                 self._forget(entry.node)
@@ -99,7 +99,7 @@ class Durability(Generic[T]):
 
 
 class IntSet:
-    """A set of integers that takes memory for its runs, not for its members."""
+    """A set of integers, stored as sorted runs of consecutive members."""
 
     def __init__(self) -> None:
         self._lows: list[int] = []
@@ -107,7 +107,7 @@ class IntSet:
 
     def __contains__(self, number: int) -> bool:
         lows = self._lows
-        if lows and number >= lows[-1]:  # what is asked most is what was added last
+        if lows and number >= lows[-1]:  # fast path: most lookups hit the last run
             return number <= self._highs[-1]
         at = bisect_right(self._lows, number) - 1
         return at >= 0 and number <= self._highs[at]
@@ -121,7 +121,7 @@ class IntSet:
         return len(self._lows)
 
     def reaches(self, number: int) -> bool:
-        """Say whether any member is `number` or higher."""
+        """Return whether any member is `number` or higher."""
         return bool(self._highs) and self._highs[-1] >= number
 
     def add(self, number: int) -> bool:
@@ -146,10 +146,10 @@ class IntSet:
 
 
 def digest(value: Value) -> int:
-    """Return 64 bits that stand for a value within this process, without keeping it."""
+    """Return a 64-bit hash of `value`, valid only within this process."""
     if isinstance(value, Command):
         content = value.value
         # Python gives a text and the bytes of that text the same hash.
         kind = isinstance(content, bytes)
         return hash((value.client, value.session, value.sequence, kind, content, value.oldest))
-    return hash(tuple(map(digest, commands_of(value))))  # of nothing, for the no-op
+    return hash(tuple(map(digest, commands_of(value))))  # the no-op has no commands

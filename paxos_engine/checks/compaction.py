@@ -1,8 +1,8 @@
-"""What is dropped can be restored from elsewhere: the snapshots of a majority of leaders cover it.
+"""Compaction safety: only instances in the snapshots of a majority of leaders are dropped.
 
 (Chandra, Griesemer, Redstone: "Paxos Made Live", 5.5: a snapshot makes the log before it
-unnecessary.) An acceptor that dropped more could not tell a leader what was chosen, and no other
-leader could either.
+unnecessary.) If an acceptor dropped more, a leader might find the chosen values neither there nor
+on another leader.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ COVERED: Final = "only what snapshots cover is dropped"
 
 
 class DroppedIsCovered(Check):
-    """Watches what nodes drop.
+    """Checks each compaction against the leaders' snapshots.
 
-    A snapshot counts from the moment it is made; what a leader had before this trace began is
-    taken to be all that it had applied. What was covered once stays so: a leader that is back after
-    it was written off lacks what was dropped without it, and gets the snapshot.
+    A snapshot counts as soon as it is made. A restarted leader is assumed to cover everything that
+    it has applied, since its snapshot may predate the trace. Coverage never decreases: a
+    written-off leader that returns fetches a snapshot for the instances that it missed.
     """
 
     watches: ClassVar[Watched] = (Header, SnapshotMade, Restarted, WrittenOff, Dropped)
@@ -44,12 +44,12 @@ class DroppedIsCovered(Check):
 
     def __init__(self) -> None:
         self._leaders: tuple[str, ...] = ()
-        self._reached: dict[str, tuple[int, int]] = {}  # leader -> how far, and which entry says so
+        self._reached: dict[str, tuple[int, int]] = {}  # leader -> (last instance, seq)
         self._written_off: frozenset[str] = frozenset()
         self._covered = 0
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Header(leaders=leaders):
                 self._leaders = leaders

@@ -1,10 +1,10 @@
-"""The network invents nothing: what is delivered was sent, by that node and to this one.
+"""Network integrity: every delivered message was sent, with the same sender and recipient.
 
 ("Paxos Made Simple", 2.1: messages can take arbitrarily long, can be duplicated and lost, but are
 not corrupted.)
 
-Bound: the addressee of the last `RECENT` to 2 * `RECENT` messages; of older ones, where a sender
-numbers its messages `L1.1`, `L1.2`, ..., the highest number, and else nothing.
+Memory: the recipients of the last one to two `GENERATION_SIZE` messages. For older messages only
+each sender's highest number is kept, provided that its ids run `L1.1`, `L1.2`, and so on.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from paxos_engine.roles.events import Delivered, Entry, Sent, Violation
 SENT_FIRST: Final = "every delivery has a sending"
 
 RECENT: Final = 50_000
-"""Messages whose addressee is remembered at least."""
+"""Messages per generation; the current and the previous generation are kept."""
 
 
 class DeliveredWasSent(Check):
-    """Watches that messages come from somewhere."""
+    """Checks that every `Delivered` event matches an earlier `Sent` event."""
 
     watches: ClassVar[Watched] = (Sent, Delivered)
     needs_messages: ClassVar[bool] = True
@@ -36,16 +36,16 @@ class DeliveredWasSent(Check):
     )
 
     def __init__(self) -> None:
-        # sender -> message -> addressee, of the recent messages and of those before.
+        # sender -> message id -> recipient, for the current and the previous generation.
         self._new: dict[str, dict[str, str]] = defaultdict(dict)
         self._old: dict[str, dict[str, str]] = {}
-        self._again: dict[tuple[str, str], set[str]] = {}  # further addressees of a reused id
-        self._count = 0  # of the new ones
-        self._forgotten: dict[str, int] = {}  # sender -> number of the last message dropped
-        self._unnumbered: set[str] = set()  # senders whose dropped messages cannot be told
+        self._again: dict[tuple[str, str], set[str]] = {}  # of reused ids
+        self._count = 0  # messages in the current generation
+        self._forgotten: dict[str, int] = {}  # sender -> last evicted message number
+        self._unnumbered: set[str] = set()  # senders whose evicted ids were not consecutive
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, Sent):
             to = self._new[entry.node].setdefault(event.message, event.to)
@@ -76,7 +76,7 @@ class DeliveredWasSent(Check):
         return None
 
     def _grow_old(self) -> None:
-        """Drop the old messages but for their last number, and begin with new ones."""
+        """Start a new generation; of the oldest, keep only each sender's last number."""
         for sender, messages in self._old.items():
             first, last = (_number(sender, m) for m in (next(iter(messages)), [*messages][-1]))
             expected = self._forgotten.get(sender, 0) + 1
@@ -93,7 +93,7 @@ class DeliveredWasSent(Check):
 
 
 def _number(sender: str, message: str) -> int:
-    """Return the number of a message in the order of its sender; 0 if its id has none."""
+    """Return the counter in a message id such as `L1.7`, or 0 if it has none."""
     head, _, number = message.rpartition(".")
     return int(number) if head == sender and number.isascii() and number.isdecimal() else 0
 

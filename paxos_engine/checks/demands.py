@@ -1,10 +1,10 @@
-"""What is proposed is what the promises of a quorum demand.
+"""P2c: a leader proposes the highest-numbered value that a quorum's promises report.
 
 ("Paxos Made Simple", 2.2, P2c and phase 2 (a): the value is that of the highest-numbered proposal
 among the responses of a majority, or any value if they reported no proposals.)
 
-Bound: the promise messages of the last `NUMBERS_KEPT` numbers of each leader, `MESSAGES_KEPT` of
-each number; of promises for single instances only those that are not proposed yet.
+Memory: up to `MESSAGES_KEPT` promise messages for each of a leader's last `NUMBERS_KEPT` numbers.
+Single-instance promises are dropped once the instance is proposed.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ MESSAGES_KEPT: Final = 100_000
 
 @dataclass(slots=True)
 class _Page:
-    """A promise message on its way: who sent it, what it says, and whether it has arrived."""
+    """One sent promise message, and whether it has been delivered."""
 
     acceptor: str
     body: Promise
@@ -46,20 +46,20 @@ class _Promises:
 
     pages: dict[str, _Page] = field(default_factory=dict)  # message -> page, oldest first
     singles: dict[int, list[str]] = field(default_factory=lambda: defaultdict(list))
-    proposed: IntSet = field(default_factory=IntSet)  # of the instances with promises of their own
+    proposed: IntSet = field(default_factory=IntSet)  # only those with single-instance promises
     forgot: bool = False
     ground: _Ground | None = None
 
 
 @dataclass(slots=True)
 class _Ground:
-    """What a proposal rests on: the complete promises among the messages that it names.
+    """The complete promises among the messages that a proposal cites.
 
-    Proposals of one primacy share it.
+    All proposals that follow the same phase 1 share one justification.
     """
 
     promises: tuple[str, ...]
-    lacking: str = ""  # why a message that is named counts for nothing
+    lacking: str = ""  # why a cited message does not count
     complete: dict[str, _Whole] = field(default_factory=dict)
     evidence: tuple[int, ...] = ()
     demanded: dict[int, AcceptedReport] = field(default_factory=dict)
@@ -67,12 +67,12 @@ class _Ground:
 
 @dataclass(slots=True)
 class _Whole:
-    """The pages of one acceptor's promise that a proposal names, the last page among them."""
+    """The cited pages of one acceptor's promise, including the final page."""
 
     pages: list[Promise]
 
     def speaks_of(self, instance: int) -> bool:
-        """Say whether one of them tells what was accepted in `instance`."""
+        """Return whether any page reports on `instance`."""
         return any(
             _covers(page.first, instance, page.last)
             and _covers(page.cursor, instance, page.covers_to)
@@ -82,10 +82,10 @@ class _Whole:
 
 
 class ProposedIsDemanded(Check):
-    """Watches what leaders propose, against the promise messages that they name.
+    """Checks each proposal against the promise messages that it cites.
 
     Args:
-        quorums: the acceptors, and how many make a quorum of phase 1.
+        quorums: the acceptors and the phase 1 quorum size.
     """
 
     watches: ClassVar[Watched] = (Prepared, Proposed, Promise, Delivered)
@@ -109,10 +109,10 @@ class ProposedIsDemanded(Check):
         self._quorums = quorums
         self._numbers: dict[ProposalNumber, _Promises] = {}
         self._retired: dict[int, ProposalNumber] = {}  # rank -> the highest number dropped
-        self._flying: dict[str, _Page] = {}  # message -> a page that is kept and has not arrived
+        self._flying: dict[str, _Page] = {}  # message id -> undelivered page
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, Delivered):
             page = self._flying.pop(event.message, None)
@@ -127,10 +127,10 @@ class ProposedIsDemanded(Check):
             self._of(event.number)
         return None
 
-    # --- what is kept --------------------------------------------------------------------
+    # --- storing promises ----------------------------------------------------------------
 
     def _of(self, number: ProposalNumber) -> _Promises | None:
-        """Return what is kept for `number`; None if it is too old for that."""
+        """Return or create the promise set of `number`; None if it is already evicted."""
         known = self._numbers.get(number)
         if known is not None:
             return known
@@ -149,7 +149,7 @@ class ProposedIsDemanded(Check):
         if kept is None or (body.last == body.first and body.first in kept.proposed):
             return  # too late: its phase is over
         if message in kept.pages:
-            return  # an id stands for one message; what has arrived stays arrived
+            return  # a repeated id must not reset `arrived`
         page = _Page(entry.node, body, entry.seq)
         kept.pages[message] = self._flying[message] = page
         if body.last == body.first:
@@ -163,12 +163,12 @@ class ProposedIsDemanded(Check):
         self._flying.pop(message, None)
 
     def _close(self, kept: _Promises, instance: int) -> None:
-        """Drop the promises for one instance, which is proposed."""
+        """Drop the single-instance promises for `instance`, once it is proposed."""
         kept.proposed.add(instance)
         for message in kept.singles.pop(instance, ()):
             self._drop(kept, message)
 
-    # --- judging -------------------------------------------------------------------------
+    # --- checking proposals --------------------------------------------------------------
 
     def _judge(self, entry: Entry, event: Proposed) -> Violation | None:
         kept = self._of(event.number)
@@ -184,7 +184,7 @@ class ProposedIsDemanded(Check):
         return found
 
     def _ground(self, kept: _Promises, event: Proposed) -> _Ground:
-        """Put the pages that a proposal names together, acceptor by acceptor."""
+        """Assemble the pages that a proposal cites into one promise per acceptor."""
         ground = _Ground(event.promises)
         pages: dict[str, list[_Page]] = defaultdict(list)
         for message in event.promises:
@@ -225,9 +225,9 @@ def _covers(first: int, instance: int, last: int | None) -> bool:
 
 
 def _whole(pages: list[_Page]) -> _Whole | None:
-    """Return the promise that the pages of one acceptor make; None if the last one is lacking.
+    """Combine one acceptor's pages; None if their ranges differ or none is final.
 
-    Pages that speak of other instances need not be named: what they say has no weight here.
+    Pages about other instances are irrelevant to the proposal, and need not be cited.
     """
     bodies = [page.body for page in pages]
     ranges = {(body.first, body.last) for body in bodies}
@@ -237,7 +237,7 @@ def _whole(pages: list[_Page]) -> _Whole | None:
 
 
 def _demand(demanded: dict[int, AcceptedReport], pages: list[_Page]) -> None:
-    """Add what an acceptor reports, where it is higher than what others do."""
+    """Merge an acceptor's reported votes, keeping the highest-numbered one per instance."""
     for page in pages:
         for report in page.body.reported:
             known = demanded.get(report.instance)

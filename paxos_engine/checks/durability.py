@@ -1,4 +1,4 @@
-"""An answer leaves only when the record that it rests on is durable, and only if there is one.
+"""Write-ahead rule: a response is sent only after its WAL record is written and fsynced.
 
 ("Paxos Made Simple", 2.5: an acceptor records its intended response in stable storage before
 actually sending the response.)
@@ -18,14 +18,14 @@ DURABLE_FIRST: Final = "a record is durable before its answer leaves"
 RECORDED: Final = "an answer rests on a record"
 
 WIDEST: Final = 65_536
-"""Instances of one interval that are looked at; a trace may claim one of 2^48."""
+"""Maximum instances checked per interval; a trace may claim an interval of 2^48."""
 
 
 class DurableBeforeSent(Check):
-    """Watches every message that leaves a node.
+    """Checks that the records that a message depends on are durable when it is sent.
 
     Args:
-        holdings: what acceptors hold; it must have observed each entry before this check does.
+        acceptors: the acceptors' state, which must observe each entry before this check.
     """
 
     watches: ClassVar[Watched] = (Sent, Synced, Crashed, Restarted)
@@ -47,10 +47,10 @@ class DurableBeforeSent(Check):
 
     def __init__(self, holdings: Holdings) -> None:
         self._holdings = holdings
-        self._synced: dict[str, int] = {}  # node -> the mark up to which its disk has vouched
+        self._synced: dict[str, int] = {}  # node -> highest synced mark
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, Sent):
             if event.after and event.after > self._synced.get(entry.node, 0):

@@ -1,4 +1,4 @@
-"""A violation in plain words: here the rule is looked up, and `why` has the sentences."""
+"""Explains a violation: looks up its invariant and delegates the wording to `why`."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ _RULES: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE)}
 
 
 def explain(violation: Violation, entries: Iterable[Entry], hole: str = "") -> list[str]:
-    """Return a few lines that say what was broken and what shows it.
+    """Describe a violation and its evidence in a few lines.
 
     Args:
-        violation: what a check found.
-        entries: a trace, or what is left of it; those that are evidence are told.
-        hole: what is missing in the trace before that; empty if nothing is.
+        violation: the violation that a check found.
+        entries: all or part of the trace; only the evidence entries are described.
+        hole: a description of entries missing before the violation; empty if none are.
     """
     return explain_violation(violation, _RULES.get(violation.rule), entries, hole)
 

@@ -1,7 +1,7 @@
-"""The history: what leaders learn is what was chosen, they apply the same, clients hear it once.
+"""Log checks: learned values are chosen, leaders apply one log, each command has one reply.
 
-The first check asks the agreement checker what the votes have chosen; a sending precedes its
-delivery in a trace, so whatever a leader may know is there already when it says so.
+The checks query the agreement checker for chosen values. In a trace a send precedes its delivery,
+so all votes that a leader can know of are counted before its `learned` event.
 """
 
 from __future__ import annotations
@@ -33,19 +33,19 @@ IN_ORDER: Final = "applied in order, without holes"
 SAME_PREFIX: Final = "leaders apply the same history"
 APPLIED_ONCE: Final = "a command is applied once"
 STATES_KEPT: Final = 100_000
-"""Instances for which the state is remembered at least, to compare later leaders with."""
+"""Minimum number of recent state hashes kept, for comparison with lagging leaders."""
 
 ONE_ANSWER: Final = "a command is answered once"
 ANSWER_IS_TRUE: Final = "what is answered was asked and chosen"
 
 
 class LearnedIsChosen(Check):
-    """Watches that a leader learns nothing but what the votes have chosen.
+    """Checks that leaders learn only chosen values.
 
     Args:
-        quorums: the acceptors, and how many make a quorum of phase 2.
-        agreement: what the votes say; it must have observed each entry before this check does.
-        holdings: what acceptors hold; likewise.
+        quorums: the acceptors and the phase 2 quorum size.
+        agreement: the source of chosen values; must observe each entry before this check.
+        acceptors: the acceptors' state; must also observe each entry first.
     """
 
     watches: ClassVar[Watched] = (Learned, Restarted)
@@ -70,10 +70,10 @@ class LearnedIsChosen(Check):
         self._quorums = quorums
         self._agreement = agreement
         self._holdings = holdings or Holdings()
-        self._before = 0  # what was applied when this trace began was chosen in an earlier one
+        self._before = 0  # up to here, the votes may predate the trace
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if not isinstance(event, Learned):
             if isinstance(event, Restarted):
@@ -98,10 +98,10 @@ class LearnedIsChosen(Check):
 
 
 class AppliedInOrder(Check):
-    """Watches that every leader applies 1, 2, 3, ..., and that all come to the same states.
+    """Checks that all leaders apply instances in order and reach the same states.
 
-    Bound: a hash of the state, and one of the command, for each of the last `STATES_KEPT` to
-    2 * `STATES_KEPT` instances, in columns; for each session the sequences applied, in runs.
+    Memory: a state hash and a value digest for the last one to two `STATES_KEPT` instances, and an
+    `IntSet` of applied sequence numbers per session.
     """
 
     watches: ClassVar[Watched] = (Applied, Restarted, SnapshotMade)
@@ -130,12 +130,12 @@ class AppliedInOrder(Check):
         self._last: dict[str, int] = {}
         self._base = 0  # the instance before the first of `_states`
         self._states = array("q")
-        self._applied = array("q")  # what: digests, beside the states
+        self._applied = array("q")  # value digests, parallel to `_states`
         self._whole = WholeInstances()
         self._commands: dict[tuple[str, int], IntSet] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Applied() as event:
                 return self._order(entry, event) or self._state(entry, event)
@@ -172,9 +172,9 @@ class AppliedInOrder(Check):
             self._base += STATES_KEPT
         at = event.instance - 1 - self._base
         if at < 0:
-            return None  # long ago: what it was is not kept
+            return None  # already evicted
         if at > len(self._states):
-            # Somebody goes on from a snapshot of what nobody has applied in this trace.
+            # The leader continues from a snapshot of instances that were applied before this trace.
             self._base, at = event.instance - 1, 0
             del self._states[:], self._applied[:]
         if at == len(self._states):
@@ -211,7 +211,7 @@ class AppliedInOrder(Check):
         if command is None or event.duplicate_of is not None or event.expired:
             return None
         if command.opens_session:
-            return None  # asked again it opens a second session, which stays unused
+            return None  # a retry opens a second session, which stays unused
         known = self._commands.setdefault((command.client, command.session), IntSet())
         if known.add(command.sequence):
             return None
@@ -220,12 +220,12 @@ class AppliedInOrder(Check):
 
 
 class AnsweredOnce(Check):
-    """Watches that a command gets one answer, and that the answer names where it was chosen.
+    """Checks that a command gets one reply, which names the instance that chose it.
+
+    Memory: the pending commands, and an `IntSet` of answered sequence numbers per client.
 
     Args:
-        agreement: what the votes say; it must have observed each entry before this check does.
-
-    Bound: the commands without an answer; for each client the answered sequences, in runs.
+        agreement: the source of chosen values; must observe each entry before this check.
     """
 
     watches: ClassVar[Watched] = (Submitted, Answered)
@@ -249,10 +249,10 @@ class AnsweredOnce(Check):
         self._waiting: dict[tuple[str, int], tuple[Command, ...]] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Submitted(client=client, sequence=sequence, command=command):
-                asked = self._waiting.get((client, sequence), ())  # of a client that began anew
+                asked = self._waiting.get((client, sequence), ())  # the client restarted
                 self._waiting[client, sequence] = (*asked, command)
             case Answered() as event:
                 return self._answer(entry, event)

@@ -1,11 +1,10 @@
-"""What each acceptor holds, vote by vote and promise by promise, as the trace tells it.
+"""Reconstructs each acceptor's votes and promises from the trace, for use by several checks.
 
-Knowledge that several checks rest on, kept once. Marks order what a node wrote, so that a message
-can be judged by what its node held when it was said, and a restart by what its disk kept.
+Each record carries its mark (log sequence number). A message can thus be checked against the state
+in which it was produced, and a restart against the records that reached the disk.
 
-Bound: one row of plain numbers for each vote above what its acceptor has compacted, as the
-acceptor itself keeps it; up to `OVERTAKEN_KEPT` more where votes were overtaken; `PROMISES_KEPT`
-promises a node.
+Memory: one row of integers per uncompacted vote, as on the acceptor itself; up to
+`MAX_SUPERSEDED_VOTES` older votes per instance; `PROMISES_KEPT` promises per node.
 """
 
 from __future__ import annotations
@@ -29,34 +28,34 @@ from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import ZERO, Command, ProposalNumber, commands_of
 
 PROMISES_KEPT: Final = 10_000
-"""Promises for single instances, and for ranges, that are known of each acceptor: the newest."""
+"""Number of most recent promises kept per acceptor, for single instances and ranges together."""
 
 OVERTAKEN_KEPT: Final = 8
-"""Synced votes of an acceptor in one instance that are known behind the last one: the newest."""
+"""Number of synced votes kept per acceptor and instance, besides the latest vote."""
 
 WIPE: Final = "wipe"
 
 PromiseKey: TypeAlias = tuple[ProposalNumber, int, int | None]
-"""What a promise is for: number, first and last instance."""
+"""Identifies a promise: proposal number, first instance, last instance."""
 
 
 class Noted(NamedTuple):
-    """A promise that was recorded: under which mark, and the entry that says so."""
+    """The mark of a promise's WAL record, and the `seq` of its trace entry."""
 
     mark: int
     seq: int
 
 
 class Holding:
-    """What one acceptor holds.
+    """The votes and promises of one acceptor.
 
-    `synced` is the mark up to which its disk has vouched, `written` that of its last record.
-    `inherited` says that it held something before this trace began, so that what is not known
-    here may still be true; `doubtful`, that a crash may have taken back what it compacted last.
+    `synced` is the highest durable mark, and `written` the mark of the last record. `inherited`
+    means that the acceptor had state before the trace began, so this copy is incomplete.
+    `compaction_in_doubt` means that a crash may have undone the last compaction.
 
     Args:
-        wiped: it has lost its disk before; promises to that time may still be under way, and its
-            marks may go on from where they were.
+        wiped: the acceptor has lost its disk. Earlier promises may still be in flight, and its
+            marks may continue from their earlier value.
     """
 
     def __init__(self, wiped: bool = False) -> None:
@@ -66,22 +65,22 @@ class Holding:
         self.inherited = False
         self.doubtful = False
         self.votes = VoteTable()
-        self._before: dict[int, tuple[Vote, ...]] = {}  # the votes that the last one overtook
-        self._forgot: set[int] = set()  # the instances in which older votes are not known any more
+        self._before: dict[int, tuple[Vote, ...]] = {}  # instance -> older votes
+        self._forgot: set[int] = set()  # instances whose oldest votes were evicted
         self._promises: OrderedDict[PromiseKey, Noted] = OrderedDict()
         self._ranges: dict[ProposalNumber, list[tuple[int, int | None, Noted]]] = {}
         self.wiped = wiped
         self._evicted = wiped
-        self._rises: list[tuple[int, ProposalNumber]] = []  # (mark, number), both ascending
+        self._rises: list[tuple[int, ProposalNumber]] = []  # both ascending
         self._drop_synced = True
 
-    # --- asking --------------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     def promise(self, number: ProposalNumber, first: int, last: int | None) -> Noted | None:
-        """Return the first record by which `number` is promised for all of `first`..`last`.
+        """Return the earliest record that promises `number` for all of `first`..`last`.
 
-        That may be a promise for more than that, or a vote under the number: accepting it is
-        promising it, and what is promised already is not recorded again.
+        The record may be a wider promise, or a vote under `number`: a vote implies the promise, and
+        an existing promise is not recorded again.
         """
         found = [self._promises.get((number, first, last))]
         found += [
@@ -95,7 +94,7 @@ class Holding:
 
     @property
     def forgot_promises(self) -> bool:
-        """Whether older promises than those known here were made."""
+        """Whether the acceptor may have made promises that are not tracked here."""
         return self._evicted or self.inherited
 
     def vote(self, instance: int, number: ProposalNumber) -> Vote | None:
@@ -109,7 +108,7 @@ class Holding:
         return None
 
     def may_have_voted(self, instance: int) -> bool:
-        """Say whether there may be votes in `instance` that are not known here any more."""
+        """Return whether the acceptor may have votes in `instance` that are not tracked."""
         return self.inherited or instance <= self.compacted or instance in self._forgot
 
     def highest_below(self, instance: int, number: ProposalNumber) -> Vote | None:
@@ -120,20 +119,20 @@ class Holding:
         return max(below, key=lambda vote: vote.number, default=None)
 
     def held(self, first: int = 0, last: int | None = None) -> Iterator[tuple[int, Vote]]:
-        """Yield the instances of `first`..`last` (None: no end) with a vote, and the last one."""
+        """Yield (instance, latest vote) for `first`..`last`; None means no upper limit."""
         return self.votes.between(max(first, self.compacted + 1), last)
 
     def votes_up_to(self, mark: int) -> int:
-        """Return in how many instances it has a vote within its first `mark` records."""
+        """Return the number of instances with a vote in the records up to `mark`."""
         oldest = [self._before.get(i, (vote,))[0] for i, vote in self.held()]
         return sum(vote.mark <= mark for vote in oldest)
 
     def highest_up_to(self, mark: int) -> ProposalNumber:
-        """Return the highest number that it promised or accepted within `mark` records."""
+        """Return the highest number promised or accepted in the records up to `mark`."""
         return max((number for at, number in self._rises if at <= mark), default=ZERO)
 
     def binding_up_to(self, mark: int) -> ProposalNumber:
-        """Return the highest number that still binds it: compacted instances bind nobody."""
+        """Return the highest number promised up to `mark`, ignoring compacted instances."""
         numbers = [
             number
             for (number, first, last), noted in self._promises.items()
@@ -142,10 +141,10 @@ class Holding:
         numbers += [vote.number for _, vote in self.held() if vote.mark <= mark]
         return max(numbers, default=ZERO)
 
-    # --- being told ----------------------------------------------------------------------
+    # --- updates -------------------------------------------------------------------------
 
     def take_vote(self, event: AcceptedValue, seq: int) -> None:
-        """Add a vote; those that no message under way can speak of any more are dropped."""
+        """Add a vote, and evict old votes that no pending message can refer to."""
         instance, number, mark = event.instance, event.number, event.mark
         self.written = mark
         if not self._rises or number != self._rises[-1][1]:
@@ -154,7 +153,7 @@ class Holding:
         self.votes.put(instance, Vote(mark, *number, digest(event.value), seq))
         if before is None:
             return
-        # What was said before the last sync has left; what was said since may rest on any vote
+        # Messages produced before the last sync have been sent. Later ones may refer to any vote
         # from the last synced one on.
         past = [*self._before.get(instance, ()), before]
         fresh = [v for v in past if v.mark > self.synced]
@@ -164,7 +163,7 @@ class Holding:
             self._forgot.add(instance)
 
     def take_promise(self, key: PromiseKey, mark: int, seq: int) -> None:
-        """Add a promise; made again in the same way it keeps the mark of its record."""
+        """Add a promise; a repeated promise keeps the mark of its first record."""
         self.written = max(self.written, mark)
         if key in self._promises:
             return
@@ -177,7 +176,7 @@ class Holding:
             self._evicted = True
 
     def inherit(self, report: AcceptedReport, seq: int) -> bool:
-        """Take a vote from before this trace, as it is reported; return False if it was known."""
+        """Add a reported vote that predates the trace; return False if already known."""
         if report.instance in self.votes or report.instance <= self.compacted:
             return False
         self.votes.put(report.instance, Vote(0, *report.number, digest(report.value), seq))
@@ -192,7 +191,7 @@ class Holding:
             self._drop_synced, self.doubtful = True, False
 
     def drop(self, up_to: int) -> None:
-        """Forget the instances up to `up_to`, as the acceptor does."""
+        """Compact the instances up to `up_to`, as the acceptor does."""
         if up_to < self.compacted or (up_to == self.compacted and not self.doubtful):
             return
         self.compacted = up_to
@@ -202,12 +201,12 @@ class Holding:
         self._forgot = {instance for instance in self._forgot if instance > up_to}
 
     def crash(self, kind: str) -> None:
-        """Note a crash that leaves the disk: the restart says how much of it was kept."""
+        """Handle a crash other than a wipe; `restart` determines which records survived."""
         if not self._drop_synced and kind != "crash":
-            self._drop_synced, self.doubtful = True, True  # until it drops as much once more
+            self._drop_synced, self.doubtful = True, True  # until compacted again
 
     def restart(self, mark: int, promised: ProposalNumber | None) -> None:
-        """Go back to the first `mark` records, which is what the disk holds."""
+        """Roll back to the records up to `mark`, which are those recovered from disk."""
         for instance in [i for i, vote in self.votes.between(0, None) if vote.mark > mark]:
             kept = [v for v in self._before.pop(instance, ()) if v.mark <= mark]
             if not kept:
@@ -233,9 +232,9 @@ class Holding:
 
 
 class Holdings(Check):
-    """Follows every acceptor; it finds nothing wrong itself.
+    """Maintains an `AcceptorState` per node; reports no violations itself.
 
-    It must have observed an entry before the checks that ask it do.
+    The tracker must observe each entry before the checks that query it.
     """
 
     watches: ClassVar[Watched] = (Promised, AcceptedValue, Synced, Dropped, Crashed, Restarted)
@@ -246,15 +245,15 @@ class Holdings(Check):
         self._inherited: set[int] = set()
 
     def of(self, node: str) -> Holding | None:
-        """Return what `node` holds; None if nothing was heard of it."""
+        """Return the state of `node`, or None if it has had no relevant event."""
         return self._of.get(node)
 
     def is_inherited(self, command: Command) -> bool:
-        """Say whether an acceptor had accepted `command` before this trace began."""
+        """Return whether an acceptor had accepted `command` before this trace began."""
         return content(command) in self._inherited
 
     def observe(self, entry: Entry) -> None:
-        """Take one entry."""
+        """Update the state of the entry's node."""
         holding = self._of.get(entry.node)
         first = holding is None
         if holding is None:
@@ -287,6 +286,6 @@ class Holdings(Check):
 
 
 def content(command: Command) -> int:
-    """Return 64 bits for what a client asked for, whatever session it was sent under."""
+    """Return a 64-bit hash of a command's client, sequence and value, but not its session."""
     kind = isinstance(command.value, bytes)
     return hash((command.client, command.sequence, kind, command.value))

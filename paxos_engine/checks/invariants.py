@@ -1,4 +1,4 @@
-"""The table of everything that is watched: for the console, the documentation and the checker."""
+"""The registry of invariants and checks, for the checker, the console and the docs."""
 
 from __future__ import annotations
 
@@ -41,19 +41,19 @@ INVARIANTS: Final[tuple[Invariant, ...]] = (
     *AnsweredRight.rules,
     *DroppedIsCovered.rules,
 )
-"""Every rule that is watched, with the paper it comes from and a sentence that says it."""
+"""Every invariant that `SafetyChecker` checks."""
 
 
 def all_checks(quorums: Quorums, agreement: AgreementChecker) -> tuple[Check, ...]:
-    """Return every check, in the order in which they must observe an entry.
+    """Create all checks, in the order in which they must observe an entry.
 
     Args:
-        quorums: the acceptors, and how many make a quorum of each phase.
-        agreement: the one of them whose findings others ask for.
+        quorums: the acceptors and both quorum sizes.
+        agreement: the agreement checker, which other checks query.
     """
     holdings = Holdings()
     return (
-        DurableSurvives(holdings),  # looks at what was held before a restart changes it
+        DurableSurvives(holdings),  # needs the state from before a restart
         holdings,
         agreement,
         NumbersOwned(),
@@ -74,7 +74,7 @@ def all_checks(quorums: Quorums, agreement: AgreementChecker) -> tuple[Check, ..
 
 
 def checks_at(level: TraceLevel, checks: Iterable[Check]) -> tuple[Check, ...]:
-    """Return those checks that a trace of this level tells enough for, in the same order."""
+    """Return the checks that can run on a trace of this level, in the same order."""
     match level:
         case TraceLevel.EVERYTHING:
             return tuple(checks)

@@ -1,4 +1,4 @@
-"""Linearizability of what clients saw of the key-value machine.
+"""Checks that the client history of the key-value store is linearizable.
 
 A history is linearizable if each command seems to take effect at one moment between its submission
 and its answer (Herlihy, Wing, 1990). Keys are independent, so each is searched on its own.
@@ -43,7 +43,7 @@ LINEARIZABLE: Final = Invariant(
 )
 
 MOST_STEPS: Final = 1_000_000
-"""Commands that a search may try on all keys together: some seconds."""
+"""The default search budget, in commands tried over all keys; it lasts a few seconds."""
 
 
 class OtherMachine(NotDecided):
@@ -51,14 +51,14 @@ class OtherMachine(NotDecided):
 
 
 def check_linearizable(entries: Iterable[Entry], steps: int = MOST_STEPS) -> Violation | None:
-    """Say whether what clients saw in a trace is linearizable, key by key.
+    """Check the client history in a trace for linearizability, key by key.
 
     Args:
-        entries: the trace, from its beginning. Only a `Recording` notices missing entries.
-        steps: how many commands the search may try.
+        entries: the trace, from its beginning. Only a `Recording` detects missing entries.
+        steps: the number of commands that the search may try.
 
     Returns:
-        What cannot be explained, with the submissions and answers that show it; None if all can.
+        A violation with the offending submissions and replies, or None if linearizable.
 
     Raises:
         NotDecided: the history is incomplete, belongs to another state machine, or takes more
@@ -76,9 +76,9 @@ def check_linearizable(entries: Iterable[Entry], steps: int = MOST_STEPS) -> Vio
 
 
 class ClientHistory:
-    """What clients asked and were answered, gathered entry by entry, to be judged at the end.
+    """Collects clients' submissions and replies for a final linearizability check.
 
-    Bound: none for commands on keys; others are forgotten when they are answered.
+    Memory: grows with the number of key-value commands; other commands are dropped once answered.
     """
 
     def __init__(self) -> None:
@@ -97,7 +97,7 @@ class ClientHistory:
         return len(self._done)
 
     def judge(self, steps: int = MOST_STEPS) -> Violation | None:
-        """Say whether it is linearizable so far; see `check_linearizable`."""
+        """Check the history so far; see `check_linearizable`."""
         if self._hole:
             raise NotDecided(self._hole)
         # The results of the leaders show which machine it is. Some traces only have clients.
@@ -111,11 +111,11 @@ class ClientHistory:
         return None
 
     def miss(self, reason: str) -> None:
-        """Note why the history is incomplete; empty if it is not."""
+        """Mark the history as incomplete; an empty `reason` has no effect."""
         self._hole = self._hole or reason
 
     def observe(self, entry: Entry) -> None:
-        """Take one entry."""
+        """Add one trace entry to the history."""
         event = entry.event
         if self._follows is not None and entry.seq > self._follows:
             self.inherited = True  # the cluster ran before it was recorded
@@ -138,7 +138,7 @@ class ClientHistory:
     def _submit(self, event: Submitted, seq: int) -> None:
         name, value = (event.client, event.sequence), event.command.value
         command = value if isinstance(value, str) else ""  # bytes touch no key either
-        before = self._open.get(name)  # of a client that began anew
+        before = self._open.get(name)  # a restarted client reuses sequence numbers
         if before is not None and key_of(before.command) is not None:
             self._done.append(before)
         self._open[name] = Operation(*name, command, seq)
@@ -169,7 +169,7 @@ class ClientHistory:
             for each in (*self._done, *self._open.values())
         ]
         asked = {(each.client, each.sequence, each.command) for each in operations}
-        # Submitted before this trace began: nobody waits for it, and it had an effect.
+        # Add commands that were applied in this trace but submitted before it began.
         operations += [
             Operation(*name, -1, hint=at) for name, at in instances.items() if name not in asked
         ]
@@ -181,13 +181,13 @@ class ClientHistory:
         return keyed
 
 
-# --- what to say ---------------------------------------------------------------------------------
+# --- reporting ------------------------------------------------------------------------
 
 
 def _violation(key: str, operations: list[Operation], starts: list[Content]) -> Violation:
-    """Find the first answer that cannot be explained, and what it contradicts."""
+    """Bisect for the first non-linearizable reply, and report it with nearby writes."""
     answers = sorted(o.answered for o in operations if o.answered != NEVER)
-    good, bad = 0, len(answers)  # how many answers can be explained, and how many cannot
+    good, bad = 0, len(answers)  # prefix lengths, in replies: linearizable, and not
     while bad - good > 1:
         middle = (good + bad) // 2
         part = _until(operations, answers[middle - 1])
@@ -218,6 +218,6 @@ def _until(operations: list[Operation], seq: int) -> list[Operation]:
 
 
 def _around(operations: list[Operation], culprit: Operation) -> list[Operation]:
-    """Return the commands that could have changed what the culprit saw, the last few."""
+    """Return the last few writes that could have affected the result of `culprit`."""
     writes = [o for o in operations if not o.is_passive and o.called < culprit.answered]
     return [o for o in writes if o is not culprit][-4:]

@@ -28,12 +28,11 @@ PROPOSED_FIRST: Final = "only what was proposed is accepted"
 
 
 class NumbersOwned(Check):
-    """Watches who uses which proposal number, also over crashes.
+    """Checks that leaders use only their own numbers and never reuse one, even after a crash.
 
-    A number whose record a power cut took before it was synced has left its node in no message,
-    and may be used again.
+    A number whose unsynced record was lost in a power cut was never sent, so it may be reused.
 
-    Bound: one entry for each number that was ever prepared; single instances in runs.
+    Memory: one entry per prepared number, and an `IntSet` of its single-instance prepares.
     """
 
     watches: ClassVar[Watched] = (Prepared, Proposed, BecamePrimary, Synced, Crashed)
@@ -56,7 +55,7 @@ class NumbersOwned(Check):
         self._unsynced: dict[str, list[ProposalNumber]] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Synced():
                 self._unsynced.pop(entry.node, None)
@@ -64,7 +63,7 @@ class NumbersOwned(Check):
                 return _owner(entry, number) or self._prepared(entry, prepared)
             case Proposed(number=number) | BecamePrimary(number=number):
                 return _owner(entry, number)
-            case Crashed(kind=kind) if kind != "crash":  # which keeps what was written
+            case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
                 for number in self._unsynced.pop(entry.node, ()):
                     self._ranges.pop(number, None)
         return None
@@ -85,9 +84,9 @@ class NumbersOwned(Check):
 
 
 class ProposedOnce(Check):
-    """Watches that a leader proposes once per number and instance, and that votes follow that.
+    """Checks for one proposal per number and instance, and a proposal before each vote.
 
-    Bound: a run of instances for each number that was proposed under.
+    Memory: an `IntSet` of instances per proposal number.
     """
 
     watches: ClassVar[Watched] = (Proposed, AcceptedValue)
@@ -109,7 +108,7 @@ class ProposedOnce(Check):
         self._proposed: dict[ProposalNumber, IntSet] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, AcceptedValue):
             if event.instance in self._proposed.get(event.number, ()):

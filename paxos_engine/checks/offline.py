@@ -1,6 +1,6 @@
-"""All rules over a recorded trace, whoever wrote it, with the lines of the file that prove it.
+"""Checks a recorded trace, from any program, and cites the lines that prove a violation.
 
-That includes the one on what clients saw, which only a whole trace shows.
+Unlike the live checker, this includes linearizability, which needs the complete trace.
 """
 
 from __future__ import annotations
@@ -21,14 +21,14 @@ from paxos_engine.trace.replay import Damage, Recording
 from paxos_engine.why.telling import tell
 
 EVIDENCE_TOLD: Final = 20
-"""Entries that are told as evidence; of more, the first and the last."""
+"""Maximum evidence entries shown; beyond that, the middle ones are omitted."""
 
 Verdict: TypeAlias = Literal["safe", "violated", "not checked"]
 
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """One entry that shows a violation: the line of the file (the first is 1), and what it says."""
+    """One evidence entry of a violation, with its line number (from 1) and description."""
 
     line: int
     seq: int
@@ -43,13 +43,16 @@ class Proof:
 class Judgement:
     """The result of checking a trace.
 
-    `violations` are in the order in which they were found, and `proof` shows the first. `reported`
-    says that only the trace itself reports a violation, and none was found here. `why_unchecked` is
-    why the trace cannot be called safe, empty if it can. `left_out` counts unknown events. `rules`
-    are those that were checked, which at trace level protocol are not all. `hole` is what is
-    missing before the first violation, empty if nothing is. `other_machine` is a command that shows
-    that the cluster ran another state machine than the key-value store, so that linearizability
-    could not be checked; empty if there is none.
+    Attributes:
+        rules: the invariants checked; not all of them at trace level protocol.
+        left_out: the number of unknown events.
+        why_unchecked: why the trace cannot be declared safe; empty if it can.
+        hole: describes entries missing before the first violation; empty if none are.
+        other_machine: a command that shows that the state machine is not the key-value store,
+            so that linearizability was not checked; otherwise empty.
+        violations: in the order in which they were found.
+        reported: the trace contains a `violation` event, but this check found none.
+        proof: the evidence for the first violation.
     """
 
     header: Header
@@ -78,7 +81,7 @@ class Judgement:
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict: a violation stands whatever else is missing."""
+        """The verdict; a violation counts even if the trace is incomplete."""
         if self.violations:
             return "violated"
         return "not checked" if self.why_unchecked else "safe"
@@ -137,9 +140,10 @@ def judge(
 
 
 def _judge_clients(clients: ClientHistory, judgement: Judgement) -> None:
-    """Ask whether what clients saw is linearizable."""
+    """Check the client history for linearizability, and update `judgement`."""
     try:
-        found = clients.judge(MOST_STEPS + 2 * clients.count)  # a long history may take its time
+        # a longer history gets more steps
+        found = clients.judge(MOST_STEPS + 2 * clients.count)
     except OtherMachine as error:
         judgement.other_machine = str(error)
         return
@@ -152,7 +156,7 @@ def _judge_clients(clients: ClientHistory, judgement: Judgement) -> None:
 
 
 def find(recording: Recording, evidence: Collection[int]) -> list[Proof]:
-    """Return the entries of a trace with these `seq`, with their lines."""
+    """Return a `Proof` for each entry whose `seq` is in `evidence`."""
     wanted = sorted(evidence)
     if len(wanted) > EVIDENCE_TOLD:
         wanted = [*wanted[: EVIDENCE_TOLD // 2], *wanted[-EVIDENCE_TOLD // 2 :]]

@@ -1,8 +1,8 @@
-"""The search for an order of the commands on one key that explains every answer.
+"""Searches for a linearization of the operations on one key.
 
-Wing and Gong's search, with Lowe's memory of the configurations that led nowhere ("Testing for
-linearizability", 2017). The instances in which commands were chosen say what to try first, so that
-a right history is found right at once; they prove nothing, and a wrong one is searched to the end.
+This is Wing and Gong's search, with Lowe's memoisation of visited configurations ("Testing for
+linearizability", 2017). Log order is tried first, so a correct history needs no backtracking. It is
+only a heuristic: an incorrect history is searched exhaustively.
 """
 
 from __future__ import annotations
@@ -15,32 +15,32 @@ from paxos_engine.roles.log import clipped
 from paxos_engine.roles.machine import ABSENT, WHOLE_NUMBER, KeyValueStore
 
 FIRST_TRY: Final = 1_000
-"""Steps after which another start is tried, where what a key held at first is not known."""
+"""Steps spent on each candidate initial state in the first pass; later passes get more."""
 
 NEVER: Final = 1 << 62
 """The `seq` of an answer that never came."""
 
 Content: TypeAlias = str | None
-"""What a key holds; None while it is absent."""
+"""The value of a key, or None if the key is absent."""
 
 
 class NotDecided(Exception):
-    """The search was given up, or the history is incomplete; the text says which, in one line."""
+    """The search ran out of steps, or the history is incomplete; see the message."""
 
 
 @dataclass(frozen=True, slots=True)
 class Operation:
-    """One command on one key, as its client saw it.
+    """One command on one key, as its client observed it.
 
     Args:
-        client: who submitted it.
-        sequence: its number there.
-        command: the value submitted.
-        called: `seq` of its submission.
-        answered: `seq` of its answer; `NEVER` if the outcome is unknown: then it may take effect
-            at any later time, or never.
-        result: what the client was told; None if nothing.
-        hint: where to try it first: the instance in which it was applied.
+        client: the client's name.
+        sequence: the command's sequence number.
+        command: the submitted value.
+        called: `seq` of the submission.
+        answered: `seq` of the reply, or `NEVER` if the outcome is unknown. Such a command may
+            take effect at any later time, or never.
+        result: the result in the reply, if any.
+        hint: the instance in which the command was applied, used to order the search.
     """
 
     client: str
@@ -53,23 +53,23 @@ class Operation:
 
     @property
     def who(self) -> str:
-        """Client and sequence, for a person."""
+        """The client and sequence number, for display."""
         return f"{self.client}#{self.sequence}"
 
     @property
     def is_passive(self) -> bool:
-        """Whether it has changed nothing, by what its client was told."""
+        """Whether the command and its result show that the key was not modified."""
         verb = self.command.split(None, 1)[0]
         told = self.result or ""
         return verb == "get" or (verb == "del" and told == ABSENT) or told.startswith("error")
 
 
 class Budget:
-    """The steps that are left for a search, which is part of a larger one.
+    """A step limit for a search, optionally nested in a larger budget.
 
     Args:
-        steps: how many.
-        whole: what the larger one has left.
+        steps: the number of steps allowed.
+        parent: an enclosing budget, which is charged for each step too.
     """
 
     def __init__(self, steps: int, whole: Budget | None = None) -> None:
@@ -78,11 +78,11 @@ class Budget:
 
     @property
     def is_spent(self) -> bool:
-        """Whether nothing is left."""
+        """Whether no steps remain."""
         return self._left <= 0
 
     def spend(self) -> None:
-        """Take one step.
+        """Consume one step.
 
         Raises:
             NotDecided: there is none left.
@@ -95,10 +95,11 @@ class Budget:
 
 
 class _Configuration(NamedTuple):
-    """What has taken effect so far, and what the key holds after it.
+    """A search state: the operations linearized so far, and the key's resulting value.
 
-    Of the answered commands, in the order of their submission, all before `low` have, and those
-    whose bit in `some` is set (bit 0: the one at `low`). Of the others those in `extra`.
+    Answered operations are indexed in submission order. Those below `low` are linearized, as are
+    those in `answered_mask`, whose bit 0 is index `low`. `unanswered_mask` covers the operations
+    without a reply.
     """
 
     low: int
@@ -110,9 +111,10 @@ class _Configuration(NamedTuple):
 def any_explains(
     key: str, operations: list[Operation], starts: list[Content], budget: Budget
 ) -> bool:
-    """Return whether any of `starts` explains the history, trying each for a while.
+    """Return whether the history is linearizable from any initial state in `starts`.
 
-    A right start is recognised quickly. To prove a wrong one wrong may take for ever.
+    The states are tried in turn with growing step limits, because the right one succeeds quickly
+    while refuting a wrong one can take exponential time.
     """
     left, limit = starts, FIRST_TRY
     while left:
@@ -130,7 +132,7 @@ def any_explains(
 
 
 def _explains(key: str, operations: list[Operation], start: Content, budget: Budget) -> bool:
-    """Say whether some order of the operations on a key explains every answer."""
+    """Search depth-first for a linearization from the initial state `start`."""
     search = _Search(key, operations, budget)
     first = _Configuration(0, 0, 0, start)
     seen = {first}
@@ -148,7 +150,7 @@ def _explains(key: str, operations: list[Operation], start: Content, budget: Bud
 
 
 class _Search:
-    """The moves from one configuration to the next, for one key.
+    """Generates the successors of search states for one key.
 
     Args:
         key: the key.
@@ -161,18 +163,18 @@ class _Search:
         self._budget = budget
         self._machine = KeyValueStore()
         self._known = [o for o in operations if o.answered != NEVER]
-        # Without an answer a look at the key explains nothing.
+        # A read without a reply constrains nothing.
         self._unknown = [o for o in operations if o.answered == NEVER and not o.is_passive]
 
     def is_end(self, at: _Configuration) -> bool:
-        """Say whether every answered command has taken effect."""
+        """Return whether every answered operation is linearized."""
         return at.low == len(self._known)
 
     def after(self, at: _Configuration) -> Iterator[_Configuration]:
-        """Yield the configurations that one more command leads to, the likeliest first.
+        """Yield the states reached by linearizing one more operation, the likeliest first.
 
-        A command that changed nothing, and whose answer fits now, may as well come next as later:
-        nothing else has to be tried.
+        A read-only operation whose result matches now can safely go next, so it is the only
+        successor.
         """
         moves, end = self._answered(at)
         for _, _, position, operation in moves:
@@ -191,9 +193,9 @@ class _Search:
                 yield _taken(at, position, content)
 
     def _answered(self, at: _Configuration) -> tuple[list[_Move], int]:
-        """Return the answered commands that may be next, and the first answer among the rest.
+        """Return the answered operations that may go next, and the earliest remaining reply.
 
-        A command may be next unless another one had its answer before this was submitted.
+        An operation may go next unless a remaining one was answered before it was submitted.
         """
         open_, end = [], NEVER
         for position in range(at.low, len(self._known)):
@@ -206,7 +208,7 @@ class _Search:
         return [move for move in open_ if move[1] < end], end
 
     def _unanswered(self, at: _Configuration, end: int) -> list[_Move]:
-        """Return the commands of unknown outcome that may be next; of equal ones the first."""
+        """Return the unanswered operations that may go next, one per distinct command."""
         moves: dict[str, _Move] = {}
         for position, operation in enumerate(self._unknown):
             if operation.called < end and not at.extra >> position & 1:
@@ -222,7 +224,7 @@ class _Search:
 
 
 _Move: TypeAlias = tuple[int, int, int, Operation]
-"""Hint and time of submission, by which moves are tried; the position of the operation; itself."""
+"""A candidate step: (hint, submission `seq`, index, operation), tried in that sort order."""
 
 
 def _taken(at: _Configuration, position: int, content: Content) -> _Configuration:
@@ -234,7 +236,7 @@ def _taken(at: _Configuration, position: int, content: Content) -> _Configuratio
 
 
 def starts_of(key: str, operations: list[Operation]) -> list[Content]:
-    """Return what a key may have held before the trace, as far as any answer depends on it."""
+    """Return the candidate values of `key` before the trace, inferred from the replies."""
     starts: list[Content] = [None, "(something)"]
     for operation in operations:
         result = operation.result

@@ -1,10 +1,10 @@
-"""What is chosen was submitted by a client, or it is the no-op.
+"""Validity: every chosen value was submitted by a client, or is the no-op.
 
-("Paxos Made Simple", 2.1: only a value that has been proposed may be chosen; 2.5 of the state
-machine in 3: a gap is filled with a no-op that leaves the state unchanged.)
+("Paxos Made Simple", 2.1: only a value that has been proposed may be chosen; 3: a gap is filled
+with a no-op that leaves the state unchanged.)
 
-Bound: for each client the sequences that it has used, in runs; the content of `UNANSWERED`
-commands at the most, those without an answer first.
+Memory: an `IntSet` of sequence numbers per client, and the digests of up to `MAX_PENDING_DIGESTS`
+unanswered commands.
 """
 
 from __future__ import annotations
@@ -22,17 +22,16 @@ from paxos_engine.trace.words import brief
 SUBMITTED_FIRST: Final = "what is chosen was submitted"
 
 UNANSWERED: Final = 100_000
-"""Commands whose content is kept until they are answered; of older ones only the sequence."""
+"""Maximum digests of unanswered commands; older ones are checked by sequence number only."""
 
 
 class ChosenWasSubmitted(Check):
-    """Watches that no value comes from nowhere.
+    """Checks that every chosen command was submitted.
 
     Args:
-        agreement: what the votes say; it asks this check about what is chosen, and reports what
-            is wrong with it.
-        holdings: what acceptors hold; it must have observed each entry before `agreement` does.
-            What they held before this trace began may have been submitted then.
+        agreement: calls `check_decision` for each chosen value, and reports its violations.
+        acceptors: the acceptors' state, which must observe each entry before `agreement`.
+            Commands accepted before the trace began count as submitted.
     """
 
     watches: ClassVar[Watched] = (Submitted, Answered)
@@ -52,7 +51,7 @@ class ChosenWasSubmitted(Check):
         self._contents: OrderedDict[tuple[str, int], int] = OrderedDict()
 
     def observe(self, entry: Entry) -> None:
-        """Take one entry."""
+        """Track submitted and answered commands."""
         event = entry.event
         if isinstance(event, Submitted):
             self._submit(event)
@@ -60,7 +59,7 @@ class ChosenWasSubmitted(Check):
             self._contents.pop((event.client, event.sequence), None)
 
     def judge(self, decided: Decided) -> Violation | None:
-        """Say what is wrong with a value that has just been chosen."""
+        """Return a violation if a newly chosen value has a command that was not submitted."""
         for command in commands_of(decided.value):
             if not self._is_known(command):
                 text = (
@@ -73,7 +72,7 @@ class ChosenWasSubmitted(Check):
     def _submit(self, event: Submitted) -> None:
         key = (event.client, event.sequence)
         if not self._used.setdefault(event.client, IntSet()).add(event.sequence):
-            self._contents.pop(key, None)  # a client of that name began anew: both may be chosen
+            self._contents.pop(key, None)  # reused after a restart: either may be chosen
             return
         self._contents[key] = content(event.command)
         if len(self._contents) > UNANSWERED:

@@ -1,4 +1,4 @@
-"""Acceptors keep their word: promises never decrease, and nothing below one is accepted.
+"""Acceptors keep their promises: they never promise or accept a lower number afterwards.
 
 ("Paxos Made Simple", 2.2, P1a: an acceptor can accept a proposal numbered n iff it has not
 responded to a prepare request having a number greater than n.)
@@ -35,11 +35,11 @@ NEVER_LESS: Final = "a promise is never taken back"
 NOT_BELOW: Final = "nothing is accepted below a promise"
 
 WIDEST: Final = 65_536
-"""Instances of one promise with an end that are noted; a trace may claim one of 2^48."""
+"""Maximum instances tracked per bounded promise; a trace may claim a range of 2^48."""
 
 
 class _Word(NamedTuple):
-    """One promise for `first`..`last` (None: without end); a vote is one for its instance."""
+    """A promise for `first`..`last` (None: open-ended); a vote implies one for its instance."""
 
     number: ProposalNumber
     first: int
@@ -48,18 +48,18 @@ class _Word(NamedTuple):
 
 
 class _Found(NamedTuple):
-    """The promise that binds, and the entries that show it."""
+    """The highest promised number, and the `seq` of the entries that prove it."""
 
     number: ProposalNumber
     evidence: tuple[int, ...]
 
 
 class _Promises:
-    """What one acceptor has promised.
+    """The promises of one acceptor.
 
-    Promises without end are an ascending staircase. Those for single instances are sets of
-    instances by number, only where they are higher than the stairs: a vote for each of a million
-    instances under one number is one run.
+    Open-ended promises are sorted by first instance, with ascending numbers. Single-instance
+    promises are stored only where they are higher, as one `IntSet` per number, so a million
+    consecutive votes under one number take one run.
     """
 
     def __init__(self) -> None:
@@ -69,7 +69,7 @@ class _Promises:
         self._points: dict[ProposalNumber, IntSet] = {}
 
     def add(self, word: _Word) -> None:
-        """Take a promise; one that is covered by a higher one changes nothing."""
+        """Add a promise, unless an equal or higher one covers it."""
         if word.last is None:
             self._climb(word)
             return
@@ -81,9 +81,9 @@ class _Promises:
                 self._points[word.number].add(instance)
 
     def over(self, first: int, last: int | None, compacted: int = 0) -> _Found:
-        """Return the highest promise for `first`, or for any instance from there on.
+        """Return the highest promise for `first` if `last == first`, else from `first` on.
 
-        Promises for single instances up to `compacted` bind nobody: these are decided.
+        For a range, single-instance promises up to `compacted` are ignored: those are decided.
         """
         at = bisect_right(self._starts, first) if last == first else len(self._starts)
         best = _Found(ZERO, ())
@@ -99,16 +99,16 @@ class _Promises:
         return best
 
     def rests_on_last(self, number: ProposalNumber, instance: int) -> bool:
-        """Say whether the last promise without end is `number`, covers `instance` and tops all.
+        """Return whether `number` is the highest promise, open-ended and covering `instance`.
 
-        This is every vote of a primary that nobody disturbs; such a vote changes nothing.
+        This is the fast path for votes under a stable primary, which leave the table unchanged.
         """
         if not self._stairs or self._stairs[-1].number != number:
             return False
         return self._starts[-1] <= instance and not (self._numbers and self._numbers[-1] > number)
 
     def copy(self) -> _Promises:
-        """Return a copy that changes on its own."""
+        """Return an independent copy."""
         return deepcopy(self)
 
     def _climb(self, word: _Word) -> None:
@@ -122,13 +122,13 @@ class _Promises:
 
 
 class PromisesKept(Check):
-    """Watches every acceptor's promises and votes.
+    """Checks each promise and vote against the acceptor's earlier promises.
 
-    What a crash takes back before it was synced binds nobody; what was synced binds for ever,
-    also over crashes. A wiped disk takes everything back: such a node should not come again, and
-    where it is allowed to, agreement is what shows the harm.
+    A synced promise is binding across crashes; an unsynced one that a crash loses is not. A disk
+    wipe clears all promises. A wiped node should not rejoin, and if it does, the agreement check
+    detects any harm.
 
-    Bound: a run of instances for each number that an acceptor voted under.
+    Memory: an `IntSet` of instances per acceptor and proposal number.
     """
 
     watches: ClassVar[Watched] = (Promised, AcceptedValue, Dropped, *FORGETFUL)
@@ -154,7 +154,7 @@ class PromisesKept(Check):
         self._written: Durability[tuple[str, _Word]] = Durability()
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, AcceptedValue):
             number, instance = event.number, event.instance

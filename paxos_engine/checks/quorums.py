@@ -1,4 +1,4 @@
-"""The quorums that a cluster is configured with meet: the one rule that needs no event."""
+"""Quorum intersection: the only invariant that depends on the configuration alone."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ QUORUMS_MEET: Final = "every two quorums share an acceptor"
 
 
 class ConfiguredQuorums(Quorums):
-    """Quorums as a trace's header claims them, right or not: a checker must bear wrong ones."""
+    """The quorums of a trace header, unvalidated so that the checker can report bad ones."""
 
     def __post_init__(self) -> None:
-        """Refuse nothing."""
+        """Skip validation."""
 
 
 class QuorumsMeet(Check):
-    """Watches the header."""
+    """Checks that the header's phase 1 and phase 2 quorums intersect."""
 
     watches: ClassVar[Watched] = (Header,)
     rules: ClassVar[tuple[Invariant, ...]] = (
@@ -32,7 +32,7 @@ class QuorumsMeet(Check):
     )
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         if not isinstance(entry.event, Header):
             return None
         try:

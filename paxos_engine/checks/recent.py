@@ -1,9 +1,9 @@
-"""The entries that happened last, kind by kind, so that a violation can be shown with its causes.
+"""Ring buffers of recent entries, one per event type, to show the evidence for a violation.
 
-What is frequent reaches back a short while, what is rare (promises, crashes, primaries) far.
-Messages are not kept, but for promises: it is what nodes do with them that proves something.
+Separate buffers let rare events (promises, crashes, elections) reach far back. Messages other than
+promises are not kept, because the evidence is in how nodes react to them.
 
-Bound: `KEPT` entries of each kind of event.
+Memory: `KEPT` entries per event type.
 """
 
 from __future__ import annotations
@@ -37,11 +37,13 @@ from paxos_engine.roles.messages import Promise
 from paxos_engine.roles.values import MAX_INSTANCE
 
 KEPT: Final = 500
-"""Entries that are kept of each kind. Each costs a little speed, since its memory is not used again
-while it is still in the processor's cache."""
+"""Entries kept per event type.
+
+More would cost speed: retained memory cannot be reused while it is still in the CPU cache.
+"""
 
 MOST_COMPANIONS: Final = 3
-"""Entries that are added to the evidence of a check: the last ones."""
+"""Maximum number of related entries added to a violation's evidence; the latest win."""
 
 MESSAGES: Final = {Sent, Delivered, Lost, Duplicated, Delayed, HeartbeatHeard}
 
@@ -49,7 +51,7 @@ KINDS_KEPT: Final[tuple[type[Any], ...]] = (
     Promise,
     *(event for event in ALL_EVENTS if event not in MESSAGES),
 )
-"""The kinds of entries that can be evidence; of sendings, those of a message of this type."""
+"""The event types that can be evidence; a message type selects its `Sent` events."""
 
 
 class RecentEntries:
@@ -61,27 +63,26 @@ class RecentEntries:
         }
 
     def of(self, kind: type[Any]) -> Callable[[Entry], None]:
-        """Return what takes the entries of one of `KINDS_KEPT`."""
+        """Return the function that stores entries of `kind`, one of `KINDS_KEPT`."""
         return self._rings[kind].append
 
     def __iter__(self) -> Iterator[Entry]:
-        """Yield what is kept, in order."""
+        """Yield all buffered entries in `seq` order."""
         yield from sorted(chain.from_iterable(self._rings.values()), key=lambda entry: entry.seq)
 
     def find(self, seqs: Iterable[int]) -> list[Entry]:
-        """Return the entries with these `seq`, in order, as far as they are kept."""
+        """Return the buffered entries whose `seq` is in `seqs`, in order."""
         wanted = set(seqs)
         return [entry for entry in self if entry.seq in wanted]
 
     def with_companions(self, violation: Violation, entry: Entry) -> Violation:
-        """Return the violation with what it repeats or contradicts added to its evidence.
+        """Extend a violation's evidence by earlier entries that `entry` repeats or contradicts.
 
-        The checks keep numbers of what happened long ago, not entries; as long as the entry is
-        here, it can be named.
+        The checks keep only summaries of old events, so they cannot always cite these themselves.
 
         Args:
-            violation: what was found.
-            entry: where it was found.
+            violation: the violation.
+            entry: the entry that revealed it.
         """
         evidence = {*violation.evidence}
         like = [e.seq for e in self if e.seq < entry.seq and _bears_on(e, entry)]
@@ -90,7 +91,7 @@ class RecentEntries:
 
 
 def _bears_on(earlier: Entry, entry: Entry) -> bool:
-    """Say whether an earlier entry claims the same place in the history as `entry`."""
+    """Return whether both entries concern the same proposal, instance, command or crash."""
     match earlier.event, entry.event:
         case Prepared() as one, Prepared() as other:
             return (one.number, one.to_instance) == (other.number, other.to_instance)

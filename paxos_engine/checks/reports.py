@@ -1,8 +1,8 @@
-"""A promise tells the truth: all that was accepted below its number, and nothing else.
+"""Promises report the acceptor's votes accurately, omitting none and inventing none.
 
 ("Paxos Made Simple", 2.2, phase 1 (b): the acceptor responds with a promise and with the
-highest-numbered proposal, if any, that it has accepted.) What was accepted under the number
-itself, or above, may be told or not: it says nothing about what is chosen below.
+highest-numbered proposal, if any, that it has accepted.) Votes at or above the promised number are
+optional, because they reveal nothing about values chosen under lower numbers.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ TRUE_REPORT: Final = "a promise reports what was accepted"
 
 
 class _Page(NamedTuple):
-    """What a promise says of `first`..`last` (None: without end)."""
+    """The votes that a promise reports for `first`..`last` (None: open-ended)."""
 
     number: ProposalNumber
     first: int
@@ -31,12 +31,12 @@ class _Page(NamedTuple):
 
 
 class ReportsTrue(Check):
-    """Watches what acceptors report, in the event and in each page of the messages.
+    """Checks the votes reported in `Promised` events and in each `Promise` message.
 
-    A trace without messages still has the event.
+    A trace without messages still has the events.
 
     Args:
-        holdings: what acceptors hold; it must have observed each entry before this check does.
+        acceptors: the acceptors' state, which must observe each entry before this check.
     """
 
     watches: ClassVar[Watched] = (Promised, Promise, Dropped, Crashed, Restarted)
@@ -51,10 +51,10 @@ class ReportsTrue(Check):
 
     def __init__(self, holdings: Holdings) -> None:
         self._holdings = holdings
-        self._dropped: dict[str, tuple[int, int]] = {}  # node -> up to where, and by which entry
+        self._dropped: dict[str, tuple[int, int]] = {}  # node -> (last compacted instance, seq)
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Promised(number, first, last, reported, compacted):
                 page = _Page(number, first, last, compacted, reported)
@@ -70,9 +70,9 @@ class ReportsTrue(Check):
         return None
 
     def _denied(self, entry: Entry, page: _Page) -> Violation | None:
-        """Find a promise that passes off dropped instances as empty.
+        """Detect a promise that reports compacted instances as having no votes.
 
-        Only the event can show that: a message may have waited for a sync since before the drop.
+        Only events are checked: a message may predate the compaction while it waits for a sync.
         """
         up_to, seq = self._dropped.get(entry.node, (0, 0))
         if up_to < page.first or up_to <= page.compacted:

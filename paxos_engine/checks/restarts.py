@@ -1,4 +1,4 @@
-"""What was durable is there after a restart, and nothing else is.
+"""Crash recovery: a restart recovers all synced state, and nothing that was never written.
 
 ("Paxos Made Simple", 2.5: stable storage, preserved during failures, maintains the information
 that the acceptor must remember.)
@@ -27,9 +27,9 @@ NOT_INVENTED: Final = "a restart invents nothing"
 
 @dataclass(slots=True)
 class _Disk:
-    """What is known of the disk of a node, with the entries that say so."""
+    """A node's durable progress, with the `seq` of the entries that prove it."""
 
-    mark: int = 0  # vouched for
+    mark: int = 0  # highest synced mark
     mark_seq: int = 0
     applied: int = 0
     applied_durably: int = 0
@@ -37,12 +37,12 @@ class _Disk:
 
 
 class DurableSurvives(Check):
-    """Watches what nodes say that they found on their disks.
+    """Checks the state in each `Restarted` event against the node's earlier writes.
 
-    What a node held before this trace began is not known; a wiped disk owes nothing.
+    State from before the trace is unknown, and a wiped disk is expected to be empty.
 
     Args:
-        holdings: what acceptors hold; it must observe each entry after this check does.
+        acceptors: the acceptors' state, which must observe each entry after this check.
     """
 
     watches: ClassVar[Watched] = (Synced, Applied, SnapshotMade, Crashed, Restarted)
@@ -65,7 +65,7 @@ class DurableSurvives(Check):
         self._disks: dict[str, _Disk] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, Applied):
             if not event.more:
@@ -95,7 +95,7 @@ class DurableSurvives(Check):
         holding = self._holdings.of(node)
         self._disks[node] = _Disk(event.mark, entry.seq, event.applied, event.applied, entry.seq)
         if known is None and holding is None:
-            return None  # it lived before this trace
+            return None  # the node's state predates this trace
         disk, held = known or _Disk(), holding or Holding()
         return (
             _vouched(entry, event, disk)

@@ -1,9 +1,9 @@
-"""An answer is what applying the command came to.
+"""A reply carries the result that the state machine returned for the command.
 
 ("Paxos Made Simple", 3: servers execute the same commands in the same order, so that the client
 gets the output that the state machine generated.)
 
-Bound: the results that clients were not told yet, `UNTOLD` of them at the most.
+Memory: the undelivered results of up to `MAX_PENDING_RESULTS` instances.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ from paxos_engine.roles.events import Answered, Applied, Entry, Restarted, Viola
 RIGHT_RESULT: Final = "an answer is the result of applying the command"
 
 UNTOLD: Final = 100_000
-"""Instances whose results are kept for answers to come; clients may have given up on older ones."""
+"""Maximum instances with results that await a reply; clients may have given up on older ones."""
 
 
 class _Result(NamedTuple):
-    """What applying one command came to, and the entry that says so."""
+    """The result of one applied command, and the `seq` of its entry."""
 
     client: str
     sequence: int
@@ -31,7 +31,7 @@ class _Result(NamedTuple):
     seq: int
 
     def is_of(self, answer: Answered) -> bool:
-        """Say whether `answer` is to this command."""
+        """Return whether `answer` is the reply to this command."""
         return (self.client, self.sequence) == (answer.client, answer.sequence)
 
     def __str__(self) -> str:
@@ -39,7 +39,7 @@ class _Result(NamedTuple):
 
 
 class AnsweredRight(Check):
-    """Watches that a client is told what a leader got when it applied the command."""
+    """Checks each reply against the result of applying its command."""
 
     watches: ClassVar[Watched] = (Applied, Answered, Restarted)
     rules: ClassVar[tuple[Invariant, ...]] = (
@@ -57,7 +57,7 @@ class AnsweredRight(Check):
         self._results: OrderedDict[int, list[_Result]] = OrderedDict()
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return what is wrong, if it breaks the rule."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, Applied):
             rows = self._whole.take(entry, event)

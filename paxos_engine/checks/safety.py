@@ -1,4 +1,4 @@
-"""All safety rules at once, over one trace."""
+"""`SafetyChecker`: runs all safety checks over one trace."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ _Observe: TypeAlias = Callable[[Entry], Violation | None]
 
 
 class SafetyChecker:
-    """Checks a trace against every rule of `INVARIANTS`, entry by entry.
+    """Checks a trace against all `INVARIANTS`, entry by entry.
 
-    Once entries are missing, only agreement is still checked: the other rules would report what
-    only was not seen.
+    After missing entries, only agreement is checked: the other checks would report false
+    violations.
 
     Args:
-        quorums: the acceptors, and how many make a quorum of each phase.
-        level: which events the trace has; `rules` are those that can be checked with them.
+        quorums: the acceptors and both quorum sizes.
+        level: the trace level, which determines the `rules` that can be checked.
     """
 
     INVARIANTS: ClassVar[tuple[Invariant, ...]] = INVARIANTS
@@ -38,11 +38,11 @@ class SafetyChecker:
     def __init__(self, quorums: Quorums, level: TraceLevel = TraceLevel.EVERYTHING) -> None:
         self.violations: list[Violation] = []
         self.explanation: list[str] = []  # of the first violation, line by line
-        self.hole = ""  # what is missing before the first violation, if anything is
+        self.hole = ""  # describes entries missing before the first violation
         self.events = 0
         self.agreement = AgreementChecker(quorums)
         self.recent = RecentEntries()
-        # Most of a trace is messages, which few checks look at: the others cost nothing.
+        # Dispatch by type: most entries are messages, which few checks need.
         self._by_kind: dict[type[Any], list[_Observe]] = {k: [] for k in (*ALL_EVENTS, *KINDS)}
         for kind in KINDS_KEPT:
             self._by_kind[kind].append(self.recent.of(kind))
@@ -72,12 +72,12 @@ class SafetyChecker:
 
     @property
     def checked(self) -> bool:
-        """Whether every entry was seen; if not, `unchecked` says what is missing."""
+        """Whether every entry was checked; if not, `unchecked` gives the reason."""
         return self.agreement.checked
 
     @property
     def unchecked(self) -> str:
-        """Why "safe" cannot be said; empty while everything was seen."""
+        """Why the run cannot be declared safe; empty if every entry was checked."""
         return self.agreement.unchecked
 
     @property
@@ -86,7 +86,7 @@ class SafetyChecker:
         return self.agreement.agreed
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry; return the first rule that it breaks."""
+        """Check one entry, and return the first violation that it reveals, if any."""
         event = entry.event
         kind: type[Any] = type(event.body) if isinstance(event, Sent) else type(event)
         self.events += 1
@@ -101,16 +101,16 @@ class SafetyChecker:
         return first
 
     def miss(self, hole: str) -> None:
-        """Note that entries are missing before the next one, without a `Skipped` that says so.
+        """Report missing entries that no `Skipped` event announces.
 
         Args:
-            hole: what is missing, in words.
+            hole: a description of the missing entries.
         """
         self.agreement.unchecked = self.agreement.unchecked or hole
         self._watch_agreement_only()
 
     def _note(self, violation: Violation, entry: Entry) -> Violation:
-        """Keep a violation, and of the first one how it came about."""
+        """Store a violation, and build the explanation if it is the first."""
         if len(self.violations) >= MOST_VIOLATIONS:
             return violation
         if not self.violations:

@@ -1,6 +1,6 @@
-"""The last vote of an acceptor in each instance, in rows of machine numbers.
+"""An acceptor's latest vote per instance, packed into 64-bit integers.
 
-A row of Python's own numbers takes some five times the forty-eight bytes of one of these.
+A packed row takes 48 bytes; a tuple of Python integers takes about five times as much.
 """
 
 from __future__ import annotations
@@ -15,14 +15,14 @@ from paxos_engine.roles.values import ProposalNumber
 
 
 class Vote(NamedTuple):
-    """A vote, as the trace tells it.
+    """One vote, as integers.
 
     Args:
-        mark: that of its record.
-        round: of its number.
-        rank: of its number.
-        digest: of the value voted for.
-        seq: of the entry that tells of it.
+        mark: the mark of its WAL record.
+        round: the round of its proposal number.
+        rank: the rank of its proposal number.
+        digest: the hash of its value.
+        seq: the `seq` of its trace entry.
     """
 
     mark: int
@@ -33,7 +33,7 @@ class Vote(NamedTuple):
 
     @property
     def number(self) -> ProposalNumber:
-        """The number it was cast under."""
+        """The proposal number of the vote."""
         return ProposalNumber(self.round, self.rank)
 
 
@@ -41,7 +41,7 @@ _ROW: Final = Struct(f"{len(Vote._fields)}q")
 
 
 class VoteTable:
-    """The instances with a vote, ascending, and beside each its last vote."""
+    """A sorted map from instance to latest vote, stored in two parallel arrays."""
 
     __slots__ = ("_instances", "_rows")
 
@@ -61,9 +61,9 @@ class VoteTable:
         return None if at is None else Vote._make(_ROW.unpack_from(self._rows, at * _ROW.size))
 
     def put(self, instance: int, vote: Vote) -> None:
-        """Keep a vote, in place of an earlier one in the same instance."""
+        """Store a vote, replacing any earlier one for `instance`."""
         instances = self._instances
-        if not instances or instance > instances[-1]:  # as most are
+        if not instances or instance > instances[-1]:  # the common case
             instances.append(instance)
             self._rows += _ROW.pack(*vote)
             return
@@ -74,18 +74,18 @@ class VoteTable:
         self._rows[at * _ROW.size : (at + replaced) * _ROW.size] = _ROW.pack(*vote)
 
     def remove(self, instance: int) -> None:
-        """Forget the vote in `instance`; KeyError if there is none."""
+        """Remove the vote for `instance`; raise KeyError if there is none."""
         at = self._place(instance)
         if at is None:
             raise KeyError(instance)
         self._cut(at, at + 1)
 
     def drop(self, up_to: int) -> None:
-        """Forget every vote up to `up_to`."""
+        """Remove the votes for all instances up to `up_to`."""
         self._cut(0, bisect_right(self._instances, up_to))
 
     def between(self, first: int, last: int | None) -> Iterator[tuple[int, Vote]]:
-        """Return the instances of `first`..`last` (None: no end) that have a vote, with it."""
+        """Return (instance, vote) pairs for `first`..`last`; None means no upper limit."""
         low = bisect_left(self._instances, first)
         high = len(self._instances) if last is None else bisect_right(self._instances, last)
         rows = _ROW.iter_unpack(self._rows[low * _ROW.size : high * _ROW.size])
@@ -98,8 +98,8 @@ class VoteTable:
     def _place(self, instance: int) -> int | None:
         instances = self._instances
         if not instances or instance > instances[-1]:
-            return None  # most are asked for when they are new
-        at = instance - instances[0]  # where none is missing, as nearly always
+            return None  # fast path: most lookups are for new instances
+        at = instance - instances[0]  # correct unless there are gaps, which is rare
         if not 0 <= at < len(instances) or instances[at] != instance:
             at = bisect_left(instances, instance)
         return at if instances[at] == instance else None

@@ -1,4 +1,4 @@
-"""A checker at work beside a running cluster: a lossless reader on a thread of its own."""
+"""Runs a safety checker on a live cluster's trace, in a background thread."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from paxos_engine.trace.poller import Poller
 POLL_SECONDS = 0.1
 
 CHUNK = 5_000
-"""Entries taken at once, so that the backlog that others see is never far from the truth."""
+"""Maximum entries per drain; small enough to keep `backlog` nearly accurate."""
 
 FEW = 100
-"""Entries between two moments at which others may go first."""
+"""Entries checked between calls of `yield_cpu`."""
 
 
 class Checker(Protocol):
-    """What a `SafetyWatch` needs of a checker; `SafetyChecker` is one."""
+    """The checker interface that `SafetyWatch` uses; `SafetyChecker` implements it."""
 
     @property
     def agreed(self) -> int:
@@ -28,11 +28,11 @@ class Checker(Protocol):
 
     @property
     def unchecked(self) -> str:
-        """Why "safe" cannot be said; empty while everything was seen."""
+        """Why the run cannot be declared safe; empty if every entry was checked."""
 
     @property
     def events(self) -> int:
-        """How many entries have been looked at."""
+        """The number of entries checked."""
 
     @property
     def explanation(self) -> list[str]:
@@ -43,16 +43,16 @@ class Checker(Protocol):
         """The first violation."""
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Take one entry."""
+        """Check one trace entry, and return the violation that it reveals, if any."""
 
 
 class SafetyWatch:
-    """Feeds a checker with everything that happens.
+    """A thread that feeds every trace entry to a checker.
 
     Args:
         reader: a lossless reader.
-        checker: the rules that are watched.
-        on_violation: told once, on the watch's thread, when a rule is broken.
+        checker: the checker to run.
+        on_violation: called once, on this thread, with the first violation.
     """
 
     def __init__(
@@ -64,10 +64,10 @@ class SafetyWatch:
         self._reader = reader
         self._checker = checker
         self._on_violation = on_violation
-        self.pass_on: Callable[[Sequence[Entry]], object] = len  # gets what was looked at
-        self.rest: Callable[[], object] = bool  # called now and then, to let others go first
+        self.pass_on: Callable[[Sequence[Entry]], object] = len  # gets each checked chunk
+        self.rest: Callable[[], object] = bool  # lets other threads run
         self._told = False
-        self.error = ""  # why nothing is looked at any more
+        self.error = ""  # set if the checker raised an exception
         self._poller = Poller("paxos-watch", POLL_SECONDS, self._look, self._on_failure)
 
     @property
@@ -77,12 +77,12 @@ class SafetyWatch:
 
     @property
     def unchecked(self) -> str:
-        """Why "safe" cannot be said; empty while everything was seen."""
+        """Why the run cannot be declared safe; empty if every entry was checked."""
         return self.error or self._checker.unchecked
 
     @property
     def events(self) -> int:
-        """How many entries have been looked at."""
+        """The number of entries checked."""
         return self._checker.events
 
     @property
@@ -92,15 +92,15 @@ class SafetyWatch:
 
     @property
     def backlog(self) -> int:
-        """How many entries are not looked at yet."""
+        """The number of entries waiting to be checked."""
         return self._reader.backlog
 
     def start(self) -> None:
-        """Begin to watch."""
+        """Start the checker thread."""
         self._poller.start()
 
     def stop(self) -> None:
-        """Look at what is left and end; a second time is harmless."""
+        """Check the remaining entries and stop the thread. Idempotent."""
         self._poller.stop()
         self._reader.close()
 
@@ -117,9 +117,9 @@ class SafetyWatch:
                 self._on_violation(violation)
 
     def _check(self, entries: Sequence[Entry]) -> None:
-        """Have the checker look; a defect of ours ends that, and "safe" is then said no more.
+        """Check `entries`; if the checker raises, disable it and mark the run unchecked.
 
-        Entries are drained all the same: what nobody looks at must not hold commands back.
+        Entries are still drained after that, so that the backlog does not block new commands.
         """
         if self.error:
             return

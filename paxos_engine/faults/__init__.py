@@ -1,1 +1,1 @@
-"""The one place where the network and the disk are made hostile."""
+"""Fault injection for the network and the disks."""

@@ -1,4 +1,4 @@
-"""`FaultPlan`: the one place that decides what the network does to which datagram.
+"""`FaultPlan`: decides, for both drivers, which datagrams are dropped, duplicated or delayed.
 
 Faults are applied in this order: cut (partition or one-way cut), loss, duplicate, delay, reorder.
 Each copy of a duplicated datagram is delayed and reordered separately. Each directed link draws
@@ -22,20 +22,20 @@ Link: TypeAlias = tuple[str, str]
 Observer: TypeAlias = Callable[[dict[str, Any], str], None]
 
 CLIENT_NAME: Final = re.compile(r"C\d+")
-"""Clients stand outside a partition unless it names them."""
+"""Matches client ids; a partition does not affect a client unless it names that client."""
 
 
 class Copy(NamedTuple):
-    """One copy of a datagram: how many seconds it is kept back, and why."""
+    """One copy of a datagram: its delay in seconds, and the fault that caused the delay."""
 
     delay: float
     why: str = ""
 
 
 class Fate(NamedTuple):
-    """What happens to a datagram: why it is `lost`, or else its `copies`.
+    """The decision for one datagram: the reason why it is `lost`, or else its `copies`.
 
-    If it is `untouched`, one copy leaves at once, and the sender need not look at the copies.
+    `untouched` is a fast path: one copy is sent immediately, and the sender can ignore `copies`.
     """
 
     lost: str
@@ -48,23 +48,23 @@ UNTOUCHED = Fate("", (Copy(0.0),), untouched=True)
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """One state of the plan; never changed, only replaced."""
+    """An immutable snapshot of the plan; every change replaces it."""
 
     everywhere: LinkFaults = PERFECT
     links: Mapping[Link, LinkFaults] = field(default_factory=dict)
     groups: tuple[frozenset[str], ...] = ()
     cuts: frozenset[Link] = frozenset()
     disk_delay: float = 0.0  # seconds that a sync takes
-    disk_delays: Mapping[str, float] = field(default_factory=dict)  # of nodes with one of their own
+    disk_delays: Mapping[str, float] = field(default_factory=dict)  # per-node overrides
 
     @property
     def profile(self) -> str:
-        """The name of the profile that these rules are, or "custom"."""
+        """The name of the profile that matches these rules, or "custom"."""
         named = [name for name, faults in PROFILES.items() if faults == self.everywhere]
         return named[0] if named and not self.links else "custom"
 
     def blocked(self, sender: str, to: str) -> str:
-        """Return why nothing gets from `sender` to `to`; empty if it does."""
+        """Return "cut" or "partition" if `sender` cannot reach `to`, otherwise ""."""
         if (sender, to) in self.cuts:
             return "cut"
         if self.groups:
@@ -74,7 +74,7 @@ class Rules:
         return ""
 
     def _side(self, node: str) -> int | None:
-        """Return the group of `node`; -1 is the rest, None (a client by default) every side."""
+        """Return the node's group index: -1 if unlisted, None for an unlisted client."""
         for position, group in enumerate(self.groups):
             if node in group:
                 return position
@@ -82,30 +82,30 @@ class Rules:
 
 
 CALM: Final = Rules()
-"""No fault at all: every datagram of a calm network asks, and is told so at one look."""
+"""The rules without faults; `fate` compares with this by identity, as a fast path."""
 
 
 class FaultPlan:
-    """The faults of a network; it may be changed at any time, from any thread.
+    """The faults of a network; the plan may be changed at any time, from any thread.
 
     Args:
-        seed: of all random numbers.
-        on_change: called with the whole plan and one line about the change, after each change
-            and in the order of the changes.
+        seed: the seed of the per-link random generators.
+        on_change: called after each change, in order, with the complete plan and a one-line
+            summary of the change.
     """
 
     def __init__(self, seed: int = 0, on_change: Observer | None = None) -> None:
         self.seed = seed
         self.on_change = on_change
         self._rules = CALM
-        # One change at a time; fates are read without it. An observer may change the plan again.
+        # Serializes changes; `fate` needs no lock. Reentrant, as an observer may change the plan.
         self._change = threading.RLock()
         self._generators: dict[Link, random.Random] = {}
 
-    # --- what the pumps ask --------------------------------------------------------------
+    # --- called by the pumps -------------------------------------------------------------
 
     def fate(self, sender: str, to: str) -> Fate:
-        """Decide what becomes of one datagram."""
+        """Decide whether to drop, duplicate or delay one datagram."""
         rules = self._rules
         if rules is CALM:
             return UNTOUCHED
@@ -121,7 +121,7 @@ class FaultPlan:
         count = 2 if rng.random() < faults.duplicate else 1
         return Fate("", tuple(_copy(faults, rng) for _ in range(count)))
 
-    # --- what a person changes -----------------------------------------------------------
+    # --- changing the plan ---------------------------------------------------------------
 
     @property
     def profile(self) -> str:
@@ -171,7 +171,7 @@ class FaultPlan:
             self._replace(f"a sync of {', '.join(named)} takes {seconds:g} s", disk_delays=delays)
 
     def set_everywhere(self, faults: LinkFaults) -> None:
-        """Set the faults of every link that has none of its own."""
+        """Set the default faults, which apply to every link without an override."""
         self._replace(f"every link: {faults.describe()}", everywhere=_shared(faults))
 
     def set_link(self, sender: str, to: str, faults: LinkFaults) -> None:
@@ -182,7 +182,7 @@ class FaultPlan:
             self._replace(f"link {sender} -> {to}: {faults.describe()}", links=links)
 
     def clear_links(self) -> None:
-        """Remove the faults that single links have of their own."""
+        """Remove all per-link overrides."""
         self._replace("no link has faults of its own", links={})
 
     def partition(self, groups: Iterable[Iterable[str]]) -> None:
@@ -238,7 +238,7 @@ class FaultPlan:
         return ", ".join(parts)
 
     def to_dict(self) -> dict[str, Any]:
-        """Return the whole plan as what JSON can hold."""
+        """Return the complete plan as a JSON-compatible dict."""
         rules = self._rules
         return {
             "seed": self.seed,

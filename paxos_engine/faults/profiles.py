@@ -1,4 +1,4 @@
-"""What a link does to datagrams, and four named mixtures of it."""
+"""The fault parameters of a link (delay, loss, duplication, reordering), and four presets."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, Final
 DISTRIBUTIONS: Final = ("fixed", "uniform", "exponential", "pareto")
 
 LONGEST_DELAY: Final = 60.0
-"""Seconds; what takes longer might as well be lost."""
+"""The longest delay, in seconds; a longer one is as good as a loss."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,17 +17,17 @@ class LinkFaults:
     """The faults of a link.
 
     Args:
-        delay: the distribution's scale in seconds: the delay itself (fixed), the longest
-            (uniform), the mean (exponential), the least (pareto, a heavy tail).
+        delay: the distribution's scale in seconds: the delay itself (fixed), the maximum
+            (uniform), the mean (exponential) or the minimum (pareto, a heavy tail).
         distribution: fixed, uniform, exponential or pareto.
-        longest: `delay` draws are cut off here, in seconds; a reordered copy waits `gap` more.
-        loss: probability that a datagram is lost.
-        duplicate: probability that it is sent twice.
-        reorder: probability that it is held back for `gap` seconds, so that later ones pass.
-        gap: seconds.
+        longest: the cap on a drawn delay, in seconds; a reordered copy waits `gap` more.
+        loss: the probability that a datagram is dropped.
+        duplicate: the probability that a datagram is sent twice.
+        reorder: the probability that a datagram is held back, so that later ones overtake it.
+        gap: the extra delay of a reordered datagram, in seconds.
 
     Raises:
-        ValueError: a value is out of range, in one line.
+        ValueError: a value is out of range.
     """
 
     delay: float = 0.0
@@ -52,7 +52,7 @@ class LinkFaults:
                 )
 
     def draw_delay(self, rng: random.Random) -> float:
-        """Return a delay in seconds."""
+        """Draw a delay, in seconds, from the distribution."""
         if self.delay == 0:
             return 0.0
         match self.distribution:
@@ -77,13 +77,13 @@ class LinkFaults:
         return ", ".join(parts) or "perfect"
 
     def to_dict(self) -> dict[str, Any]:
-        """Return what differs from a perfect link."""
+        """Return the fields that differ from those of a perfect link."""
         ours = {field.name: (getattr(self, field.name), field.default) for field in fields(self)}
         return {name: value for name, (value, perfect) in ours.items() if value != perfect}
 
     @classmethod
     def from_dict(cls, raw: dict[str, Any]) -> LinkFaults:
-        """Return the faults that `to_dict` wrote; ValueError for what it could not have."""
+        """Parse the output of `to_dict`; raise ValueError if it is invalid."""
         if not isinstance(raw, dict):
             raise ValueError("the faults of a link are not a table of names and values")
         unknown = set(raw) - {field.name for field in fields(cls)}
@@ -112,4 +112,4 @@ PROFILES: Final[dict[str, LinkFaults]] = {
         gap=0.08,
     ),
 }
-"""From a perfect network to one that does everything UDP may do, more often than it would."""
+"""The presets, from a perfect network to one with every UDP fault at an exaggerated rate."""

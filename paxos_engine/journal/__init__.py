@@ -1,1 +1,1 @@
-"""The recorded inputs of a run, and the replay that restores any moment from them."""
+"""The journal: records the nodes' inputs, and replays them to restore any moment of a run."""

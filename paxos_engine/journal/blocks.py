@@ -1,8 +1,8 @@
-"""Part of a run as one block of bytes: the inputs of its nodes, and the times of its events.
+"""A journal block: the node inputs and event timestamps of part of a run, as bytes.
 
-The events of a node follow from its inputs, so for most of them only the node and the time are
-kept. Events that follow from no input are kept whole: what the network did to messages, and what
-does not come from a role.
+Replay regenerates a node's events from its inputs, so for most events only the node and the time
+are stored. Events that replay cannot regenerate are stored verbatim: network faults, and other
+events that do not come from a role.
 """
 
 from __future__ import annotations
@@ -34,22 +34,22 @@ from paxos_engine.roles.events import (
 from paxos_engine.trace.jsonform import from_line, to_line
 
 TOLD: Final = 255
-"""Stands for an entry that is kept whole; a cluster has fewer nodes."""
+"""The node index that marks a verbatim entry; no cluster has this many nodes."""
 
 STANDINGS: Final = frozenset({"failed", "paused", "crashed", "broken"})
-"""Why a node itself loses what comes to it; any other reason is the network's."""
+"""The `Lost` reasons that a receiving node emits; all other reasons come from the network."""
 
 
 class Stamps(Struct, frozen=True, array_like=True):
-    """The nodes and times of successive entries.
+    """The nodes and timestamps of consecutive trace entries.
 
     Args:
-        first: the number of the first entry.
-        nodes: a byte for each entry: the node's place among all, or `TOLD`.
-        times: eight bytes for each entry, its time as the machine holds it.
-        told: those that are kept whole.
-        proofs: eight bytes for each entry, its event's hash in this process; empty where what is
-            played again is known to be the same.
+        first: the sequence number of the first entry.
+        nodes: one byte per entry: the node index, or `VERBATIM`.
+        times: one native 8-byte float per entry: its time.
+        verbatim: the encoded entries that are stored in full.
+        event_hashes: eight bytes per entry: the event's hash, valid in this process only. Empty
+            if the replay need not be verified.
     """
 
     first: int
@@ -59,7 +59,7 @@ class Stamps(Struct, frozen=True, array_like=True):
     proofs: bytes = b""
 
     def hashes(self) -> Sequence[int]:
-        """Return the hash of each event, where there are any."""
+        """Return the hash of each event; empty if none were stored."""
         hashes = array("q")
         hashes.frombytes(self.proofs)
         return hashes
@@ -87,12 +87,12 @@ _DECODER: Final = msgspec.msgpack.Decoder(_Block)
 def stamps_of(
     entries: Sequence[Entry], places: dict[str, int], *, prove: bool = False
 ) -> list[Stamps]:
-    """Return what has to be kept of entries: a row for each run without holes.
+    """Return one `Stamps` for each run of entries with consecutive sequence numbers.
 
     Args:
-        entries: in their order.
-        places: each node's place among all.
-        prove: keep enough to see whether what is played again is the same.
+        entries: the trace entries, in order.
+        node_index: the index of each node.
+        verify: also store event hashes, so that the replay can be checked.
     """
     if entries and entries[-1].seq - entries[0].seq == len(entries) - 1:
         return [_stamps_of(entries, places, prove)]
@@ -105,7 +105,7 @@ def stamps_of(
 
 
 def _stamps_of(entries: Sequence[Entry], places: dict[str, int], prove: bool) -> Stamps:
-    # Every entry of a running cluster passes here: what can be said of all at once is.
+    # Hot path: every entry of a running cluster passes here, hence the bulk operations.
     nodes = bytearray(map(places.get, map(_NODE, entries), repeat(TOLD)))
     others = map(_OF_OTHERS.__contains__, map(type, map(_EVENT, entries)))
     for at in compress(range(len(entries)), others):
@@ -129,9 +129,9 @@ def _places_of(what: int, nodes: bytearray) -> Iterator[int]:
 
 
 def _whole(entry: Entry) -> bytes:
-    """Return an entry that is kept whole; most are plain enough for the faster of two forms."""
+    """Encode an entry in full: as msgpack, or as slower JSON if it has lone surrogates."""
     event = entry.event
-    if type(event) is TurnsTaken:  # it holds what this record has already
+    if type(event) is TurnsTaken:  # the journal already has these inputs
         event = TurnsTaken(b"")
     try:
         return _ENCODER.encode((entry.node, event.name, event))
@@ -140,31 +140,31 @@ def _whole(entry: Entry) -> bytes:
 
 
 def _follows(event: Event) -> bool:
-    """Say whether something that others may say of a node follows from what went into it."""
+    """Return whether the node itself emitted this `Lost` or `Refused` event."""
     if isinstance(event, Lost):
         return event.reason in STANDINGS
-    return isinstance(event, Refused) and bool(event.message)  # else it was no message at all
+    return isinstance(event, Refused) and bool(event.message)  # no id: refused by the pump
 
 
 _OF_OTHERS: Final = frozenset(
     {Lost, Delayed, Duplicated, Refused, Overflowed, ValueChosen, Waiting}
 )
-"""What may be said of a node by others: by the network, or by whoever counts votes or commands."""
+"""Event types that the network, vote counter or submission queue publishes for a node."""
 
 _OF_BOTH: Final = frozenset({Lost, Refused})
-"""What the node itself may say, too."""
+"""The external event types that a node can also emit itself."""
 
 
 def pack_block(given: Iterable[Given], stamps: list[Stamps]) -> bytes:
-    """Return a block."""
+    """Encode and compress a block."""
     return squeeze(_ENCODER.encode(_Block(encode(given), stamps)))
 
 
 def unpack_block(data: bytes) -> tuple[list[Given], list[Stamps]]:
-    """Return what stands in a block.
+    """Decompress a block, and return its inputs and stamps.
 
     Raises:
-        JournalError: it is none of ours.
+        JournalError: the block is malformed.
     """
     try:
         block = _DECODER.decode(unsqueeze(data))
@@ -174,11 +174,11 @@ def unpack_block(data: bytes) -> tuple[list[Given], list[Stamps]]:
 
 
 def told_entry(whole: bytes) -> tuple[str, Event]:
-    """Return an entry that was kept whole, as its node and its event.
+    """Decode a verbatim entry into its node and event.
 
     Raises:
-        TraceFormatError: it is none.
-        JournalError: likewise.
+        TraceFormatError: the JSON form is malformed.
+        JournalError: the msgpack form is malformed.
     """
     if whole.startswith(b"{"):
         entry = from_line(whole)

@@ -1,7 +1,7 @@
-"""Inputs of nodes as bytes, and back.
+"""Encodes, compresses and decodes node inputs for the journal.
 
-Reading creates only numbers, text and the few classes that are named here. So a file from a
-stranger can be wrong, but it cannot run anything.
+Decoding creates only numbers, strings and the few classes named here, so an untrusted file can be
+invalid but cannot execute code.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from paxos_engine.inputs import Aside, Call, Input, Order, Turn
 from paxos_engine.storage.recordform import pack, unpack
 
 Given: TypeAlias = tuple[int, Input]
-"""To which node, by its place among all, and what."""
+"""A node index and one input of that node."""
 
 
 class JournalError(ValueError):
-    """Bytes that are not a journal of this program; the text says why."""
+    """Journal data is missing, malformed or incompatible; the message says why."""
 
 
 def version_error(detail: object) -> JournalError:
@@ -51,7 +51,7 @@ def _text_of(code: int, data: memoryview) -> str:
 
 
 _TEXT: Final = 1
-"""The extension for text that has no UTF-8: it holds half of a surrogate pair."""
+"""The msgpack extension code for strings with lone surrogates, which are not valid UTF-8."""
 
 _ENCODER: Final = msgspec.msgpack.Encoder()
 _DECODER: Final = msgspec.msgpack.Decoder(
@@ -60,7 +60,7 @@ _DECODER: Final = msgspec.msgpack.Decoder(
 
 
 def encode(given: Iterable[Given]) -> bytes:
-    """Return inputs as bytes."""
+    """Encode inputs with msgpack."""
     plain = [(at, _plain(item) if type(item) is Order else item) for at, item in given]
     try:
         return _ENCODER.encode(plain)
@@ -69,10 +69,10 @@ def encode(given: Iterable[Given]) -> bytes:
 
 
 def decode(data: bytes) -> list[Given]:
-    """Return the inputs that bytes stand for.
+    """Decode the output of `encode`.
 
     Raises:
-        JournalError: they stand for none.
+        JournalError: the data is malformed.
     """
     try:
         return [(at, _restored(item)) for at, item in _DECODER.decode(data)]
@@ -99,7 +99,7 @@ def _restored(item: Turn | Aside | _Order) -> Input:
 
 
 def _escaped(item: Any) -> Any:
-    """Return an input whose values can be written, whatever text they are."""
+    """Wrap a turn's call arguments that are not valid UTF-8 in the text extension."""
     if not isinstance(item, Turn):
         return item
     calls = [Call(call.name, tuple(map(_writable, call.arguments))) for call in item.calls]

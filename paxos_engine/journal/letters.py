@@ -1,4 +1,4 @@
-"""The messages of a simulated run as letters: the form in which those of a real one are kept."""
+"""Encodes simulated messages as datagram payloads, the journal's format for real runs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _CODEC: Final = Codec("", b"", MOST_COALESCED)
 
 
 def letters(envelopes: Iterable[Envelope]) -> Iterator[bytes]:
-    """Yield letters with these messages, in their order: one for each run of successive ids."""
+    """Encode simulated messages, in order, as payloads: one per run of consecutive ids."""
     run: list[Envelope] = []
     for envelope in envelopes:
         if run and _place(envelope) != (run[0].sender, _place(run[-1])[1] + 1):

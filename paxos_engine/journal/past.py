@@ -1,4 +1,4 @@
-"""The past of a running cluster: what happened up to any moment, and each node as it was then."""
+"""Random access to a run's past: its entries, cluster view and node states at any point."""
 
 from __future__ import annotations
 
@@ -24,23 +24,23 @@ from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.trace.view import ClusterView
 
 AT_HAND: Final = 16_384
-"""The newest entries, which are kept as they are."""
+"""The number of recent entries cached in memory, which need no replay."""
 
 RARELY: Final = 20
-"""Whoever leaves copies of a view spends one part in this many of its time on that, at the most."""
+"""A caller of `remember` spends at most one part in this many of its time on copying views."""
 
 SPACING: Final = 2_048
-"""Entries between two moments that are kept, at least."""
+"""The minimum number of entries between two checkpoints."""
 
 
 class Past:
-    """The record of one run, while it grows. One thread writes, and any thread may read.
+    """The growing journal of one run. One thread writes, and any thread may read.
 
     Args:
-        setting: what runs.
-        most: bytes that the record may take; beyond that its oldest part goes.
-        prove: check that the replay gives the recorded events, which another version of the program
-            may have written.
+        setting: the run configuration.
+        most: the size limit in bytes; beyond it the oldest blocks are dropped.
+        prove: verify that replay reproduces the recorded events, which another version of the
+            program may have written.
     """
 
     def __init__(self, setting: Setting, most: int, *, prove: bool = False) -> None:
@@ -55,7 +55,7 @@ class Past:
         self._starts: Waypoints[Sequence[Placed]] = Waypoints(SPACING)
         self._views: Waypoints[ClusterView] = Waypoints(SPACING)
         self._latest = beginning([PlayedNode(name, setting) for name in nodes])
-        self._moved = [False] * len(nodes)  # whether anything went into a node since its latest
+        self._moved = [False] * len(nodes)  # whether a node had input since its last checkpoint
         self._copies = Seldom(RARELY)
         self._lock = threading.Lock()
         self._starts.add(0, tuple(self._latest))
@@ -63,7 +63,7 @@ class Past:
     # --- writing -------------------------------------------------------------------------
 
     def take(self, written: Sequence[Written], entries: Sequence[Entry]) -> None:
-        """Record the inputs of the nodes, and the events, since the last call."""
+        """Append one block with the inputs, checkpoints and entries since the last call."""
         number = len(self._reel)
         given: list[Given] = []
         seen = [0] * len(self._places)
@@ -89,7 +89,7 @@ class Past:
             self._take_start(number, seen)
 
     def remember(self, view: ClusterView, seq: int) -> None:
-        """Keep a copy of a view that has read the entries up to `seq`, to continue from later."""
+        """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due."""
         if seq < (self._views.last or 0) + SPACING or not self._copies.may:
             return
         self._copies.begin()
@@ -99,7 +99,7 @@ class Past:
         self._copies.end()
 
     def close(self) -> None:
-        """Forget everything."""
+        """Delete the journal's temporary files."""
         with self._lock:
             self._reel.close()
 
@@ -110,9 +110,9 @@ class Past:
                 self._moved[at] |= row.nodes.find(at, max(0, placed.moment.seq - row.first)) >= 0
 
     def _take_start(self, number: int, seen: Sequence[int]) -> None:
-        """Keep a new start, once every node has been copied since the one before."""
+        """Add a replay starting point, once each changed node has a new checkpoint."""
         for at, placed in enumerate(self._latest):
-            if not self._moved[at]:  # it is still what it was, so that it need not begin earlier
+            if not self._moved[at]:  # unchanged, so its checkpoint is valid at this block too
                 self._latest[at] = Placed(number, seen[at], placed.moment)
         seqs = [placed.moment.seq for placed in self._latest]
         last = self._starts.last or 0
@@ -124,7 +124,7 @@ class Past:
         if gone:
             self._starts.drop_before(gone[-1] + 1)
 
-    # --- asking --------------------------------------------------------------------------
+    # --- reading -------------------------------------------------------------------------
 
     @property
     def oldest(self) -> int:
@@ -155,7 +155,7 @@ class Past:
             first = end
 
     def view(self, seq: int) -> ClusterView:
-        """Return the cluster as it was after the entry with this number.
+        """Return the cluster view as of entry `seq`.
 
         The view counts in `skipped` the entries that are missing, or not recorded yet.
         """
@@ -171,7 +171,7 @@ class Past:
         return view
 
     def roles(self, seq: int) -> dict[str, Role]:
-        """Return each node's role as it was after the entry with this number.
+        """Return each node's role as of entry `seq`.
 
         A role is shown as it was at the end of the turn in which its last entry was written.
 
@@ -186,7 +186,7 @@ class Past:
         return rerun.roles
 
     def read(self, number: int) -> tuple[list[Given], list[Stamps]]:
-        """Return a block of the record. LookupError if it is not there."""
+        """Return a block's inputs and stamps. LookupError if the block is not stored."""
         with self._lock:
             try:
                 block = self._reel.read(number)
@@ -198,7 +198,7 @@ class Past:
     # --- inside --------------------------------------------------------------------------
 
     def _at_hand(self, first: int) -> list[Entry]:
-        """Return the newest entries from `first` on, if they are all at hand."""
+        """Return the entries from `first` on if all are cached, otherwise an empty list."""
         with self._lock:
             newest = self._newest
             if not newest or first < newest[0].seq:
@@ -212,7 +212,7 @@ class Past:
             yield from starting_at(self._rerun(first), first)
 
     def _rerun(self, seq: int) -> Rerun:
-        """Return the run from the last start before `seq` on. Raises Hole if there is none."""
+        """Start a replay at the last starting point up to `seq`; raise Hole if there is none."""
         with self._lock:
             found = self._starts.before(seq)
         if found is None:

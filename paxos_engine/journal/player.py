@@ -1,6 +1,7 @@
 """Nodes that replay their recorded inputs, without sockets, disks or clocks.
 
-The same `Node` class takes the inputs, which include what its disk and its network answered.
+Replay uses the real `Node` class. The inputs include the received datagrams and the results of disk
+operations.
 """
 
 from __future__ import annotations
@@ -21,10 +22,10 @@ from paxos_engine.wire.codec import open_letter
 
 
 class ToldDisk:
-    """A disk that repeats the recorded answers of another one.
+    """A stub disk that returns the recorded results of the original disk.
 
     Args:
-        kind: what the trace calls it.
+        kind: the name of the original kind of storage in the trace.
     """
 
     def __init__(self, kind: str) -> None:
@@ -44,7 +45,7 @@ class ToldDisk:
         failure: str,
         records: Sequence[Record] | None = None,
     ) -> None:
-        """Set the next answers."""
+        """Set the results, and the failure if any, for the next disk operations."""
         self._answers = deque(answers)
         self._failure = failure
         self._records = records
@@ -57,19 +58,19 @@ class ToldDisk:
 
     @property
     def pending(self) -> Sequence[Record]:
-        """What was appended and is not durable yet."""
+        """The records appended since the last sync."""
         return self._pending
 
     def delay(self) -> float:
-        """Return for how long the next sync waits for more records."""
+        """Return the recorded delay of the next sync, in seconds."""
         return self._answer()
 
     def append(self, records: Sequence[Record]) -> None:
-        """Add records behind those before."""
+        """Buffer records at the end of the log."""
         self._pending.extend(records)
 
     def sync(self) -> int:
-        """Make them durable; return the bytes that were written. Raises DiskFailure."""
+        """Replay a sync; return the recorded byte count. Raises DiskFailure."""
         written = int(self._answer())
         self.mark += len(self._pending)
         self.held += len(self._pending)
@@ -77,31 +78,31 @@ class ToldDisk:
         return written
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Keep `records` in place of everything so far. Raises DiskFailure."""
+        """Replay a compaction of the WAL to `records`. Raises DiskFailure."""
         self._answer()
         self.mark += len(self._pending)
         self._pending.clear()
         self.held = len(records)
 
     def records(self) -> list[Record]:
-        """Return what a restart read. Raises StorageError."""
+        """Return the records that the original restart read. Raises StorageError."""
         if self._records is None:
             raise StorageError(self._failure)
         self.held = len(self._records)
         return [*self._records]
 
     def power_cut(self) -> None:
-        """Lose what was not synced."""
+        """Discard the unsynced records."""
         self._pending.clear()
 
     def wipe(self) -> None:
-        """Lose everything. Raises DiskFailure."""
+        """Replay a wipe. Raises DiskFailure."""
         self._answer()
         self._pending.clear()
         self.wiped, self.held = True, 0
 
     def renew(self) -> None:
-        """Begin anew, empty, after a wipe. Raises DiskFailure."""
+        """Replay the creation of an empty log after a wipe. Raises DiskFailure."""
         self._answer()
         self.wiped = False
 
@@ -120,9 +121,9 @@ class PlayedNode:
     """One node of a replay.
 
     Args:
-        name: which.
-        setting: what ran.
-        role: what its first life goes on with; None to begin anew.
+        name: the node id.
+        run_config: the configuration of the original run.
+        role: the role state to continue from; None starts with a new role.
     """
 
     def __init__(self, name: str, setting: Setting, role: Role | None = None) -> None:
@@ -149,13 +150,13 @@ class PlayedNode:
     def like(
         cls, node: Node, setting: Setting, next_id: int, inbox: Iterable[Envelope] = ()
     ) -> PlayedNode:
-        """Return a node that continues from the state of another one between two turns.
+        """Return a replay node with a copy of the state of `node`, between two turns.
 
         Args:
-            node: that one.
-            setting: its cluster.
-            next_id: the number of its next message.
-            inbox: what has come to it, and was not taken yet.
+            node: the node to copy.
+            run_config: the configuration of its run.
+            next_id: the id number of its next message.
+            inbox: the messages that it has received but not yet handled.
         """
         played = cls(node.name, setting, twin(node.role))
         played.node.resume(node)
@@ -175,11 +176,11 @@ class PlayedNode:
         return self.node.role
 
     def take(self, given: Input) -> list[Event]:
-        """Take the next input, and return the events of the node.
+        """Replay one input, and return the events that the node emits.
 
         Raises:
-            WireError: a letter is none.
-            TypeError: something is asked of the role that it cannot do.
+            WireError: a payload is malformed.
+            TypeError: the role does not support a recorded call.
         """
         self._said = []
         match given:
@@ -199,7 +200,7 @@ class PlayedNode:
         actions = [partial(self.node.call, call) for call in turn.calls]
         try:
             self.node.turn(taken, actions, turn.now)
-        except Exception:  # a defect of the role; that the node broke by it comes next
+        except Exception:  # a bug in the role; the next input is the recorded breakdown
             return
 
     def _obey(self, order: Order) -> None:

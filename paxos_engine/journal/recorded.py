@@ -1,4 +1,4 @@
-"""The past of a run that is over, from its recording."""
+"""Builds the `Past` of a finished run from its recording."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from paxos_engine.trace.keptfile import KeptFile
 from paxos_engine.trace.replay import Recording
 
 ROOM: Final = 1 << 40
-"""Bytes: what a recording has is never dropped."""
+"""A size limit so high that no block of a recording is ever dropped."""
 
 
 class RecordedPast(Past):

@@ -1,4 +1,4 @@
-"""Blocks of bytes in temporary files: bounded, the oldest dropped first, gone with the program."""
+"""A size-limited store of byte blocks in temporary files; the oldest are dropped first."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from typing import IO, Final, NamedTuple
 
 PARTS: Final = 8
-"""Files among which the space is divided; the oldest is dropped whole."""
+"""The number of segment files that share the space; the oldest is dropped as a unit."""
 
 
 class _Place(NamedTuple):
@@ -24,12 +24,12 @@ def _close(files: Iterable[tuple[IO[bytes], int]]) -> None:
 
 
 class Reel:
-    """A row of blocks; the first has the number 0.
+    """An append-only sequence of blocks, numbered from 0.
 
-    The files have no name, so that nothing is left behind however the program ends.
+    The files are anonymous, so nothing is left behind however the program ends.
 
     Args:
-        most: bytes that it may take.
+        max_bytes: the disk space that the store may use.
     """
 
     def __init__(self, most: int) -> None:
@@ -45,7 +45,7 @@ class Reel:
         return self.first + len(self._places)
 
     def append(self, block: bytes) -> None:
-        """Add a block.
+        """Append a block, dropping the oldest segments if necessary.
 
         Raises:
             OSError: it could not be written. It keeps its number, so that readers notice the loss.
@@ -81,7 +81,7 @@ class Reel:
         return place.file.read(place.length)
 
     def close(self) -> None:
-        """Give the space back; a second time is harmless."""
+        """Close and delete the files; idempotent."""
         _close(self._files)
         self._places.clear()
 

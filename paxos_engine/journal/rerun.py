@@ -1,4 +1,4 @@
-"""The replay of a run: entry by entry, as its trace had them."""
+"""Deterministic replay: regenerates a run's trace entries from checkpoints and inputs."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ class Hole(Exception):
 
 
 class Blocks(Protocol):
-    """Where the blocks of a run are."""
+    """A source of journal blocks."""
 
     def read(self, number: int) -> tuple[list[Given], list[Stamps]]:
-        """Return a block. LookupError if there is none of that number."""
+        """Return a block's inputs and stamps. LookupError if the block is not stored."""
 
 
 class Placed(NamedTuple):
-    """A node at some moment, and where the record continues after it.
+    """A node's checkpoint, and the journal position at which its replay continues.
 
     Args:
-        block: the number of the block.
-        before: how many inputs of this node in that block came before the moment.
-        moment: the node as it was.
+        block: the block number.
+        inputs_before: the number of this node's inputs in that block that precede the checkpoint.
+        checkpoint: the node's state.
     """
 
     block: int
@@ -41,11 +41,11 @@ class Placed(NamedTuple):
 
 
 class Rerun:
-    """The entries behind a start, one after the other, and the nodes as they become.
+    """An iterator over the trace entries after a starting point, made by replaying the nodes.
 
     Args:
-        blocks: of the run.
-        start: where each node begins.
+        blocks: the journal of the run.
+        start: the checkpoint and journal position of each node.
     """
 
     def __init__(self, blocks: Blocks, start: Sequence[Placed]) -> None:
@@ -67,7 +67,7 @@ class Rerun:
 
     @property
     def roles(self) -> dict[str, Role]:
-        """Each node's role after the turn in which it said the last of its entries so far."""
+        """Each node's role, as of the end of the turn that emitted its latest entry."""
         return {node.role.name: node.role for node in self._nodes}
 
     def _play(self, first: int) -> Iterator[Entry]:
@@ -93,7 +93,7 @@ class Rerun:
                 else:
                     said = self._next_event(at)
                     if said is None:
-                        return  # its turn was not over when the record ended
+                        return  # the journal ends in the middle of this node's turn
                     node, event = self._nodes[at].role.name, said
                     if hashes and hash(event) != hashes[seq - stamps.first]:
                         raise version_error(f"{node} does something else at event {seq:,}")
@@ -117,7 +117,7 @@ class Rerun:
         return said.popleft()
 
     def _load(self) -> bool:
-        """Take the next block; return whether there was one."""
+        """Load the next block; return whether there was one."""
         number = self._next_block
         try:
             given, stamps = self._blocks.read(number)
@@ -134,5 +134,5 @@ class Rerun:
 
 
 def beginning(nodes: Sequence[PlayedNode]) -> list[Placed]:
-    """Return the start of a run whose record begins with it."""
+    """Return each node's initial checkpoint, at block 0."""
     return [Placed(0, 0, Moment(0, node)) for node in nodes]

@@ -1,4 +1,4 @@
-"""Takes the inputs of a running cluster's nodes from their threads, without making them wait."""
+"""A non-blocking queue that carries inputs from the node threads to the journal writer."""
 
 from __future__ import annotations
 
@@ -11,37 +11,37 @@ from paxos_engine.inputs import MISSED, Input
 from paxos_engine.journal.player import PlayedNode
 
 WAITING_AT_MOST: Final = 100_000
-"""Inputs that may wait to be written down; what comes beyond that is missed, and said to be."""
+"""The queue's capacity; further inputs are dropped, and `MISSED` marks the gap."""
 
 
 class Moment(NamedTuple):
-    """A node as it was between two turns; all its events until then have numbers below `seq`."""
+    """A copy of a node between two turns; its events so far are all numbered below `seq`."""
 
     seq: int
     node: PlayedNode
 
 
 Written: TypeAlias = tuple[int, Input | Moment]
-"""Of which node, by its place among all, and what."""
+"""A node index, and an input or checkpoint of that node."""
 
 
 class Scribe:
-    """The queue between the nodes and whoever writes.
+    """The bounded queue between the nodes and the journal writer.
 
     Args:
-        nodes: all nodes, in order.
-        most: how many inputs may wait.
+        nodes: all nodes, in index order.
+        max_items: the capacity of the queue.
     """
 
     def __init__(self, nodes: Sequence[str], most: int = WAITING_AT_MOST) -> None:
         self._nodes = nodes
         self._most = most
         self._queue: deque[Written] = deque()
-        self._full = [False] * len(nodes)  # whether something of a node is missing
+        self._full = [False] * len(nodes)  # inputs are dropped until the next checkpoint
         self._wanted = [False] * len(nodes)
 
     def writer(self, node: str) -> Callable[[Input], None]:
-        """Return the function that a node calls with its inputs; only its own thread may."""
+        """Return the function that enqueues a node's inputs, for use on its thread only."""
         return partial(self._write, self._nodes.index(node))
 
     def _write(self, at: int, given: Input) -> None:
@@ -52,24 +52,24 @@ class Scribe:
             self._full[at] = True
             self._queue.append((at, MISSED))
 
-    # --- moments -------------------------------------------------------------------------
+    # --- checkpoints ---------------------------------------------------------------------
 
     def want_moments(self) -> None:
-        """Have every node leave a copy of itself after its next turn."""
+        """Request a checkpoint from every node, after its next turn."""
         self._wanted = [True] * len(self._nodes)
 
     def wants(self, at: int) -> bool:
-        """Say whether a node is to leave a copy now."""
+        """Return whether a checkpoint is requested from node `index`."""
         return self._wanted[at]
 
     def keep(self, at: int, moment: Moment) -> None:
-        """Take a copy of a node; only its own thread may call this."""
+        """Enqueue a node's checkpoint; only that node's thread may call this."""
         self._wanted[at] = False
         if len(self._queue) < self._most:
             self._full[at] = False
             self._queue.append((at, moment))
 
     def drain(self) -> list[Written]:
-        """Return what has come since the last time."""
+        """Remove and return all queued items."""
         queue = self._queue
         return [queue.popleft() for _ in range(len(queue))]

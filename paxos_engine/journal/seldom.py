@@ -1,4 +1,4 @@
-"""How often copies are made, by what they cost."""
+"""Limits how often an expensive operation, such as a checkpoint, runs, based on its CPU cost."""
 
 from __future__ import annotations
 
@@ -6,30 +6,30 @@ import time
 
 
 class Seldom:
-    """Lets something take a small part of a thread's time.
+    """Limits a repeated operation to a small fraction of a thread's time.
 
     Args:
-        part: one part in so many, at the most.
+        part: the operation gets at most 1/`part` of the time.
     """
 
     def __init__(self, part: int) -> None:
         self._part = part
-        self._rests = 0.0  # until when it is not done again
-        self._cost = 0.0  # of the last time, in seconds of the processor
+        self._rests = 0.0  # on the `perf_counter` clock
+        self._cost = 0.0  # in CPU seconds
         self._began = 0.0
 
     @property
     def may(self) -> bool:
-        """Whether it is time to do it again."""
+        """Whether the operation may run again."""
         return time.perf_counter() >= self._rests
 
     def begin(self) -> None:
-        """Say that it begins."""
+        """Start timing the operation."""
         self._began = time.thread_time()
 
     def end(self) -> None:
-        """Say that it is done."""
+        """Stop timing, and block the operation for a period proportional to its cost."""
         cost = time.thread_time() - self._began
-        # The lower of two costs: one during which garbage was collected says nothing of the next.
+        # Use the lower of the last two costs: a run that included a GC pause is an outlier.
         self._rests = time.perf_counter() + self._part * min(cost, self._cost)
         self._cost = cost

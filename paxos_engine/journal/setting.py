@@ -1,4 +1,4 @@
-"""What ran: everything that decides what nodes do, apart from their inputs."""
+"""The run configuration: everything besides the inputs that determines the nodes' behaviour."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from paxos_engine.wire.sender import Sender
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """The cluster of a run.
+    """The configuration needed to replay a run; its field names appear in recordings.
 
     Args:
-        shape: the cluster as the protocol knows it.
-        disks: what the trace calls the disks of leaders and acceptors.
-        coalesce_bytes: see `Codec`; None where messages are no datagrams, in the simulator.
+        shape: the protocol configuration.
+        disks: the kind of storage of leaders and acceptors, as named in the trace.
+        coalesce_bytes: see `Codec`; None for the simulator, which has no datagrams.
         allow_empty: see `Node`.
-        tells_messages: see `Node`.
-        written_off: the leaders for whose snapshots nobody waited from the start.
+        tells_messages: whether message events are traced.
+        written_off: the leaders that were written off from the start.
     """
 
     shape: Shape
@@ -36,7 +36,7 @@ class Setting:
     written_off: tuple[str, ...] = ()
 
     def to_plain(self) -> dict[str, Any]:
-        """Return it as what JSON can hold; of wrong rules it has only the names."""
+        """Return a JSON-compatible dict; wrong rules are stored by class name only."""
         shape = asdict(self.shape)
         del shape["rules"]
         plain = {f.name: getattr(self, f.name) for f in fields(self)}
@@ -44,15 +44,14 @@ class Setting:
 
     @classmethod
     def from_plain(cls, plain: dict[str, Any], rules: Rules = RIGHT) -> Setting:
-        """Return the setting that `to_plain` wrote.
+        """Parse the output of `to_plain`.
 
         Args:
-            plain: that.
-            rules: the rules that were played.
+            plain: the stored configuration.
+            rules: the rules that the run used.
 
         Raises:
-            JournalError: it is none, or of a cluster larger than any of ours, or other rules were
-                played.
+            JournalError: the data is malformed, the cluster too large, or `rules` does not match.
         """
         try:
             form = msgspec.convert(plain, _Form)
@@ -69,17 +68,17 @@ class Setting:
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """All nodes, in the order in which their inputs are numbered."""
+        """All node ids, in the order of their indices in the journal."""
         shape = self.shape
         return (*shape.leader_names, *shape.acceptor_names, *shape.client_names)
 
     def disk_of(self, node: str) -> str:
-        """Return what the trace calls a node's disk."""
+        """Return the node's kind of storage, as named in the trace."""
         is_client = node in self.shape.client_names
         return "memory" if is_client and self.coalesce_bytes is not None else self.disks
 
     def line(self, node: str, publish: Publish) -> Transport:
-        """Return a sender that numbers a node's messages as its network did, and sends nothing."""
+        """Return a transport that assigns the original run's message ids, but sends nothing."""
         if self.coalesce_bytes is None:
             return Line(node, publish, lambda sender, to, envelopes: None)
         tell = publish if self.tells_messages else None
@@ -87,7 +86,7 @@ class Setting:
 
 
 MOST: Final = 99
-"""Nodes of a kind that a run may have had."""
+"""The maximum number of leaders, of acceptors and of clients in a recorded run."""
 
 _REQUIRED: Final = ("leaders", "acceptors", "clients")
 
@@ -113,16 +112,16 @@ class _Form(msgspec.Struct):
 
 
 def wrong_rules(rules: Rules) -> tuple[str, ...]:
-    """Return the names of the classes by which rules differ from the right ones."""
+    """Return the names of the classes in `rules` that replace the correct ones."""
     played = [(getattr(rules, f.name), getattr(RIGHT, f.name)) for f in fields(Rules)]
     return tuple(one.__name__ for one, right in played if one is not right)
 
 
 class Nowhere(Sender):
-    """The sending half of a pump that has no socket; what became of datagrams is known."""
+    """A sender without a socket, for replay: the journal already has each datagram's fate."""
 
     def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
         """Send nothing."""
 
     def _lose(self, to: str, ids: range, reason: str) -> None:
-        """Say nothing."""
+        """Publish no event: the journal stores losses verbatim."""

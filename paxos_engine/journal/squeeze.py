@@ -9,19 +9,19 @@ from paxos_engine.journal.form import JournalError
 from paxos_engine.trace.zstandard import HAS_ZSTD, zstd
 
 MOST: Final = 64 << 20
-"""Bytes that a block may have. Ours are far smaller; a stranger's may claim anything."""
+"""The limit on a block's decompressed size, against decompression bombs; ours are far smaller."""
 
 _ZLIB: Final = b"x"
 """The first byte of a zlib block, and never of a zstd block."""
 
 
 def squeeze(data: bytes) -> bytes:
-    """Return the same in fewer bytes; this is slower without zstd."""
+    """Compress with zstd, or with the slower zlib; several nodes often get the same messages."""
     return zstd.compress(data, 1) if HAS_ZSTD else zlib.compress(data, 1)
 
 
 def unsqueeze(data: bytes) -> bytes:
-    """Return what was made small.
+    """Decompress a zstd or zlib block.
 
     Raises:
         JournalError: it is damaged, larger than any block of ours, or needs the missing zstd.

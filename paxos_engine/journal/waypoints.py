@@ -1,8 +1,7 @@
-"""Moments that are kept to return to: close together near the present, further apart before.
+"""A checkpoint index that is dense near the present and sparser further back.
 
-Who looks back mostly looks at what has just happened. So a moment that lies d events back is
-reached from one at most d / `DETAIL` events before it, and the number of moments grows with the
-logarithm of the run.
+Most seeks go to the recent past. A position d events back has a checkpoint at most d /
+`THINNING_RATIO` events before it, so the number of checkpoints grows logarithmically with the run.
 """
 
 from __future__ import annotations
@@ -14,14 +13,14 @@ from typing import Final, Generic, TypeVar
 T = TypeVar("T")
 
 DETAIL: Final = 5
-"""How much further apart moments may lie when they are that much further back."""
+"""The ratio of a checkpoint's age to the largest gap that thinning may leave around it."""
 
 
 class Waypoints(Generic[T]):
-    """Moments by their place in the run.
+    """Checkpoints, sorted by their position in the run.
 
     Args:
-        spacing: places between two moments that are never too close together.
+        spacing: the gap that thinning may always leave, even between recent checkpoints.
     """
 
     def __init__(self, spacing: int) -> None:
@@ -37,11 +36,11 @@ class Waypoints(Generic[T]):
 
     @property
     def last(self) -> int | None:
-        """The place of the newest moment."""
+        """The position of the newest checkpoint, or None."""
         return self._places[-1] if self._places else None
 
     def add(self, place: int, moment: T) -> None:
-        """Keep a moment, in place of one at the same place; older ones may go for it."""
+        """Add or replace the checkpoint at position `place`; older ones may be thinned out."""
         at = bisect_right(self._places, place)
         if at and self._places[at - 1] == place:
             self._kept[at - 1] = moment
@@ -51,24 +50,24 @@ class Waypoints(Generic[T]):
         self._thin_out()
 
     def before(self, place: int) -> tuple[int, T] | None:
-        """Return the last moment that does not lie behind `place`."""
+        """Return the last (position, checkpoint) at or before position `place`, or None."""
         at = bisect_right(self._places, place) - 1
         return (self._places[at], self._kept[at]) if at >= 0 else None
 
     def drop_before(self, place: int) -> None:
-        """Forget the moments before `place`."""
+        """Drop the checkpoints before position `place`."""
         gone = bisect_right(self._places, place - 1)
         del self._places[:gone], self._kept[:gone]
 
     def keep_nearest(self, place: int, most: int) -> None:
-        """Forget what lies farthest from `place` until no more than `most` moments are left."""
+        """Keep only the `most` checkpoints nearest to position `place`."""
         while len(self._places) > most:
             last = place - self._places[0] < self._places[-1] - place
             at = -1 if last else 0
             del self._places[at], self._kept[at]
 
     def _thin_out(self) -> None:
-        """Drop each moment between two that are close enough for how far back they lie."""
+        """Drop each checkpoint whose neighbours are close enough together for its age."""
         places, now = self._places, self._places[-1]
         for at in range(len(places) - 2, 0, -1):
             wide = max(self._spacing, (now - places[at]) // DETAIL)

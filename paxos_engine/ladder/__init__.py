@@ -1,1 +1,1 @@
-"""The message diagram of a run, as a fold over its trace: a row a round, with what it means."""
+"""The ladder (message sequence) diagram of a run: a fold over the trace, one row per round."""

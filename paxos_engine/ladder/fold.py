@@ -1,4 +1,4 @@
-"""The fold: entries in, rows out.
+"""Folds trace entries into the rows of the ladder diagram.
 
 A row is a round of messages, not a datagram: what one node sends to many is one row, and so are
 their answers. When rows come faster than people can read, those of one kind are merged. A message
@@ -48,25 +48,25 @@ K = TypeVar("K", bound=Hashable)
 V = TypeVar("V")
 
 KEPT: Final = 4_000
-"""Rows that are kept; what is older is had by going back."""
+"""The number of rows kept; older rows are rebuilt by seeking back."""
 
 FAST: Final = 24
-"""Rows within `GLANCE` from which on rows of a kind become one."""
+"""Once this many rows arrive within `BURST_SECONDS`, rows of the same kind are merged."""
 
 GLANCE: Final = 0.5
-"""Seconds in which a person takes in what is new."""
+"""The window for detecting a burst: about the time that the user needs to read new rows."""
 
 PULSE: Final = (Heartbeat, HeartbeatReply)
-"""What is said all the time; it has rows only where somebody asks for them."""
+"""The periodic messages, which get rows only on request."""
 
 AT_ONCE: Final = 0.0005
-"""Seconds within which rounds of a kind that one node begins have left together."""
+"""Rounds of one kind that a node starts within this time count as sent together."""
 
 ONE_CHANGE: Final = 0.002
-"""Seconds within which several changes of the network are one: to cut ten links takes ten."""
+"""Fault plan changes within this time share a row; cutting ten links is ten changes."""
 
 JOINING: Final = frozenset({"request", "redirect", "accept", "accepted", "reply", "decision"})
-"""What is said of one command after the other, and can be said of several at once."""
+"""The per-command row kinds, which can be merged across commands."""
 
 FOLLOWS: Final = {
     "accept": "request",
@@ -74,13 +74,13 @@ FOLLOWS: Final = {
     "reply": "accepted",
     "decision": "accepted",
 }
-"""What follows from what, where nothing goes wrong."""
+"""For each row kind, the kind that triggers it in normal operation."""
 
 OPEN: Final = 4_000
-"""Topics that are remembered, so that what is said again can be told from what is new."""
+"""The number of topics remembered, to distinguish retransmissions from new messages."""
 
 VOTES: Final = 500
-"""Instances whose votes are remembered once a value is chosen."""
+"""The number of chosen instances whose votes are remembered."""
 
 MAX_ENDED: Final = 2_000
 """Messages that are remembered after they arrived or were lost, because a duplicate may follow."""
@@ -89,10 +89,10 @@ MAX_COUNTED: Final = 32
 """Instances of a row whose votes are all counted; of more, only the first and the last are."""
 
 SLOW: Final = 0.2
-"""Seconds of waiting from which on a row says how long it was."""
+"""The latency from which a reply row shows how long the client waited."""
 
 SCENARIO: Final = "paxos-tui play "
-"""How the command in the header of a scenario begins."""
+"""The prefix of the header's command line that identifies a scenario."""
 
 TABLES: Final = (
     *("_open", "_finished", "_tallies", "_untold", "_reported", "_broken", "_deferred"),
@@ -119,17 +119,17 @@ class Ladder:
 
     def __init__(self, most: int = KEPT, *, pulse: bool = False) -> None:
         self.rungs: deque[Rung] = deque()
-        self.dropped = 0  # rows that were there and are not kept
-        self.version = 0  # changes with every row, and with everything in one
+        self.dropped = 0  # the number of old rows evicted
+        self.version = 0  # incremented when any row is added or changed
         self.header: ev.Header | None = None
-        self.senders: dict[str, None] = {}  # whoever has sent something
+        self.senders: dict[str, None] = {}  # an ordered set of the nodes that have sent
         self._most, self._pulse = most, pulse
         self._joins = True
         self._setting = Setting()
         self._plan: dict[str, Any] = {}
-        self._plan_before: dict[str, Any] = {}  # before what the last row of the network tells
+        self._plan_before: dict[str, Any] = {}  # the plan before the last network row
         self._votes = VoteCount(1, VOTES)
-        self._open: OrderedDict[Hashable, Round] = OrderedDict()  # the last of each topic
+        self._open: OrderedDict[Hashable, Round] = OrderedDict()  # the latest per topic
         self._rows = OpenRows()
         # By message id: the message, and the first entry of the last row that shows it.
         self._in_flight: OrderedDict[str, tuple[Letter, int]] = OrderedDict()
@@ -140,8 +140,8 @@ class Ladder:
         self._reasons: OrderedDict[tuple[ProposalNumber, int], tuple[str, bool]] = OrderedDict()
         self._asked: OrderedDict[tuple[str, int], float] = OrderedDict()
         self._requested: OrderedDict[tuple[str, str, int], None] = OrderedDict()
-        self._heard: dict[str, tuple[float, str]] = {}  # leader -> when and of whom, last
-        self._replies: dict[str, Letter] = {}  # client -> what it was last answered
+        self._heard: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
+        self._replies: dict[str, Letter] = {}  # client -> its last delivered reply
         self._led: set[str] = set()  # leaders that have led
         self._found: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by entry; copies read it
         self._owns_found = True
@@ -206,7 +206,7 @@ class Ladder:
         return other
 
     def apply(self, entry: ev.Entry) -> None:
-        """Take one entry of the trace."""
+        """Update the rows with one trace entry."""
         follow = self._follow.get(type(entry.event))
         if follow is not None:
             follow(entry, entry.event)
@@ -216,7 +216,7 @@ class Ladder:
             self._tell_found(*self._found[entry.seq])
 
     def mark(self, entry: ev.Entry, violation: ev.Violation) -> None:
-        """Take what a checker found at the entry applied last; each invariant is told once."""
+        """Show a violation found at the last applied entry, once per invariant."""
         if violation.rule not in self._broken:
             if not self._owns_found:
                 self._found, self._owns_found = {}, True
@@ -224,7 +224,7 @@ class Ladder:
             self._tell_found(entry, violation)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
-        """Take entries in order."""
+        """Apply trace entries in order."""
         for entry in entries:
             self.apply(entry)
 
@@ -240,7 +240,7 @@ class Ladder:
         return rung
 
     def _say(self, entry: ev.Entry, what: str, **more: Any) -> None:
-        """Add a row about something that is no message."""
+        """Add a row for an event that is not a message."""
         self._add(
             Rung(entry.seq, entry.t, what, self._setting, entry.node, active={entry.node}, **more)
         )
@@ -265,7 +265,8 @@ class Ladder:
                 again, row = row.again, None
         if talk is None or row is None:
             if isinstance(body, Redirect):
-                topic = (Redirect, topic)  # the client may ask again, and goes on with its own row
+                # a separate topic: a retry continues the request's row
+                topic = (Redirect, topic)
             row = self._begin_round(letter, event.cause, again=again)
             talk = Round(row.seq)
         _remember(self._open, topic, talk.take(row, letter), OPEN)
@@ -318,10 +319,10 @@ class Ladder:
         return row
 
     def _row_for(self, rung: Rung) -> Rung | None:
-        """Return the row that a new one is part of.
+        """Return the existing row that `new_row` should be merged into, or None.
 
-        That is one of its kind which left with it, or, where rows come too fast to be read, the
-        last of its kind.
+        That is a row of the same kind that was sent at the same moment or, during a burst, the
+        latest row of that kind.
         """
         times = self._times
         fast = len(times) == FAST and rung.t < times[0] + GLANCE and not rung.why
@@ -335,7 +336,7 @@ class Ladder:
             if alike and ours and same:
                 return row
             if row.what == FOLLOWS.get(rung.what):
-                break  # what may follow from that row does not stand before it
+                break  # an effect must not appear above its possible cause
         return None
 
     def _explain(self, rung: Rung, body: Message) -> None:
@@ -424,7 +425,7 @@ class Ladder:
     # --- votes ---------------------------------------------------------------------------
 
     def _tally(self, instance: int, number: ProposalNumber) -> Tally:
-        """Return the votes for an instance; for promises it is the first one, below zero."""
+        """Return the tally of a proposal's votes; promises use the negated first instance."""
         return self._tallies.get((instance, number)) or Tally()
 
     def _count_promise(self, row: Rung, letter: Letter, body: Promise) -> None:
@@ -450,7 +451,7 @@ class Ladder:
     def _voted(self, entry: ev.Entry, event: ev.Event) -> None:
         for vote in self._votes.observe(entry.node, event):
             tally = self._tally(vote.instance, vote.number)
-            if len(vote.voters) > len(tally.votes):  # else under a number that was used twice
+            if len(vote.voters) > len(tally.votes):  # false if a proposal number was reused
                 tally = Tally((*tally.votes, entry.seq))
                 _remember(self._tallies, (vote.instance, vote.number), tally, 4 * self._most)
             if vote.chooses:
@@ -458,7 +459,7 @@ class Ladder:
             self.version += 1
 
     def _tell_chosen(self, rung: Rung) -> None:
-        """Mark the row by which an acceptor first tells of what is chosen."""
+        """Mark `row` if it has the first `Accepted` sent after an instance was chosen."""
         for low, high in rung.instances:
             for instance in [at for at in self._untold if low <= at <= high]:
                 if self._untold[instance].number == rung.number:
@@ -467,13 +468,13 @@ class Ladder:
                     rung.second = rung.second or second
 
     def _chosen_in_silence(self, entry: ev.Entry) -> None:
-        """Say what is chosen by votes of a node that goes down before it could tell anybody."""
+        """Add rows for values chosen by votes that a node could not send before going down."""
         for instance in [at for at, it in self._untold.items() if it.vote.node == entry.node]:
             second = self._untold.pop(instance).second
             self._say(entry, "chosen", instances=((instance, instance),), second=second)
 
     def _proposed(self, entry: ev.Entry, event: ev.Proposed) -> None:
-        """Note why a leader proposes what it does, where phase 1 had a say in it."""
+        """Record the reason for a proposed value, if the phase 1 reports determined it."""
         # Only the promises of its quorum bind a leader: others may be lost, or still in flight.
         promises = [self._reported[ident] for ident in event.promises if ident in self._reported]
         found = [(name, had[event.instance]) for name, had in promises if event.instance in had]
@@ -499,7 +500,7 @@ class Ladder:
             why = "" if event.result == "given up" else event.result
             self._say(entry, "gives up", why=why)
         elif (reply := self._replies.get(entry.node)) is not None:
-            reply.end = entry.seq  # it has arrived once the client has taken it
+            reply.end = entry.seq  # a reply counts as arrived once the client has handled it
 
     # --- leading -------------------------------------------------------------------------
 
@@ -543,7 +544,7 @@ class Ladder:
         self._say(entry, what, instances=((1, event.applied),))
 
     def _misses(self, entry: ev.Entry, event: ev.GapFound) -> None:
-        """Tell of gaps that no takeover explains: there the promises tell of them."""
+        """Add a gap to the diagram, except in a takeover, where the promise row shows it."""
         if event.reason == "takeover":
             return
         span = ((event.instance, event.instance),)
@@ -575,7 +576,7 @@ class Ladder:
         nodes = (*self.header.leaders, *self.header.acceptors)
         last = self.rungs[-1] if self.rungs else None
         if last is not None and last.what == "network" and entry.t < last.t + ONE_CHANGE:
-            self._rows.pop(self.rungs.pop().seq, None)  # one row tells all that is changed at once
+            self._rows.pop(self.rungs.pop().seq, None)  # simultaneous changes share one row
         else:
             self._plan_before = self._plan
         self._plan = event.plan
@@ -596,7 +597,7 @@ class Ladder:
 
     def _begin(self, entry: ev.Entry, event: ev.Header) -> None:
         self.header, self._plan = event, event.faults
-        # The clock of a scenario is fast, but each of its messages has to be seen.
+        # Scenarios run on a fast virtual clock, but each of their messages must be visible.
         self._joins = not event.command.startswith(SCENARIO)
         self._votes = VoteCount(event.quorum[1], VOTES)
 
@@ -609,7 +610,7 @@ class Ladder:
         if isinstance(entry.event, ev.Proposed):
             _, wrong = self._reasons.get((entry.event.number, entry.event.instance), ("", False))
             if wrong:
-                return  # the row of its accept says so
+                return  # the accept row already shows the violation
         if any(choice.second and choice.vote == entry for choice in self._untold.values()):
             return  # and so does the row of the votes for a second value
         self._deferred.append((entry, violation))
@@ -629,7 +630,7 @@ class Ladder:
 
 
 def _remember(table: OrderedDict[K, V], key: K, value: V, most: int) -> None:
-    """Keep something in place of what is oldest."""
+    """Insert an item, evicting the oldest if the table exceeds `max_size`."""
     table[key] = value
     if len(table) > most:
         table.popitem(last=False)

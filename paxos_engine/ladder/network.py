@@ -1,4 +1,4 @@
-"""A fault plan as the ladder tells it: what changed, and who is parted from whom."""
+"""Describes fault plans for the ladder: changes, and the sides of a partition."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 FEW: Final = 3
-"""Links from which on they are counted and not named."""
+"""From this many changed links on, a row gives their count instead of their names."""
 
 
 def cut_off(plan: Mapping[str, Any], nodes: Sequence[str], acceptors: Sequence[str]) -> set[str]:
@@ -27,7 +27,7 @@ def cut_off(plan: Mapping[str, Any], nodes: Sequence[str], acceptors: Sequence[s
 
 
 def sides(plan: Mapping[str, Any], nodes: Sequence[str]) -> list[list[str]]:
-    """Return the sides of a partition, the unnamed nodes as one; nothing without a partition."""
+    """Return the sides of the partition, if any; unlisted nodes form one side."""
     groups = [[name for name in nodes if name in group] for group in plan.get("groups") or ()]
     if not groups:
         return []
@@ -37,7 +37,7 @@ def sides(plan: Mapping[str, Any], nodes: Sequence[str]) -> list[list[str]]:
 
 
 def change(before: Mapping[str, Any], after: Mapping[str, Any], nodes: Sequence[str]) -> str:
-    """Return in a few words what a new plan changes; empty if it is nothing that a person sees."""
+    """Describe briefly how two fault plans differ; empty if there is no visible change."""
     said = []
     if after.get("groups") != before.get("groups"):
         parted = " | ".join(" ".join(side) for side in sides(after, nodes))

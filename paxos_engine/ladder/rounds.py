@@ -1,4 +1,4 @@
-"""Which messages make one row, and what that row is about."""
+"""Groups messages into rounds, each of which is one row of the ladder."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ from paxos_engine.roles.values import Command
 from paxos_engine.trace.words import words
 
 LETTERS_KEPT: Final = 200
-"""Messages of a row that are kept one by one."""
+"""The maximum number of individual messages stored in a row."""
 
 TOGETHER: Final = 0.05
-"""Seconds between two messages of one row, at the most."""
+"""The maximum seconds between consecutive messages of one row."""
 
 SAME_SILENCE: Final = 2.0
-"""Seconds between two pre-votes of one row: a leader that is cut off asks for as long as it is."""
+"""The same limit for pre-votes, which a leader repeats for as long as it is cut off."""
 
 JOINED: Final[dict[type[Message], str]] = {
     **KINDS,
@@ -48,14 +48,14 @@ JOINED: Final[dict[type[Message], str]] = {
     SnapshotRequest: "snapshot",
     SnapshotChunk: "snapshot",
 }
-"""The word for a row: what is said of many at once is what each of them is."""
+"""The row kind of each message type; a coalesced message has the kind of its parts."""
 
 OF_MANY: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
-"""What several nodes say to the same question, in one row."""
+"""The row kinds in which the responses of several nodes to one request share a row."""
 
 
 def topic_of(letter: Letter) -> Hashable:
-    """Return what the messages of one row have in common."""
+    """Return the message's topic: the key that all messages of one round share."""
     body: Any = letter.body
     kind = type(body)
     match body:
@@ -88,7 +88,7 @@ def topic_of(letter: Letter) -> Hashable:
 
 
 class Round(NamedTuple):
-    """The messages of one topic, and the row that they are in, perhaps with those of others.
+    """The messages of one topic, and their row, which merged rounds may share.
 
     Args:
         row: the first entry of that row.
@@ -101,10 +101,10 @@ class Round(NamedTuple):
     last: float = 0.0
 
     def joins(self, rung: Rung, letter: Letter, setting: Setting, *, is_last: bool) -> bool:
-        """Say whether a message belongs to these, or begins another round about the same.
+        """Return whether a message on this topic continues the round or starts a new one.
 
-        What is asked again and again, or comes in many pieces, stays one row however long it takes,
-        unless a node or the network has changed: a row is drawn as they stood when it began.
+        Retransmissions and snapshot chunks stay in one row however long they take, unless a node or
+        the network has changed: a row is drawn with the fault state at its start.
         """
         if letter.t > self.last + TOGETHER and setting != rung.setting:
             return False
@@ -113,7 +113,7 @@ class Round(NamedTuple):
         if rung.what == "snapshot":
             return True
         if isinstance(letter.body, Redirect):
-            return is_last or rung.again  # else it tells of what happened since
+            return is_last or rung.again  # otherwise it may result from later rows
         if rung.what in ("request", "accept", "catch-up-request") and rung.again:
             return True
         if rung.what in ("pre-vote", "pre-vote-reply"):
@@ -121,7 +121,7 @@ class Round(NamedTuple):
         return letter.t <= self.last + TOGETHER and (letter.sender, letter.to) not in self.links
 
     def take(self, rung: Rung, letter: Letter) -> Round:
-        """Put a message into the row; return the round with it."""
+        """Add a message to the row, and return the updated round."""
         rung.told = letter.seq
         if len(rung.letters) < LETTERS_KEPT:
             rung.letters.append(letter)
@@ -129,7 +129,7 @@ class Round(NamedTuple):
 
 
 def round_of(letter: Letter, setting: Setting) -> Rung:
-    """Return the row that a message begins."""
+    """Create the row for a round that starts with `message`."""
     body = letter.body
     rung = Rung(letter.seq, letter.t, JOINED[type(body)], setting, letter.sender)
     rung.number = getattr(body, "number", None)
@@ -173,7 +173,7 @@ def instances_of(body: Message) -> Spans:
 
 
 def asked_by(body: Message) -> Sequence[tuple[str, int]]:
-    """Return which commands a client asks for."""
+    """Return the (client, sequence) of each command in a request; empty for other messages."""
     match body:
         case Request(command=command):
             return (_key(command),)

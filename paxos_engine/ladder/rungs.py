@@ -1,7 +1,7 @@
-"""A row of the ladder: who sent what to whom, what happened to it, and why it was sent.
+"""The data of a ladder row: its messages, their fates, and the reason for sending them.
 
-Everything in a row knows the number of its entry, so that the row can be shown as it was at any
-moment.
+Each part of a row carries the sequence number of its trace entry, so that the row can be shown as
+of any moment.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ Spans: TypeAlias = tuple[tuple[int, int], ...]
 """Instances, as pairs of first and last."""
 
 
-class Letter(Struct, gc=False):  # thousands a second, which the collector need not look through
-    """One message on its way.
+class Letter(Struct, gc=False):  # thousands per second: spare the garbage collector
+    """One message in a row, with its fate.
 
     Args:
         seq: the entry by which it left.
@@ -58,7 +58,7 @@ class Letter(Struct, gc=False):  # thousands a second, which the collector need 
     delayed: int = 0
 
     def fate_at(self, seq: int) -> str:
-        """Return its fate as it was after the entry of this number."""
+        """Return the fate as of entry `seq`; empty if the message was still in flight."""
         return self.fate if self.end <= seq else ""
 
     def fate_in_row(self, seq: int = NOW) -> str:
@@ -68,11 +68,11 @@ class Letter(Struct, gc=False):  # thousands a second, which the collector need 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """How nodes and network stand while a row happens; rows share it until it changes.
+    """The failed and partitioned nodes at the start of a row; shared by rows until it changes.
 
     Args:
         down: the nodes that are not up.
-        cut_off: the nodes that are parted from the side with most acceptors.
+        cut_off: the nodes partitioned from the side with the most acceptors.
     """
 
     down: frozenset[str] = frozenset()
@@ -80,24 +80,24 @@ class Setting:
 
 
 class Tally(Struct, frozen=True, gc=False):
-    """The votes for one proposal, or the promises of one number, by the entries that made them.
+    """Counts the votes for one proposal, or the promises for one number, over time.
 
     Args:
-        votes: those entries, ascending, one for each acceptor.
-        heard: the acceptors that have promised, which may do so again.
+        votes: the sequence numbers of their entries, ascending, one per acceptor.
+        promised_by: the acceptors that have promised, to ignore repeated promises.
     """
 
     votes: tuple[int, ...] = ()
     heard: frozenset[str] = frozenset()
 
     def until(self, at: int) -> int:
-        """Return how many there were after the entry of this number."""
+        """Return the count as of entry `seq`."""
         return bisect_right(self.votes, at)
 
 
 @dataclass(slots=True)
 class Rung:
-    """A row of the ladder.
+    """A row of the ladder: a round of messages, or another event.
 
     Args:
         seq: its first entry.
@@ -163,44 +163,44 @@ class Rung:
 
     @property
     def is_round(self) -> bool:
-        """Whether it is made of messages."""
+        """Whether the row shows messages rather than another event."""
         return bool(self.letters)
 
     @property
     def end(self) -> int:
-        """The last entry that belongs to it."""
+        """The sequence number of the row's last entry."""
         return max([self.seq, *(it.seq if it.late else it.end or it.seq for it in self.letters)])
 
     @property
     def settled(self) -> int:
-        """The entry from which on a choice or answer in the row counts; 0 if it has neither."""
+        """The entry at which the row's value was chosen or its reply arrived; 0 if neither."""
         if "reply" in (self.what, self.kind):
             return min((letter.end for letter in self.letters if letter.fate_in_row()), default=0)
         return self.chosen
 
     @property
     def chosen(self) -> int:
-        """The first vote that it tells of by which something is chosen; 0 if there is none."""
+        """The entry of the row's first vote that completed a quorum; 0 if there is none."""
         return self.choices[0][0] if self.choices else 0
 
     @property
     def state(self) -> tuple[object, ...]:
-        """All that can still change: while it stays the same, the row looks the same."""
+        """The mutable parts of the row, as a cache key for rendering."""
         fates = tuple([(letter.end, letter.why, letter.twice) for letter in self.letters])
         return self.told, self.count, self.instances, len(self.choices), self.second, fates
 
     def tell_chosen(self, vote: int, instance: int) -> None:
-        """Tell that an instance is chosen by a vote, once."""
+        """Record that the vote at entry `vote` made `instance` chosen; idempotent."""
         at = bisect_left(self.choices, (vote, instance))
         if self.choices[at : at + 1] != [(vote, instance)]:
             self.choices.insert(at, (vote, instance))
 
     def chosen_until(self, seq: int) -> int:
-        """Return how many instances it tells to be chosen by the entry of this number."""
+        """Return how many instances the row shows as chosen, as of entry `seq`."""
         return bisect_left(self.choices, (seq + 1, 0))
 
     def add(self, instances: Iterable[tuple[int, int]]) -> None:
-        """Let it be about further instances."""
+        """Merge further (first, last) intervals into the row's instances."""
         self.instances = merged((*self.instances, *instances))
 
     def links(self, seq: int = NOW) -> list[Letter]:
@@ -219,11 +219,11 @@ class Rung:
         return [*links.values()]
 
     def until(self, seq: int) -> Iterator[Letter]:
-        """Yield the messages that had left by then."""
+        """Yield the messages sent up to entry `seq`."""
         return (letter for letter in self.letters if letter.seq <= seq)
 
     def takes_part(self) -> Sequence[str]:
-        """Return the nodes that it is about."""
+        """Return the nodes involved in the row."""
         if not self.letters:
             return [self.node] if self.node else []
         ends = [name for letter in self.letters for name in (letter.sender, letter.to)]

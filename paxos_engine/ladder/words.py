@@ -1,4 +1,4 @@
-"""What a row says: pieces of text, and for each a word for what it is, by which it is painted."""
+"""The labels of ladder rows, as text parts with a tone that selects their style."""
 
 from __future__ import annotations
 
@@ -14,17 +14,16 @@ from paxos_engine.roles.messages import AcceptedReport, Prepare, PreVoteReply, P
 from paxos_engine.trace.words import words
 
 Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
-"""What a piece of text is."""
+"""The semantic category of a label part, which selects its style."""
 
 
 class Piece(NamedTuple):
-    """A piece of a row's text, without the space behind it.
+    """One part of a row's label, without a trailing space.
 
     Args:
-        text: what it says.
-        tone: what it is.
-        short: what it says where there is little room: nothing, if that is empty; None for what has
-            no shorter form.
+        text: the full text.
+        tone: the category, for styling.
+        short: the text for narrow layouts; empty to omit the part, None if it has no short form.
     """
 
     text: str
@@ -33,15 +32,15 @@ class Piece(NamedTuple):
 
 
 NAMED: Final = 4
-"""Values that a row names one by one."""
+"""The maximum number of values that a label lists individually."""
 
 BY: Final = {"loss": "the network dropped it", "drop": "the script dropped it"}
-"""Why else a message is lost, where one word says too little."""
+"""The label text for loss reasons whose one-word name is not self-explanatory."""
 
 DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
 
 DOWN: Final = frozenset({"failed", "paused", "crashed", "broken"})
-"""Why a message is lost whose receiver is not up."""
+"""The loss reasons that mean that the receiver was not up."""
 
 REPORTED: Final = "a promise reported this value"
 NOT_REPORTED: Final = "no promise reported a value"
@@ -49,12 +48,12 @@ NOT_REPORTED: Final = "no promise reported a value"
 
 
 def tell(rung: Rung, acceptors: int = 0, at: int = NOW) -> list[Piece]:
-    """Return what a row says, as it was after the entry of this number.
+    """Return the label of a row as of entry `at`.
 
     Args:
         rung: the row.
-        acceptors: how many there are, which votes are counted of.
-        at: that moment.
+        acceptors: the number of acceptors, for counts such as "3 of 5".
+        at: the sequence number of the entry.
     """
     if not rung.is_round:
         return [*_event(rung)]
@@ -88,12 +87,12 @@ def tell(rung: Rung, acceptors: int = 0, at: int = NOW) -> list[Piece]:
 
 
 def tell_letter(letter: Letter, at: int = NOW, now: float | None = None) -> list[Piece]:
-    """Return what became of a single message, as it was after the entry of this number.
+    """Return the label of a single message, with its fate as of entry `at`.
 
     Args:
         letter: the message.
-        at: that moment.
-        now: when that was, in seconds; None for the end.
+        at: the sequence number of the entry.
+        now: the time of that entry, in seconds; None for the end of the run.
     """
     fate, took = letter.fate_at(at), letter.ended - letter.t
     said = [Piece(f"{letter.sender} to {letter.to}", "what")]
@@ -188,7 +187,7 @@ def _lost(links: list[Letter], at: int) -> Iterator[Piece]:
 
 
 def about(rung: Rung) -> str:
-    """Return the instances that a row is about: `#4`, `#4 to #9`; empty if it is about none."""
+    """Format a row's instances as `#4` or `#4 to #9`; empty if it has none."""
     spans = [f"#{low}" if low == high else f"#{low} to #{high}" for low, high in rung.instances]
     if len(spans) > NAMED:
         first, last = rung.instances[0][0], rung.instances[-1][1]
@@ -208,7 +207,7 @@ def _instances(rung: Rung) -> Piece:
 
 
 def text_of(said: str | bytes) -> str:
-    """Return what was submitted as text."""
+    """Return a submitted value as text, escaping bytes that are not UTF-8."""
     return said.decode("utf-8", "backslashreplace") if isinstance(said, bytes) else said
 
 
@@ -238,14 +237,14 @@ def _request(rung: Rung, letters: list[Letter], at: int) -> Iterator[Piece]:
 
 
 def _redirected(leader: str, primary: str | None) -> str:
-    """Say what a leader answers that has no result for a client yet."""
+    """Describe a redirect from `leader` to `primary`."""
     if primary is None:
         return f"{leader} knows no primary"
     return f"{leader} is working on it" if primary == leader else f"{leader} redirects to {primary}"
 
 
 def _led_on(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
-    """Say where a leader sends clients that wait for an answer."""
+    """Yield the label of a redirect row."""
     said = [_redirected(e.sender, e.body.primary) for e in letters if isinstance(e.body, Redirect)]
     yield Piece(said[-1], "what")
     if rung.count > 1:
@@ -253,12 +252,12 @@ def _led_on(rung: Rung, letters: list[Letter]) -> Iterator[Piece]:
 
 
 def _tries(letters: list[Letter]) -> int:
-    """Return how often the same was said to the same node."""
+    """Return the highest number of messages sent to any one node."""
     return max(Counter(letter.to for letter in letters).values(), default=0)
 
 
 def _values(rung: Rung) -> Piece:
-    """Return the values of a row, or how many there are where they are too many to name."""
+    """Return the values of a row, or their count if there are too many to list."""
     named = text_of(rung.subject)
     if rung.count == 1 or (named and rung.count <= NAMED):
         return Piece(named, "value")
@@ -306,7 +305,7 @@ def _accepted(rung: Rung, letters: list[Letter], acceptors: int, at: int) -> Ite
 
 
 def _chosen(rung: Rung, count: int) -> Piece:
-    """Say that something is chosen, and in how many instances if not in all of the row."""
+    """Return the CHOSEN badge, with a count if only some of the row's instances are chosen."""
     if rung.second:
         return Piece("[A SECOND VALUE IS CHOSEN]", "wrong", "[SECOND VALUE]")
     return Piece("[CHOSEN]" if count >= _count(rung) else f"[{count:,} CHOSEN]", "chosen")
@@ -402,16 +401,16 @@ _OTHERS: Final = {
     "heartbeat": ("heartbeat", ""),
     "heartbeat-reply": ("heartbeat reply", ""),
 }
-"""What a message of a kind says, before and behind what it is about."""
+"""For the remaining row kinds, the text before and after the number and instances."""
 
 _ABOUT_NONE: Final = {
     "snapshot": "fetches a snapshot",
     "catch-up-reply": "has only a snapshot of that",
 }
-"""What is said in place of it where no instance is named."""
+"""The leading text for rows that name no instance."""
 
 _SHORT: Final = {"catch-up-request": "asks for", "catch-up-reply": "sends"}
-"""What comes before it where there is little room."""
+"""The leading text for narrow layouts."""
 
 
 def _other(rung: Rung) -> Iterator[Piece]:

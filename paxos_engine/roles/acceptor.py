@@ -1,8 +1,9 @@
-"""The acceptor: it promises, it accepts, it reports, and it never takes anything back.
+"""The acceptor role: answers prepares with promises, and accepts with votes.
 
-Here an acceptor promises (`_prepare`) and accepts (`_accept`). The rules of one instance are in
-`acceptor_protocol.py`; this file is about all instances at once: promises for "every instance
-from n on", reports longer than one datagram, and bounds on what the wire may claim.
+Phase 1 is in `_prepare` and phase 2 in `_accept`. The rules for a single instance are in
+`acceptor_protocol.py`. This module handles the state that spans instances: range promises ("every
+instance from n on"), paging of promises longer than one datagram, compaction, and bounds checks on
+incoming numbers.
 """
 
 from __future__ import annotations
@@ -56,11 +57,11 @@ class PaxosAcceptor(Role):
     """One acceptor of the cluster, for all instances.
 
     Args:
-        name: its node id, `A1`.
-        leaders: the leaders, who are told of each vote, so that each can learn.
+        name: the node id, such as `A1`.
+        leaders: the leaders; each vote is sent to all of them, so that each can learn.
         protocol: the state machine of one instance; a wrong rule is a subclass of it.
-        distinguished: tell of a vote only the leader that asked for it ("Paxos Made Simple", 2.3).
-        page_bytes: about how many bytes of values one page of a promise may carry.
+        distinguished: send a vote only to the proposing leader ("Paxos Made Simple", 2.3).
+        page_bytes: the approximate limit on value bytes in one page of a promise.
     """
 
     def __init__(
@@ -82,12 +83,12 @@ class PaxosAcceptor(Role):
         self._rounds = Belief(ROUND_JUMP)
         self._instances = Belief(WINDOW)
         self._mark = 0
-        self._led_by = (ZERO, 0.0)  # under which number it last heard a primary, and when
+        self._led_by = (ZERO, 0.0)  # the primary's number, and the time of receipt
         self._votes = Votes()
-        # Promises for one instance, where its promise is not the number of its vote.
+        # Single-instance promises, stored only if they differ from the number of the vote.
         self._promises: dict[int, ProposalNumber] = {}
-        # Promises without end, as a staircase: from `_range_starts[k]` on, at least
-        # `_range_numbers[k]` is promised; both columns ascend.
+        # Open-ended range promises: from `_range_starts[k]` on, at least `_range_numbers[k]` is
+        # promised. Both lists are ascending.
         self._range_starts: list[int] = []
         self._range_numbers: list[ProposalNumber] = []
 
@@ -96,7 +97,7 @@ class PaxosAcceptor(Role):
         """An acceptor has no timers: it only answers."""
 
     def start(self, now: float) -> Effects:
-        """Begin; an acceptor has nothing to do by itself."""
+        """Start the role; an acceptor is passive, so there are no effects."""
         return Effects(self._mark, self._mark)
 
     def tick(self, now: float) -> Effects:
@@ -104,7 +105,7 @@ class PaxosAcceptor(Role):
         return Effects(self._mark, self._mark)
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
-        """Answer one message; what no acceptor understands is refused with an event."""
+        """Handle one message; an invalid message is dropped with a `Refused` event."""
         effects = Effects(self._mark, self._mark)
         match envelope.message:
             case Accept() | Accepts() | Prepare() as claim if reason := self._beyond_belief(claim):
@@ -126,23 +127,23 @@ class PaxosAcceptor(Role):
                 effects.send(envelope.sender, PreVoteReply(number, ago))
             case other:
                 effects.say(_refused(envelope, f"an acceptor takes no {KINDS[type(other)]}"))
-        # A crash must not take back what others have heard (2.5).
+        # A crash must not undo a promise or vote that was already sent (2.5).
         assert effects.bound == effects.mark, "an acceptor's answer waits for all its records"
         self._mark = effects.mark
         return effects
 
     @property
     def votes(self) -> int:
-        """For how many instances a vote is kept."""
+        """The number of instances with a stored vote."""
         return len(self._votes.instances)
 
     def newest(self) -> Iterator[AcceptedReport]:
-        """Yield what it voted for, the newest instance first."""
+        """Yield the stored votes, highest instance first."""
         for instance in reversed(self._votes.instances):
             yield from self._iter_reports(instance, instance)
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Take back, in order, what was durable before a restart."""
+        """Replay the durable records, in order, after a restart."""
         self._mark = mark
         for record in records:
             match record:
@@ -158,7 +159,7 @@ class PaxosAcceptor(Role):
         self._instances.know(max(self.compacted, self._votes.last))
 
     def checkpoint(self) -> list[Record]:
-        """Return what restores this acceptor: votes first, since later promises are higher."""
+        """Return records that rebuild this state: votes first, since later promises are higher."""
         records: list[Record] = [CompactedRecord(self.compacted)] if self.compacted else []
         promises: list[Record] = []
         for instance in sorted({*self._promises, *self._votes.instances}):
@@ -190,7 +191,7 @@ class PaxosAcceptor(Role):
         return max([highest, *promised.values()])
 
     def _beyond_belief(self, claim: Prepare | Accept | Accepts) -> str:
-        """Say in one line what is absurd about a well-formed claim; empty for nothing."""
+        """Return why the request's round or instances are implausible, or "" if they are fine."""
         if not self._rounds.takes(claim.number.round):
             return f"round {claim.number.round} is more than {ROUND_JUMP} above any heard of"
         match claim:
@@ -230,8 +231,8 @@ class PaxosAcceptor(Role):
             return
         page = self._page(prepare)
         is_new = self._promise_is_new(number, first, last)
-        is_told = is_new or last is not None  # once for a range, which may be a long report
-        everything = self._reports(first, last) if is_told else ()  # as the page saw it
+        is_told = is_new or last is not None  # only once for a range: it may be long
+        everything = self._reports(first, last) if is_told else ()  # the same state as the page
         if is_new:
             # Answering before this is on disk would break agreement after a crash: the leader
             # would count on a promise that nobody remembers (2.5).
@@ -256,7 +257,7 @@ class PaxosAcceptor(Role):
         return number > floor
 
     def _page(self, prepare: Prepare) -> Promise:
-        """Return the part of the report that begins at the cursor and fits one datagram."""
+        """Return the page of the promise that starts at the cursor and fits one datagram."""
         reports: list[AcceptedReport] = []
         size = 0
         final = True
@@ -293,7 +294,7 @@ class PaxosAcceptor(Role):
     # --- phase 2 -------------------------------------------------------------------------
 
     def _accept_each(self, envelope: Envelope, accepts: Accept | Accepts, effects: Effects) -> None:
-        """Vote for each as if it had come alone; acknowledge all that was voted for at once."""
+        """Handle each accept separately, then acknowledge all the votes together."""
         voted = [
             (accept.number, accept.instance, accept.instance)
             for accept in accepts.each()
@@ -304,9 +305,9 @@ class PaxosAcceptor(Role):
             effects.send_all(learners, accepted)
 
     def _accept(self, envelope: Envelope, accept: Accept, effects: Effects) -> bool:
-        """Vote, unless a rule forbids it; return whether the vote stands, now or since before."""
+        """Vote for `accept` if allowed; return whether the vote exists, new or repeated."""
         if self.is_dropped(accept.instance):
-            # It is decided, and how is forgotten here: a vote now could choose a second value.
+            # The instance is decided and its vote is gone: a new vote could choose a second value.
             compacted = Compacted(accept.number, accept.instance, self.compacted)
             effects.send(envelope.sender, compacted)
             return False
@@ -321,7 +322,7 @@ class PaxosAcceptor(Role):
             # Only a leader that reuses a number asks this. The first value may be chosen already.
             effects.say(_refused(envelope, f"a second value under {accept.number}"))
             return False
-        # An accept that comes again is acknowledged again: the first acknowledgement may be lost.
+        # A duplicate accept is acknowledged again: the first acknowledgement may be lost.
         if not again:
             mark = effects.record(AcceptRecord(accept.number, accept.instance, accept.value))
             self._vote(protocol, accept)
@@ -339,9 +340,10 @@ class PaxosAcceptor(Role):
     # --- compaction ----------------------------------------------------------------------
 
     def _drop(self, envelope: Envelope, beat: Heartbeat, effects: Effects) -> None:
-        """Drop what a majority of leaders has in durable snapshots, unless that cannot be.
+        """Discard the votes up to the heartbeat's compaction point, if that is plausible.
 
-        What is dropped is never voted on again, so an absurd claim would end this acceptor.
+        A majority of leaders has durable snapshots up to that point. Compacted instances are never
+        voted on again, so a bogus compaction point would disable this acceptor for good.
         """
         up_to = beat.compacted
         if up_to > beat.chosen_up_to:
@@ -358,11 +360,11 @@ class PaxosAcceptor(Role):
 
     @property
     def dropped_up_to(self) -> int:
-        """Up to which instance it speaks of nothing, since it holds nothing there any more."""
+        """The highest compacted instance; the acceptor neither votes nor reports up to here."""
         return self.compacted
 
     def is_dropped(self, instance: int) -> bool:
-        """Say whether `instance` is decided and how is forgotten: nothing may be said of it."""
+        """Return whether `instance` is compacted: decided, with its vote discarded."""
         return instance <= self.dropped_up_to
 
     def _forget(self, up_to: int) -> None:
@@ -371,19 +373,19 @@ class PaxosAcceptor(Role):
         # No promise is needed where nothing is ever accepted again.
         self._promises = {i: number for i, number in self._promises.items() if i > up_to}
 
-    # --- where an instance lives ---------------------------------------------------------
+    # --- per-instance state --------------------------------------------------------------
 
     def _at(self, instance: int) -> PaxosAcceptorProtocol:
-        """Return the protocol of `instance`, its promise raised to that of the ranges over it.
+        """Build the state machine of `instance` from its vote and the promises covering it.
 
-        It is made from what is kept; what is done with it counts once it is kept again.
+        The result is a temporary object: changes take effect only when passed to `_store`.
         """
         vote = self._votes.of(instance)
         promised = self._promises.get(instance, vote[0] if vote else ZERO)
         return self._protocol(instance, max(promised, self._range_promise(instance)), vote)
 
     def _keep(self, protocol: PaxosAcceptorProtocol) -> None:
-        """Have what was done with `protocol` count from now on."""
+        """Write the promise and vote of `protocol` back to the in-memory state."""
         instance, number = protocol.instance, protocol.accepted_number
         if number is not None and protocol.accepted_value is not None:
             self._votes.cast(instance, number, protocol.accepted_value)

@@ -1,4 +1,4 @@
-"""What one acceptor holds for one instance, and the two rules by which it changes.
+"""The acceptor's state machine for a single instance, with the promise and accept rules.
 
         prepare n, n >= promised            accept n, n >= promised
     FREE ----------------------> PROMISED ------------------------> ACCEPTED
@@ -18,7 +18,7 @@ from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 
 
 class AcceptorState(Enum):
-    """Where an instance stands on one acceptor."""
+    """The state of one instance on one acceptor."""
 
     FREE = "free"
     PROMISED = "promised"
@@ -51,20 +51,20 @@ class PaxosAcceptorProtocol:
 
     @property
     def state(self) -> AcceptorState:
-        """Where this instance stands."""
+        """The state of this instance, derived from its promise and vote."""
         if self.accepted_number is not None:
             return AcceptorState.ACCEPTED
         return AcceptorState.FREE if self.promised == ZERO else AcceptorState.PROMISED
 
     def may_promise(self, number: ProposalNumber) -> bool:
-        """Say whether `number` may be promised: it is as high as any promise before (2.2).
+        """Return whether `number` may be promised: no earlier promise is higher (2.2).
 
         An equal number is promised again in the same way, since the first answer may be lost.
         """
         return number >= self.promised
 
     def may_accept(self, number: ProposalNumber) -> bool:
-        """Say whether a proposal may be accepted: nothing higher has been promised (P1a, 2.2).
+        """Return whether a proposal may be accepted: no higher number is promised (P1a, 2.2).
 
         It need not have promised `number` itself: the leader has a quorum of promises, and this
         acceptor may be outside of it.
@@ -72,7 +72,7 @@ class PaxosAcceptorProtocol:
         return number >= self.promised
 
     def report(self) -> AcceptedReport | None:
-        """Return what a promise must say: the highest-numbered proposal accepted here (2.2, P2c).
+        """Return the highest-numbered accepted proposal, which a promise reports (2.2, P2c).
 
         Reporting the highest *promised* number instead would hide a chosen value from the leader.
         """
@@ -82,7 +82,7 @@ class PaxosAcceptorProtocol:
         return AcceptedReport(self.instance, self.accepted_number, self.accepted_value)
 
     def transition(self, message: Prepare | Accept) -> bool:
-        """Take one message; return False, having changed nothing, where it must be refused."""
+        """Apply a prepare or accept; return False, with no state change, if it is rejected."""
         match message:
             case Prepare(number=number):
                 if not self.may_promise(number):

@@ -1,7 +1,7 @@
-"""What a cluster is made of: its shape, the rules it follows, and the making of each role.
+"""The protocol configuration of a cluster, and the factory for its roles.
 
-Both drivers make their roles here, so a run over UDP and one in the simulator differ in nothing
-that the protocol could notice.
+Both drivers create their roles here, so the protocol cannot distinguish a run over UDP from a
+simulated run.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from paxos_engine.roles.recall import Recall
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """Which classes play the roles. The right ones by default; a wrong rule replaces one."""
+    """The classes that implement the protocol; a wrong rule replaces one with a faulty subclass."""
 
     acceptor: type[PaxosAcceptor] = PaxosAcceptor
     acceptor_protocol: type[PaxosAcceptorProtocol] = PaxosAcceptorProtocol
@@ -44,29 +44,27 @@ RIGHT = Rules()
 
 @dataclass(frozen=True, slots=True)
 class Shape:
-    """A cluster as the protocol knows it.
+    """The protocol parameters of a cluster, independent of the driver.
 
     Args:
-        leaders: how many; `L1` has the lowest rank.
-        acceptors: how many.
-        clients: how many.
+        leaders: the number of leaders; `L1` has the lowest rank.
+        acceptors: the number of acceptors.
+        clients: the number of clients.
         mode: "multi" or "classic".
         election: "number" or "port".
-        seed: of every role's jitter.
-        timing: the clockwork of the leaders, in seconds.
-        pipeline: instances that a primary may have under way at once.
-        batch: commands that one instance may decide.
-        room: bytes of commands that a client may have under way at once.
-        thrifty: an accept goes to a quorum of acceptors first, to the others if that is silent.
-        distinguished: acceptors tell of a vote only the leader that asked for it, which tells the
-            others what is chosen.
+        seed: the random seed for every role's jitter.
+        timing: the leaders' intervals and timeouts.
+        pipeline: the maximum number of instances that a primary has in flight.
+        batch: the maximum number of commands per instance.
+        room: the maximum bytes of commands that a client has in flight.
+        thrifty: send an accept to a quorum first, and to the other acceptors only on timeout.
+        distinguished: send votes only to the proposing leader, which broadcasts the decisions.
         snapshot_every: instances between two snapshots of a leader.
-        retain: instances that a leader keeps at the most while snapshots are lacking.
-        phase1: acceptors that make a quorum of phase 1; 0 for a majority.
-        phase2: the same of phase 2.
-        rules: which classes play the roles.
-        run: what sets the clients of this run apart from those of earlier runs over the same
-            history; empty where there is none.
+        retain: the maximum number of uncompacted instances while snapshots are missing.
+        phase1: the phase 1 quorum size; 0 for a majority.
+        phase2: the phase 2 quorum size; 0 for a majority.
+        rules: the classes that implement the protocol.
+        run: a suffix that makes client ids unique across runs on the same log; may be empty.
     """
 
     leaders: int = 2
@@ -105,18 +103,18 @@ class Shape:
 
     @property
     def quorums(self) -> Quorums:
-        """The acceptors, and how many of them are enough."""
+        """The acceptors and the quorum size of each phase."""
         usual = majority(self.acceptors)
         return Quorums(self.acceptor_names, self.phase1 or usual, self.phase2 or usual)
 
     def make(self, name: str, life: int, written_off: Iterable[str] = ()) -> Role:
-        """Return the role of a node at birth; what its disk holds is restored by the driver.
+        """Create a node's role in its initial state; the driver restores the durable state.
 
         Args:
-            name: the node.
-            life: 1 at the start, one more after each crash: each life has jitter of its own, or
-                two crashed leaders would duel in step for ever.
-            written_off: the leaders for whose snapshots nothing waits.
+            name: the node id.
+            incarnation: 1 at first, plus one for each crash. It seeds the jitter: otherwise two
+                restarted leaders would duel in lockstep for ever.
+            written_off: the leaders whose snapshots compaction does not wait for.
         """
         rules = self.rules
         if name in self.acceptor_names:

@@ -1,8 +1,7 @@
-"""The attributes of an object, without asking it for its `__dict__`.
+"""Lists and copies an object's attributes without accessing its `__dict__`.
 
-Up to Python 3.12 an object that was asked for its `__dict__` is slower from then on. Nodes and
-views are copied while they run: after its first copy a node took a tenth more time, a view a
-quarter.
+Up to Python 3.12, accessing `__dict__` slows an object down permanently. Nodes and views are copied
+while they run: after its first copy a node was 10% slower, and a view 25%.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from typing import Any, Final, TypeVar
 T = TypeVar("T")
 
 MISSING: Final = object()
-"""Stands for an attribute that an object does not have."""
+"""Sentinel for an attribute that is not set."""
 
 _OF_THE_TYPE: Final = (FunctionType, property)
 
@@ -35,13 +34,13 @@ def _find_attributes(thing: object) -> Sequence[str]:
     for each in reversed(kind.__mro__):
         names.update(dict.fromkeys(getattr(each, "__slots__", ())))
         begin = vars(each).get("__init__")
-        if isinstance(begin, FunctionType):  # it names its attributes, and others
+        if isinstance(begin, FunctionType):  # `co_names` has the attributes, among other names
             names.update(dict.fromkeys(n for n in begin.__code__.co_names if hasattr(thing, n)))
     return [name for name in names if not isinstance(getattr(kind, name, None), _OF_THE_TYPE)]
 
 
 def adopt(new: T, old: T) -> None:
-    """Give an object the attributes that another one of its type has."""
+    """Shallow-copy all attributes from `old` to `new`."""
     for name in attributes_of(old):
         value = getattr(old, name, MISSING)
         if value is not MISSING:

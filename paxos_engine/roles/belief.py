@@ -1,9 +1,10 @@
-"""What a node believes: a claim far above everything heard before is taken step by step.
+"""A high-water mark for rounds or instances that each message can raise by a bounded step.
 
-A message can be authentic and well-formed, and absurd all the same: round 2^40 - 1, or 10^12 chosen
-instances. Acting on it would use up the numbers, or make a node drop or await what nobody has. But
-what sounds absurd to a node that was away for long may be true, so each hearing moves its belief by
-one step: a single lie moves it little, and what everybody goes on saying is soon believed.
+An authentic, well-formed message can still carry an absurd number: round 2^40 - 1, or 10^12 chosen
+instances. Acting on it would exhaust the number space, or make a node compact or wait for instances
+that do not exist. But a node that was down for long sees large jumps that are real. So each message
+raises the watermark by at most one step: a single bad message has little effect, and a number that
+peers keep repeating is soon admitted.
 """
 
 from __future__ import annotations
@@ -15,15 +16,17 @@ WINDOW: Final = 65_536
 confused accept for instance 10^12 must not make a leader fill 10^12 gaps."""
 
 ROUND_JUMP: Final = 2**20
-"""How far above every round heard of the next may lie, in rounds: 2^40 of them then last for a
-million forged messages, and not for one."""
+"""The maximum distance of a new round above the highest round seen.
+
+Exhausting the 2^40 rounds then takes a million forged messages instead of one.
+"""
 
 
 class Belief:
-    """The highest round, or instance, that a node thinks possible.
+    """The highest round, or instance, that a node considers plausible.
 
     Args:
-        step: how far one message may be above what is believed already.
+        step: the maximum increase per message.
     """
 
     __slots__ = ("highest", "step")
@@ -33,16 +36,16 @@ class Belief:
         self.step = step
 
     def know(self, number: int) -> None:
-        """Take a number that needs no belief, since this node holds it itself."""
+        """Raise the watermark to a trusted, local `number`, without the step limit."""
         if number > self.highest:
             self.highest = number
 
     def hear(self, claim: int) -> int:
-        """Take a claim from outside; return as much of it as is believed now."""
+        """Move at most one step towards the untrusted `claim`; return the clamped claim."""
         believed = min(claim, self.highest + self.step)
         self.highest = max(self.highest, believed)
         return believed
 
     def takes(self, claim: int) -> bool:
-        """Take a claim from outside; say whether all of it is believed."""
+        """Advance towards the untrusted `claim`; return whether the watermark now covers it."""
         return claim <= self.highest or self.hear(claim) == claim

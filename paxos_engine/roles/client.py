@@ -1,6 +1,6 @@
-"""The client: it submits, is redirected, retries, and takes exactly one answer per command.
+"""The client role: submits commands, follows redirects and retries until each has one reply.
 
-A client never says "failed": a command without an answer may still be chosen.
+A client never reports a command as failed: an unanswered command may still be chosen.
 """
 
 from __future__ import annotations
@@ -28,44 +28,43 @@ from paxos_engine.roles.patience import NEARLY, jittered
 from paxos_engine.roles.values import MAX_COMMAND_BYTES, Command, utf8_size
 
 UTF8_AT_MOST: Final = 4
-"""Bytes that a character takes at the most."""
+"""The maximum size of one character in UTF-8."""
 
 STALE: Final = 512
-"""Timers of answered commands that are borne until they run out."""
+"""How many timers of answered commands may pile up in the retry heap before it is pruned."""
 
 ASK_AGAIN: Final = 0.15
-"""Seconds after which a client asks again when it was told that nobody leads."""
+"""Seconds before a retry, after a redirect that names no usable primary."""
 
 
-class _Outstanding(Struct, gc=False):  # it refers to nothing that refers to it
+class _Outstanding(Struct, gc=False):  # never part of a reference cycle
     command: Command
     since: float
     sendings: int = 0
-    missed: int = 0  # how often its answer did not come in time
+    missed: int = 0  # how often its retry timer expired
     asked: str = ""  # the leader that it was last sent to
     sent_at: float = 0.0
     first_sent: float = 0.0
-    in_hand: bool = False  # a leader had it when it was asked again: it was slow, nothing was lost
-    led_on: int = 0  # redirects followed since it last waited
-    cost: int = 0  # bytes that it takes on its way
+    in_hand: bool = False  # the primary already had it at a retry: slow, not lost
+    led_on: int = 0  # redirects followed since the last timeout
+    cost: int = 0  # bytes counted against the in-flight limit
 
 
 class PaxosClient(Role):
     """One client of the cluster.
 
     Args:
-        name: its node id, `C1`.
-        leaders: the leaders that it may ask.
+        name: the node id, such as `C1`.
+        leaders: the leaders that it may send requests to.
         rng: the source of jitter.
-        retry_after: seconds without an answer before it tries another leader, at least: longer
-            where answers usually take longer (see `Flow`), and doubled each time.
-        retry_at_most: the wait in seconds beyond which doubling does not go.
-        window: how many commands are under way at once, at the most; further ones wait here, in
-            order.
-        room: how many bytes are under way at once, at the most: what the buffers on the way hold.
-        session: an open session to go on with; 0 opens one with the first command.
-        client: the client id in its commands; its name if empty. Who starts anew beside a history
-            that is kept needs another one each time, since its sequences begin at 1 again.
+        retry_after: the initial timeout in seconds, after which another leader is tried too. It
+            adapts to the RTT (see `FlowControl`) and doubles with each retry.
+        max_backoff: the cap on that doubling, in seconds.
+        window: the maximum number of commands in flight; further commands queue in order.
+        max_bytes: the maximum bytes in flight, sized to fit the socket buffers.
+        session: an open session to continue; 0 opens one with the first command.
+        client: the client id in commands; defaults to `name`. Each new client of an existing log
+            needs a fresh id, because its sequence numbers start at 1 again.
     """
 
     def __init__(
@@ -91,14 +90,14 @@ class PaxosClient(Role):
         self._primary = self.leaders[-1]
         self._waiting: deque[_Outstanding] = deque()
         self._out: dict[int, _Outstanding] = {}
-        self._under_way = 0  # bytes that those take on their way
+        self._under_way = 0  # the sum of their costs
         self._sent = 0  # the highest sequence that was ever sent
-        self._oldest = 1  # no command before this one is under way
+        self._oldest = 1  # no lower sequence number is in flight
         self._due: list[tuple[float, int, int]] = []
 
     @property
     def last_sequence(self) -> int:
-        """The sequence of the last command that it was given."""
+        """The sequence number of the last submitted command."""
         return self._sequence
 
     @property
@@ -112,11 +111,11 @@ class PaxosClient(Role):
         return {"retry": self._due[0][0] if self._due else None}
 
     def start(self, now: float) -> Effects:
-        """Begin; a client speaks only when it has a command."""
+        """Start the role; a client sends nothing until a command is submitted."""
         return Effects()
 
     def submit(self, value: str | bytes, now: float) -> tuple[int, Effects]:
-        """Take a value to have chosen; return its sequence number and what to do.
+        """Submit a value; return its sequence number and the effects.
 
         Raises:
             ValueError: the value needs a message larger than a datagram can carry.
@@ -126,7 +125,7 @@ class PaxosClient(Role):
         return sequence, effects
 
     def submit_all(self, values: Sequence[str | bytes], now: float) -> tuple[range, Effects]:
-        """Take several values, each of which `check_value` lets pass, as `submit` takes one."""
+        """Submit several values; the caller must have validated each with `check_value`."""
         effects = Effects()
         first = self._sequence + 1
         self._sequence += len(values)
@@ -138,14 +137,14 @@ class PaxosClient(Role):
         return range(first, first + len(values)), effects
 
     def open(self, now: float) -> Effects:
-        """Ask for a session before there is a command, unless there is one or was asked for."""
+        """Open a session ahead of the first command, unless one is open or requested."""
         effects = Effects()
         if not self._session:
             self._open_session(now, effects)
         return effects
 
     def ask_first(self, leader: str) -> None:
-        """Send what comes next to `leader`, whoever answered last; ValueError if it is none."""
+        """Send the next requests to `leader`; raise ValueError if there is no such leader."""
         if leader not in self.leaders:
             raise ValueError(
                 f"there is no leader {leader!r}: choose from {', '.join(self.leaders)}"
@@ -153,7 +152,7 @@ class PaxosClient(Role):
         self._primary = leader
 
     def give_up(self, now: float) -> Effects:
-        """Stop asking for every command without an answer: its outcome is unknown, not "failed"."""
+        """Stop retrying all unanswered commands, and report their outcome as unknown."""
         effects = Effects()
         for out in [*self._out.values(), *self._waiting]:
             if not out.command.opens_session:
@@ -164,7 +163,7 @@ class PaxosClient(Role):
         return effects
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
-        """Handle a reply or a redirect; what concerns no outstanding command changes nothing."""
+        """Handle a reply or redirect; ignore it if its command is not in flight."""
         effects = Effects()
         match envelope.message:
             case _ if envelope.sender not in self.leaders:
@@ -185,7 +184,7 @@ class PaxosClient(Role):
         return effects
 
     def tick(self, now: float) -> Effects:
-        """Ask again, and another leader too, for each command that has waited too long."""
+        """Retransmit each timed-out command, to the primary and to one other leader."""
         effects = Effects()
         if len(self._due) > STALE + 2 * len(self._out):
             self._forget_answered()
@@ -200,7 +199,7 @@ class PaxosClient(Role):
         return effects
 
     def _late(self, now: float) -> list[_Outstanding]:
-        """Return the commands whose answer is missed, and with them those that are nearly late."""
+        """Pop the commands that have timed out and, if any have, those that are about to."""
         late: list[_Outstanding] = []
         until = now
         while self._due and self._due[0][0] <= until:
@@ -214,10 +213,10 @@ class PaxosClient(Role):
     def _reply(self, sender: str, reply: Reply, now: float, effects: Effects) -> None:
         out = self._out.pop(reply.sequence, None)
         if out is None:
-            return  # a duplicate: the command has had its one answer
+            return  # a duplicate reply
         self._primary = sender
         self._under_way -= out.cost
-        # Which of several sendings is answered is unknown (Karn and Partridge, 1987).
+        # The RTT of a retransmitted request is ambiguous (Karn and Partridge, 1987).
         since = out.first_sent if out.in_hand else None if out.missed else out.sent_at
         took = None if since is None else now - since
         self.flow.answered(took, utf8_size(reply.result))
@@ -227,7 +226,7 @@ class PaxosClient(Role):
         else:
             effects.say(self._answered(out, reply.instance, reply.result, reply.outcome, now))
             if reply.outcome == "unknown" and out.command.session == self._session:
-                self._session = 0  # it has expired: what was not sent yet goes under a new one
+                self._session = 0  # expired: queued commands will use a new session
 
     def _answered(
         self, out: _Outstanding, instance: int, result: str, outcome: str, now: float
@@ -251,8 +250,8 @@ class PaxosClient(Role):
             self._primary = redirect.primary
             self._send_again(out, now, effects, f"redirected to {redirect.primary}")
         elif redirect.primary is None or known:
-            # Nobody leads, or the leaders point at each other: ask again soon, but not at once, or
-            # the question circles as fast as the network carries it.
+            # There is no primary, or the leaders redirect to each other. Retry after a delay, or
+            # the request would loop at network speed.
             out.sendings += 1
             self._due_in(out, now, ASK_AGAIN)
 
@@ -274,7 +273,7 @@ class PaxosClient(Role):
             sequence = out.command.sequence
             while self._oldest < sequence and self._oldest not in self._out:
                 self._oldest += 1  # sequences are sent in order, so this passes each one once
-            # From its first sending on a command is the same in every retry.
+            # The command is fixed at its first transmission: every retry is identical.
             value = out.command.value
             out.command = Command(self.client, sequence, value, self._oldest, self._session)
             self._out[sequence] = out
@@ -282,7 +281,7 @@ class PaxosClient(Role):
             self._send(out, now, wait, effects)
 
     def _open_session(self, now: float, effects: Effects) -> None:
-        """Ask for a session, whose id no command before can have used (once at a time)."""
+        """Request a new session, unless such a request is already in flight."""
         if 0 not in self._out:
             out = self._out[0] = _Outstanding(Command(self.client, 0, "open session"), now)
             effects.say(Submitted(self.client, 0, out.command))
@@ -305,15 +304,16 @@ class PaxosClient(Role):
         heapq.heappush(self._due, (due, out.command.sequence, out.sendings))
 
     def _forget_answered(self) -> None:
-        """Drop the timers of what is answered: at once, since one by one they cost more."""
+        """Remove the timers of answered commands in one pass, which is cheaper than singly."""
         out = self._out
         self._due = [due for due in self._due if due[1] in out and out[due[1]].sendings == due[2]]
         heapq.heapify(self._due)
 
     def _beside(self, missed: int) -> str:
-        """Return whom to ask beside the primary: the others in turn, each of them twice.
+        """Return the leader to try besides the primary: round robin, each leader twice.
 
-        A follower that is asked a second time asks the primary itself (see `Relay`).
+        A follower forwards a request to the primary on receiving it a second time (see
+        `Forwarder`).
         """
         turn = (missed - 1) // 2 % max(1, len(self.leaders) - 1)
         return self.leaders[(self.leaders.index(self._primary) + 1 + turn) % len(self.leaders)]

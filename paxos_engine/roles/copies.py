@@ -1,8 +1,8 @@
-"""Where the history can be had once it is dropped: how far each leader's durable snapshot goes.
+"""Computes the log compaction point from the leaders' durable snapshots.
 
-What is dropped has to be held by a majority of the leaders that can still come back. One that is
-gone for good holds nothing and never will: to wait for it would be to wait for ever. Only a person
-can know that of a leader, so only a person writes one off; silence is no reason.
+An instance may be compacted once it is in the snapshots of a majority of the leaders that can still
+return. A permanently lost leader could block compaction for ever, so it can be written off. Only
+the user can know that a leader is lost for good: a timeout never writes one off.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from paxos_engine.roles.quorum import covered_by_majority
 
 
 class Copies:
-    """What one leader knows of the snapshots of all.
+    """Tracks the last instance covered by each leader's durable snapshot.
 
     Args:
-        name: the leader that keeps this, which never writes itself off.
+        name: the local leader, which never writes itself off.
         leaders: all leaders.
     """
 
@@ -26,17 +26,17 @@ class Copies:
         self.written_off: frozenset[str] = frozenset()
 
     def know(self, leader: str, snapshot: int) -> None:
-        """Note how far a leader's durable snapshot goes; of one that is written off, nothing."""
+        """Record that `leader` has a snapshot up to instance `snapshot`, unless written off."""
         if leader in self._reached and leader not in self.written_off:
             self._reached[leader] = max(snapshot, self._reached[leader])
 
     def write_off(self, leaders: Iterable[str]) -> None:
-        """Wait for these leaders no more, and again for every other one."""
+        """Replace the set of leaders whose snapshots compaction does not wait for."""
         self.written_off = frozenset(leaders) - {self._name}
         self._reached |= dict.fromkeys(self.written_off, 0)
 
     @property
     def covered(self) -> int:
-        """How far the snapshots of a majority go, of all leaders that are not written off."""
+        """The highest instance in the snapshots of a majority of the leaders not written off."""
         counted = self._reached.keys() - self.written_off
         return covered_by_majority(self._reached[leader] for leader in counted)

@@ -1,11 +1,4 @@
-"""Commands that clients sent to a follower, kept in case it leads soon.
-
-A client that asks a follower has probably had no answer from the primary. The follower can only
-name that primary, which does not help as long as it has not noticed that the primary is gone. So it
-keeps the commands until it hears a primary again. If that is another leader, it names it to the
-clients. If it becomes primary itself, it answers; the log applies a command once, whoever else was
-asked for it.
-"""
+"""Client requests that a follower holds in case it becomes primary."""
 
 from __future__ import annotations
 
@@ -17,23 +10,29 @@ from paxos_engine.roles.messages import Redirect
 from paxos_engine.roles.values import ZERO, Command, ProposalNumber
 
 ROOM: Final = 4096
-"""Commands; further ones are asked again by their clients, as they would be without any of this."""
+"""The maximum number of deferred commands; clients retry the others as usual."""
 
 
 class Doorstep:
-    """The commands that one leader was asked for while it did not lead."""
+    """Client requests that a follower holds in case it soon becomes primary.
+
+    A client that contacts a follower has probably had no reply from the primary, and a redirect is
+    useless until the follower has detected the failure. So the follower holds the requests until
+    there is a live primary. If that is a new one, it redirects the clients there. If it becomes
+    primary itself, it serves them; the log deduplicates commands that other leaders received too.
+    """
 
     def __init__(self) -> None:
-        self.primary_number = ZERO  # of the primary that clients were led on to
+        self.primary_number = ZERO  # of the primary that clients were last redirected to
         self._kept: dict[tuple[str, int], tuple[str, Command]] = {}
 
     def keep(self, node: str, command: Command) -> None:
-        """Keep a command that `node` asked for, if there is room."""
+        """Defer a command from `node`, unless the limit is reached."""
         if len(self._kept) < ROOM:
             self._kept[command.client, command.sequence] = (node, command)
 
     def hear(self, primary: str, number: ProposalNumber, effects: Effects) -> None:
-        """Forget them, since `primary` leads under `number`; tell the clients if that is news."""
+        """Drop all requests because `primary` is alive; redirect them if `number` is new."""
         if number != self.primary_number:
             for key, (node, _) in self._kept.items():
                 effects.send(node, Redirect(*key, primary))
@@ -41,11 +40,11 @@ class Doorstep:
         self._kept.clear()
 
     def clear(self) -> None:
-        """Forget them: what was asked before this leader failed, clients have asked elsewhere."""
+        """Drop all requests after a failure: their clients have retried elsewhere."""
         self._kept.clear()
 
     def take(self) -> Collection[tuple[str, Command]]:
-        """Return who asked for what, in the order of asking, and forget it."""
+        """Remove and return all (node, command) pairs, in arrival order."""
         if not self._kept:
             return ()
         kept, self._kept = self._kept, {}

@@ -1,9 +1,9 @@
-"""What a role returns: records to make durable, then messages to send, and what happened.
+"""The `Role` interface and its output, `Effects`: WAL records, messages and trace events.
 
-The order matters: a driver makes the records durable before any message leaves that depends on
-them. Sending a promise or a vote before its record is on disk would break agreement after a crash
+The order matters: a driver must make a record durable before sending any message that depends on
+it. Sending a promise or a vote before its record is on disk would break agreement after a crash
 ("Paxos Made Simple", 2.5: an acceptor records its response in stable storage before sending it). No
-message depends on what is only noted: that is written with the next records, or soon.
+message depends on a lazy record, which is written with the next sync, or after a short delay.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from paxos_engine.roles.values import ProposalNumber, Value
 
 
 class PromiseRecord(Struct, frozen=True, gc=False):
-    """An acceptor promised `number` for `first`..`last` (None: without end)."""
+    """An acceptor promised `number` for instances `first`..`last` (None: open-ended)."""
 
     number: ProposalNumber
     first: int
@@ -69,7 +69,7 @@ Record: TypeAlias = (
 class Outgoing(Struct, gc=False):
     """A message to one node; `after` is the mark of the last record it depends on, 0 for none.
 
-    `cause` is for whoever hands the role its messages to fill in; see `Sent`.
+    The driver fills in `cause`; see `Sent`.
     """
 
     to: str
@@ -79,11 +79,11 @@ class Outgoing(Struct, gc=False):
 
 
 class Effects(Struct, gc=False):  # nothing in its lists refers back to it
-    """The answer of one step of a role.
+    """The output of one step of a role, comparable to `Ready` in etcd's raft.
 
-    `mark` counts the records that the role ever wrote, and `bound` is the mark of the last one that
-    messages depend on. `compact` says that the role has dropped something: its disk may now keep
-    what `checkpoint` returns in place of everything before.
+    `mark` is the log sequence number: the count of all records that the role has ever written.
+    `required_mark` is the mark that must be durable before messages are sent. `compact` is set when
+    the role has discarded state, so that the driver may replace the WAL with `Role.checkpoint()`.
     """
 
     mark: int = 0
@@ -99,14 +99,14 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
         return self.bound
 
     def note(self, record: Record) -> int:
-        """Add a record that nothing which is said depends on; return its mark."""
+        """Add a record that no message has to wait for; return its mark."""
         self.records.append(record)
         self.mark += 1
         return self.mark
 
     @property
     def binds(self) -> bool:
-        """Whether what is said from now on depends on a record of this step."""
+        """Whether this step added a record that must be durable before messages are sent."""
         return self.bound > self.mark - len(self.records)
 
     def send(self, to: str, message: Message) -> None:
@@ -118,22 +118,22 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
         self.messages += [Outgoing(node, message, self.bound) for node in nodes]
 
     def say(self, event: Event) -> None:
-        """Add an event: something that happened, for the trace."""
+        """Add an event for the trace."""
         self.events.append(event)
 
 
 class Role:
-    """What both drivers know of a node: it receives, it ticks, and it says when to wake it.
+    """The interface through which both drivers run an acceptor, leader or client.
 
-    `deadline` is the time (seconds, on the driver's clock) before which `tick` has nothing to do;
-    None while nothing is timed. `timers` says what each time is for.
+    `deadline` is the time (seconds, on the driver's clock) before which `tick` has nothing to do,
+    or None if no timer is set. `timers` lists the individual timers.
     """
 
     name: str
 
     @property
     def timers(self) -> dict[str, float | None]:
-        """When what is due, None for what is not timed now; the words are those of the trace."""
+        """The expiry time of each timer, by its name in the trace; None if it is not set."""
         return {}
 
     @property
@@ -142,19 +142,19 @@ class Role:
         return min([at for at in self.timers.values() if at is not None], default=None)
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Take back what was durable before a restart.
+        """Rebuild the state from the durable records after a restart.
 
         Args:
-            records: in the order in which they were written.
-            mark: how many this node has ever written, those that a checkpoint replaced included.
+            records: the records, in the order in which they were written.
+            mark: the count of all records ever written, including those a checkpoint replaced.
         """
 
     def checkpoint(self) -> list[Record]:
-        """Return records that restore the present state, in place of all that were written."""
+        """Return records that rebuild the current state and can replace the whole WAL."""
         return []
 
     def start(self, now: float) -> Effects:
-        """Begin at `now`; also called when a failed node is recovered, to restart its timers."""
+        """Start the timers at `now`; also called when a failed node recovers."""
         raise NotImplementedError
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
@@ -162,5 +162,5 @@ class Role:
         raise NotImplementedError
 
     def tick(self, now: float) -> Effects:
-        """Do what is due at `now`."""
+        """Handle the timers that have expired by `now`."""
         raise NotImplementedError

@@ -1,7 +1,8 @@
-"""Who leads, and when a leader claims it: a matter of progress, never of safety.
+"""Leader election: failure detection, election timeouts and backoff.
 
-Two leaders that both think they are primary are slow, not wrong: the acceptors decide ("Paxos
-Made Simple", 2.4). So everything here may be mistaken at any time.
+Election affects liveness only, never safety. Two leaders that both act as primary slow each other
+down, but the acceptors still choose one value ("Paxos Made Simple", 2.4). So any conclusion drawn
+here may be wrong at any time. A *claim* is a leader's attempt to become primary.
 """
 
 from __future__ import annotations
@@ -16,27 +17,36 @@ from paxos_engine.roles.patience import jittered
 from paxos_engine.roles.values import ZERO, ProposalNumber
 
 FIRST_CLAIM: Final = 0.45
-"""The part of the election time-out after which the first claim is made in a new cluster: a leader
-that joins one where somebody leads has then heard a heartbeat."""
+"""The fraction of the election timeout before the first claim in a new cluster.
+
+It is long enough for a leader that joins a running cluster to receive a heartbeat first.
+"""
 
 RANK_STEP: Final = 0.35
-"""By how much of the time-out each lower rank waits longer, so that the highest claims first."""
+"""Extra wait per lower rank, as a fraction of the timeout, so that the highest claims first."""
 
 RETRY_AFTER: Final = 1.5
-"""Heartbeats for which a client waits for an answer at the least. It then asks another leader, and
-before that one can have missed two heartbeats, so that it has the command in hand if it leads."""
+"""A client's initial retry timeout, in heartbeat intervals.
+
+The retry reaches another leader before that leader has missed two heartbeats, so it already holds
+the command if it takes over.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Timing:
-    """The clockwork of a leader; everything in seconds.
+    """A leader's intervals and timeouts, in seconds.
 
-    `heartbeat_every` is the interval of heartbeats, `election_timeout` the silence after which a
-    primary is suspected where heartbeats come steadily (see `Silence`; and after which one that
-    hears no quorum falls silent): long enough that two in a row must be lost, and short enough that
-    a command is answered by the next primary within three intervals. `gap_fill_after` is
-    the age at which a gap is filled, `retransmit_after` and `retransmit_at_most` the bounds of
-    the back-off, `catch_up_after` the stall after which a leader that is behind asks its peers.
+    Args:
+        heartbeat_every: the heartbeat interval.
+        election_timeout: the minimum silence before the primary is suspected (`FailureDetector`),
+            and before a primary without a quorum stops announcing itself. Long enough that two
+            heartbeats in a row must be lost, and short enough that the next primary answers a
+            command within three intervals.
+        gap_fill_after: the age at which a gap in the log is filled.
+        retransmit_after: the initial retransmission timeout.
+        retransmit_at_most: the cap on the retransmission backoff.
+        catch_up_after: how long a lagging leader may stall before it asks its peers.
     """
 
     heartbeat_every: float = 0.2
@@ -48,14 +58,14 @@ class Timing:
 
     @property
     def retry_after(self) -> float:
-        """Seconds for which a client waits for an answer, at the least."""
+        """A client's initial retry timeout, in seconds."""
         return RETRY_AFTER * self.heartbeat_every
 
     def retransmission(self, attempts: int, rng: random.Random) -> float:
-        """Return how long to wait after `attempts` sendings: exponential back-off with jitter.
+        """Return the retransmission timeout in seconds: exponential backoff with jitter.
 
         Args:
-            attempts: how often it was sent again already.
+            attempts: the number of retransmissions so far.
             rng: the source of jitter.
         """
         wait = min(self.retransmit_after * 2.0 ** min(attempts, 16), self.retransmit_at_most)
@@ -63,22 +73,21 @@ class Timing:
 
 
 LONGEST_SILENCE: Final = 4.0
-"""Election time-outs of silence that are borne at the most, however heartbeats have come."""
+"""The cap on the failure detector's timeout, in election timeouts."""
 
 GRACE: Final = 1.25
-"""Intervals by which a silence must exceed the longest one lately that ended well."""
+"""The margin added to the longest recent gap between heartbeats, in heartbeat intervals."""
 
 FADES: Final = 0.98
-"""What is left of the longest silence after each heartbeat: half of it after 35."""
+"""The decay factor of the longest gap, per heartbeat: a half-life of 35 heartbeats."""
 
 
 class Silence:
-    """How long a primary may be silent before it is suspected: learned from how it was heard.
+    """Adapts the timeout for suspecting the primary to the gaps between its heartbeats.
 
-    The time-out holds for a primary that is heard steadily. Where heartbeats are lost, or come late
-    since the machine has more to do than it can, whoever keeps to it suspects a primary that leads,
-    and the more often, the worse things are. So a silence counts only if it is longer than those
-    that ended well (an adaptive detector, after Chen, Toueg and Aguilera, "On the Quality of
+    A fixed timeout works while heartbeats arrive steadily. Under packet loss or CPU overload it
+    suspects a live primary, and more often the worse conditions are. So the timeout stays above the
+    longest recent gap (an adaptive detector, after Chen, Toueg and Aguilera, "On the Quality of
     Service of Failure Detectors", 2002).
     """
 
@@ -98,33 +107,35 @@ class Silence:
         return min(max(borne, usual), LONGEST_SILENCE * usual)
 
     def end(self, now: float) -> None:
-        """Note a heartbeat."""
+        """Record a heartbeat and update the longest recent gap."""
         if self._since is not None:
             self._longest = max(now - self._since, FADES * self._longest)
         self._since = now
         self._excused = False
 
     def forget(self) -> None:
-        """Wait for the first heartbeat of a primary; how long silences were before is kept."""
+        """Forget the time of the last heartbeat, but keep the longest gap."""
         self._since = None
         self._excused = False
 
     def may_be_ours(self) -> bool:
-        """Say, once for each silence, that it may be our own fault."""
+        """Return True once per gap between heartbeats: the delay may be a local stall."""
         excused, self._excused = self._excused, True
         return not excused
 
 
 NEWS: Final = 0.5
-"""Intervals by which somebody else must have heard the primary later: what he heard with this
-leader is no sign that the primary is still there."""
+"""How much newer than ours, in intervals, a heartbeat reported by an acceptor must be.
+
+A heartbeat that this leader also received is no evidence that the primary is still alive.
+"""
 
 LONGEST_BACK_OFF: Final = 32.0
-"""Election time-outs that a leader waits at the most, on average, after claims that failed."""
+"""The cap on the mean backoff after failed claims, in election timeouts."""
 
 
 class Standing(Enum):
-    """What a leader is at the moment."""
+    """A leader's election state, like follower, candidate and leader in Raft."""
 
     FOLLOWING = "following"
     PREPARING = "preparing"
@@ -132,14 +143,14 @@ class Standing(Enum):
 
 
 class Election:
-    """What one leader believes about the primacy.
+    """One leader's view of who is primary, and its election timer.
 
     Args:
         name: the leader's id.
-        rank: its position in the configuration, from 1; the highest claims first.
-        leaders: how many leaders there are.
-        timing: the clockwork.
-        rng: where the jitter comes from, handed in so that a run can be repeated.
+        rank: its position in the configuration, from 1; the highest rank claims first.
+        leaders: the number of leaders.
+        timing: the intervals and timeouts.
+        rng: the source of jitter, injected so that runs are reproducible.
     """
 
     def __init__(
@@ -155,17 +166,17 @@ class Election:
         self._leaders = leaders
         self._silence = Silence(timing)
         self._heard_at = float("-inf")
-        self._failed_claims = 0  # since anybody was last known to lead
+        self._failed_claims = 0  # since a primary was last known
         self._rng = rng
 
     def start(self, now: float) -> None:
-        """Begin to watch for heartbeats; the first claim of a new cluster comes soon."""
+        """Start the election timer, with a shorter timeout in a new cluster."""
         wait = FIRST_CLAIM if self.rounds.highest == 0 else 1.0
         self._silence.forget()
         self.suspect_at = now + self._patience() * wait
 
     def saw(self, number: ProposalNumber) -> bool:
-        """Note a number in use anywhere, since the next own one must be higher, if it can be so."""
+        """Record a number that our next number must exceed; return False if it is implausible."""
         return self.rounds.takes(number.round)
 
     def next_number(self) -> ProposalNumber:
@@ -176,18 +187,18 @@ class Election:
         return number
 
     def yields_to(self, theirs: ProposalNumber, ours: ProposalNumber) -> bool:
-        """Say whether the heartbeat of `theirs` ends a primacy or a claim under `ours`.
+        """Return whether a heartbeat under `theirs` ends our primacy or claim under `ours`.
 
         Numbers order by round, then rank: a claim made later wins.
         """
         return theirs > ours
 
     def heeds(self, theirs: ProposalNumber) -> bool:
-        """Say whether a heartbeat counts as one of the primary: it is no older than the last."""
+        """Return whether a heartbeat under `theirs` is from the current primary or a newer one."""
         return theirs >= self.primary_number
 
     def heard(self, sender: str, number: ProposalNumber, now: float) -> None:
-        """Note the heartbeat of a primary, and be patient for another time-out."""
+        """Record a heartbeat from the primary and reset the election timer."""
         if number != self.primary_number:
             self._silence.forget()
         self._silence.end(now)
@@ -197,30 +208,31 @@ class Election:
         self.suspect_at = now + self._patience()
 
     def hears_of(self, number: ProposalNumber, at: float) -> bool:
-        """Take somebody's word that he heard a primary; return False if that is no news."""
+        """Count a heartbeat that an acceptor received at `at`; return False if it is stale."""
         is_news = at > self._heard_at + NEWS * self.timing.heartbeat_every
         if number == ZERO or number.leader == self.name:
-            return False  # he has heard nobody, or us
+            return False  # the acceptor knows no primary, or only us
         if not is_news or not self.heeds(number):
             return False
         self.heard(number.leader, number, at)
         return True
 
     def sees_progress(self, number: ProposalNumber, now: float) -> None:
-        """Note that a value was chosen under `number`: if the primary's, it leads, and hears.
+        """Extend the election timer if a value was chosen under the primary's `number`.
 
-        Nothing may starve heartbeats, but a queue of what comes of its leading may lie before them.
-        An accept alone would not do: one that hears nobody sends it again and again (S15).
+        Heartbeats may be queued after the primary's other traffic, and a chosen value also shows
+        that it is working. An accept alone would not: a primary that receives nothing retransmits
+        it for ever (S15).
         """
         if number == self.primary_number and self.primary != self.name:
             self.suspect_at = max(self.suspect_at, now + self._silence.longest)
 
     def suspects(self, now: float) -> bool:
-        """Say whether the primary is to be suspected: it has been silent for too long.
+        """Return whether the election timer has expired, so that the primary is suspected.
 
-        Who looks at the clock much too late stood still itself, or its clock was set, and what it
-        missed meanwhile may be on its way; so it listens for one more interval, once (Dadgar,
-        Phillips and Currey, "Lifeguard", 2018: local health).
+        If this check runs far too late, the local node stalled or its clock jumped, and heartbeats
+        may still be queued. The timer is then extended once by one interval (Dadgar, Phillips and
+        Currey, "Lifeguard", 2018: local health).
         """
         if now < self.suspect_at:
             return False
@@ -231,13 +243,13 @@ class Election:
         return True
 
     def won(self, number: ProposalNumber) -> None:
-        """Note that this leader is primary itself."""
+        """Record that this leader has become primary under `number`."""
         assert number.rank == self.rank, "a leader leads under its own numbers only"
         self.primary, self.primary_number = self.name, number
         self._failed_claims = 0
 
     def back_off(self, now: float) -> None:
-        """Wait a random while before the next claim, so that duelling leaders come apart.
+        """Delay the next claim by a randomized exponential backoff, to break up duels.
 
         Two leaders that outbid each other at once can go on for ever (2.4); random waits that
         grow with every claim that failed let one of them finish phase 1, however long it takes.
@@ -257,16 +269,16 @@ class Election:
 
 
 class PortElection(Election):
-    """The seed's rule, for teaching: the higher port (here: rank) leads, whatever the numbers.
+    """The election rule of Robinson's toy Paxos, for teaching: the higher port (here: rank) wins.
 
     A leader of high rank that sends but cannot receive then blocks the others for ever (scenario
     S15).
     """
 
     def yields_to(self, theirs: ProposalNumber, ours: ProposalNumber) -> bool:
-        """Say whether the sender's rank is higher."""
+        """Return whether the sender's rank is higher, regardless of the round."""
         return theirs.rank > ours.rank
 
     def heeds(self, theirs: ProposalNumber) -> bool:
-        """Say whether the heartbeat comes from a higher rank; a lower one does not count."""
+        """Return whether the heartbeat comes from a higher rank than ours."""
         return theirs.rank > self.rank

@@ -1,8 +1,8 @@
-"""The glossary: everything that can happen in a cluster, in the order and words the user sees.
+"""The trace events: everything that can happen in a cluster, named and ordered as users see it.
 
-Roles, pumps, clients and drivers state what happened as one of these; the trace stamps it with
-`seq`, `t` and `node` (see `Entry`). Panes, recorder, checkers and replay are folds over them.
-A field whose name Python reserves ends in an underscore here and loses it in the JSON form.
+Roles, pumps, clients and drivers emit these events; the trace stamps each with `seq`, `t` and
+`node` (see `Entry`). Panes, recorder, checkers and replay are folds over them. A field whose name
+Python reserves has a trailing underscore here, but not in JSON.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from paxos_engine.roles.values import Command, ProposalNumber, Value
 
 
 class Event(Struct, frozen=True, gc=False):
-    """Base of all events; `name` is the word that stands for it in a trace file."""
+    """Base class of all events; `name` is the event's type tag in a trace file."""
 
     name: ClassVar[str] = "event"
 
@@ -26,7 +26,7 @@ class Event(Struct, frozen=True, gc=False):
 
 
 class Header(Event, frozen=True):
-    """The first line of every trace: what ran.
+    """The first entry of every trace: the configuration of the run.
 
     `ports` maps node names to UDP ports. `retain` is how many instances a leader keeps at the most
     while snapshots are missing. `level` is how much is recorded, see `trace/level.py`.
@@ -51,10 +51,10 @@ class Header(Event, frozen=True):
 
 
 class Sent(Event, frozen=True):
-    """A message is about to leave; `after` is the durable mark it depends on.
+    """A message is about to be sent; `after` is the durable mark it depends on.
 
-    `cause` is the id of the message that it follows from, or `timer`; empty where a person or a
-    program asked for it, or where a node begins.
+    `cause` is the id of the message that triggered it, or `timer`. It is empty if the trigger was
+    the user, an API call or the start of the node.
     """
 
     name: ClassVar[str] = "sent"
@@ -75,7 +75,7 @@ class Delivered(Event, frozen=True):
 
 
 class Lost(Event, frozen=True):
-    """A message will not arrive; `reason` says which fault took it."""
+    """A message was dropped by the fault named in `reason`."""
 
     name: ClassVar[str] = "lost"
     message: str
@@ -103,7 +103,7 @@ class Delayed(Event, frozen=True):
 
 
 class Refused(Event, frozen=True):
-    """A datagram, or a message in it, was dropped because it makes no sense; `reason` says why."""
+    """A datagram, or a message in it, was dropped as invalid; `reason` says why."""
 
     name: ClassVar[str] = "refused"
     message: str
@@ -119,7 +119,7 @@ class Overflowed(Event, frozen=True):
 
 
 class TimerRanOut(Event, frozen=True):
-    """A timer of a node ran out; what the node does next follows from that.
+    """A node's timer expired and triggered the node's next events.
 
     `due` says which: heartbeat, suspicion, promises, retransmission, gap, catch-up or retry.
     """
@@ -134,7 +134,7 @@ class TimerRanOut(Event, frozen=True):
 class Prepared(Event, frozen=True):
     """A leader begins phase 1 under a number that it has never used before.
 
-    `mark` is that of the record by which the number is never used again.
+    `mark` identifies the WAL record that prevents reuse of the number.
     """
 
     name: ClassVar[str] = "prepared"
@@ -146,7 +146,7 @@ class Prepared(Event, frozen=True):
 
 
 class Promised(Event, frozen=True):
-    """An acceptor promised `number`; `reported` is all that it had accepted in that range."""
+    """An acceptor promised `number`; `reported` lists its votes in that range."""
 
     name: ClassVar[str] = "promised"
     number: ProposalNumber
@@ -181,7 +181,7 @@ class AcceptedValue(Event, frozen=True):
 
 
 class ValueChosen(Event, frozen=True):
-    """The vote that completes a quorum is durable: what these `voters` accepted is chosen.
+    """A value is chosen: the vote that completes the quorum of `voters` is durable.
 
     The node is the acceptor of that vote. No leader may know of it yet.
     """
@@ -202,7 +202,7 @@ class Rejected(Event, frozen=True):
 
 
 class Synced(Event, frozen=True):
-    """Everything up to `mark` is durable now; `disk` says what kind of storage vouches for it."""
+    """All records up to `mark` are durable; `disk` names the kind of storage."""
 
     name: ClassVar[str] = "synced"
     mark: int
@@ -215,9 +215,9 @@ class Synced(Event, frozen=True):
 
 
 class Learned(Event, frozen=True):
-    """A leader learned what was chosen; `source` is votes (with `voters`), decision or catch-up.
+    """A leader learned a chosen value; `source` is votes (with `voters`), decision or catch-up.
 
-    `mark` is that of the record that keeps it.
+    `mark` identifies the WAL record of the value.
     """
 
     name: ClassVar[str] = "learned"
@@ -250,9 +250,9 @@ class Applied(Event, frozen=True):
 
 
 class SnapshotMade(Event, frozen=True):
-    """A leader has the state after `applied` instances as a snapshot: taken, or installed.
+    """A leader took or installed a snapshot of the state after `applied` instances.
 
-    `mark` is that of the record that keeps it.
+    `mark` identifies the WAL record of the snapshot.
     """
 
     name: ClassVar[str] = "snapshot"
@@ -264,14 +264,14 @@ class SnapshotMade(Event, frozen=True):
 
 
 class Dropped(Event, frozen=True):
-    """A node dropped what it held up to `up_to`: all chosen, and covered by snapshots."""
+    """A node compacted its log up to instance `up_to`, which snapshots cover."""
 
     name: ClassVar[str] = "compacted"
     up_to: int
 
 
 class GapFound(Event, frozen=True):
-    """A leader finds an instance open below others that it knows of."""
+    """A leader found an undecided instance below a later instance that it knows of."""
 
     name: ClassVar[str] = "gap_found"
     instance: int
@@ -314,7 +314,7 @@ class Submitted(Event, frozen=True):
 
 
 class Waiting(Event, frozen=True):
-    """So many commands are queued at a client and not submitted yet; 0 when the queue is empty."""
+    """`count` commands are queued at a client, not yet submitted; 0 when the queue is empty."""
 
     name: ClassVar[str] = "waiting"
     client: str
@@ -341,7 +341,7 @@ class Retried(Event, frozen=True):
 
 
 class Answered(Event, frozen=True):
-    """A client got the one answer to a command; `outcome` is chosen or unknown."""
+    """A client completed a command; `outcome` is chosen or unknown."""
 
     name: ClassVar[str] = "answered"
     client: str
@@ -380,10 +380,10 @@ class Yielded(Event, frozen=True):
 
 
 class FellSilent(Event, frozen=True):
-    """A primary hears too few acceptors, and stops announcing that it leads.
+    """A primary lost contact with its quorum and stops announcing its leadership.
 
-    `heard` are the acceptors that it hears, and `needed` is how many it has to hear. With `over`,
-    it hears enough again.
+    `heard` lists the acceptors that still respond, and `needed` is the quorum size. If `over` is
+    set, the primary has regained a quorum.
     """
 
     name: ClassVar[str] = "silent"
@@ -394,7 +394,7 @@ class FellSilent(Event, frozen=True):
 
 
 class HeartbeatHeard(Event, frozen=True):
-    """A node heard the heartbeat of the primary that leads under `number`."""
+    """A node received a heartbeat from the primary that leads under `number`."""
 
     name: ClassVar[str] = "heartbeat"
     number: ProposalNumber
@@ -422,7 +422,7 @@ class Recovered(Event, frozen=True):
 
 
 class Crashed(Event, frozen=True):
-    """A node stopped: crash, power cut, wipe, or what broke; `forgotten` says what is lost."""
+    """A node stopped by a crash, power cut, wipe or error; `forgotten` describes the lost state."""
 
     name: ClassVar[str] = "crashed"
     kind: str
@@ -430,12 +430,12 @@ class Crashed(Event, frozen=True):
 
 
 class Restarted(Event, frozen=True):
-    """A node is back with what its disk holds; `note` says what was unusual about that.
+    """A node restarted from its disk; `note` describes any anomaly found during recovery.
 
-    `promised` is the highest number promised, `accepted` how many instances an acceptor has votes
-    for, `applied` how far a leader's state goes and `state` its hash; `mark` counts the records
-    behind it. Where the trace begins, `newest` is the end of what the node holds: an acceptor's
-    votes, or what a leader knows as chosen.
+    `promised` is the highest number promised, `accepted` the number of an acceptor's votes,
+    `applied` a leader's last applied instance and `state` its state hash. `mark` counts the records
+    ever written. At the start of a trace, `newest` is the tail of the node's log: an acceptor's
+    votes, or a leader's chosen values.
     """
 
     name: ClassVar[str] = "restarted"
@@ -465,7 +465,7 @@ class Resumed(Event, frozen=True):
 
 
 class FaultsChanged(Event, frozen=True):
-    """The fault plan was changed; `plan` is the whole of it, `reason` one line about it."""
+    """The fault plan changed; `plan` is the complete new plan, `reason` a one-line summary."""
 
     name: ClassVar[str] = "faults_changed"
     plan: dict[str, Any]
@@ -494,9 +494,10 @@ class Skipped(Event, frozen=True):
 
 
 class TurnsTaken(Event, frozen=True):
-    """The inputs of the nodes since the last `turns`, from which the run can be replayed.
+    """The nodes' inputs since the last `turns` event, from which the run can be replayed.
 
-    `setting`, only in the first of them, is what ran. `data` has the program's own format.
+    `setting` is the run configuration, present in the first such event only. `data` is in the
+    journal's internal format.
     """
 
     name: ClassVar[str] = "turns"
@@ -514,7 +515,7 @@ class Violation(Event, frozen=True):
 
 
 class Entry(Struct, frozen=True, gc=False):
-    """One stamped event: order, seconds since start, where, and what."""
+    """An event stamped with its sequence number, the seconds since start, and its node."""
 
     seq: int
     t: float
@@ -570,11 +571,11 @@ ALL_EVENTS: EVENT_TYPES = (
     TurnsTaken,
     Violation,
 )
-"""Every event type, in the order of this glossary."""
+"""Every event type, in the order of this module."""
 
 
 def describe(event: Event) -> str:
-    """Return the event as one line: its word, then its fields, empty ones left out."""
+    """Format an event as one line: its name, then its non-empty fields."""
     parts = [event.name]
     for name, value in asdict(event).items():
         if value is not False and value not in (None, (), ""):

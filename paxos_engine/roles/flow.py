@@ -1,11 +1,11 @@
-"""How much a client has under way, and how long it waits for an answer: both learned from answers.
+"""Client flow control: a congestion window, an adaptive retry timeout and a byte limit.
 
-A wait that is too short sends everything twice, a window that is too large only makes a queue
-longer, and either grows worse the slower the cluster is. So both follow what is seen, by the rules
-that keep the internet from collapse (Jacobson, "Congestion Avoidance and Control", 1988).
+Too short a timeout sends everything twice, too large a window only lengthens queues, and both get
+worse as the cluster slows down. So both adapt to the replies, as in TCP (Jacobson, "Congestion
+Avoidance and Control", 1988).
 
-What no answer could tell in time is how much fits the buffers on the way: what they cannot hold is
-lost, all at once, and sent again by everybody. So bytes have a bound too, that of the buffers.
+Replies give no early warning of socket buffer overflow, which drops many datagrams at once and
+makes every sender retransmit. So the bytes in flight have a fixed limit that fits the buffers.
 """
 
 from __future__ import annotations
@@ -15,41 +15,45 @@ from typing import Final
 from paxos_engine.roles.patience import Patience
 
 LEAST_WINDOW: Final = 256
-"""Commands. A lost message makes a client wait as a long queue does, and all behind it too, since
-answers come in order: fewer under way would leave a lossy network idle."""
+"""The minimum window, in commands.
+
+Replies come in order, so a lost message delays all later commands and looks like congestion. A
+smaller window would leave a lossy network idle.
+"""
 
 FIRST_WINDOW: Final = 256
 
 MOST_WINDOW: Final = 1024
-"""Commands; what one client gains by more than a thousand under way is only a longer queue."""
+"""The maximum window, in commands; a larger one only lengthens the queue."""
 
 ROOM: Final = 2 * 1024 * 1024
-"""Bytes under way, where nothing else is known."""
+"""The default limit on bytes in flight."""
 
 OVERHEAD: Final = 512
-"""Bytes that a datagram takes of a buffer beside its own: a short one takes several times its
-length."""
+"""Socket buffer bytes that a datagram uses beyond its payload; dominant for short ones."""
 
 FORGET: Final = 0.99
-"""What is left, after each answer, of how long answers are thought to be."""
+"""The decay factor of the reply size estimate, per reply."""
 
 ENOUGH: Final = 8
-"""Answers that say what is usual. The first ones come late, since nobody leads yet: who went by
-them would wait as long for the answer of a primary that has failed."""
+"""RTT samples needed before the estimate is used.
+
+The first replies wait for an election. A timeout based on them would slow down failover.
+"""
 
 
 QUICKEST: Final = 0.5
-"""The part of the first wait that is left at the least, however quick answers are."""
+"""The minimum timeout, as a fraction of the initial timeout."""
 
 
 class Flow:
-    """The window and the patience of one client.
+    """The congestion window and retry timeout of one client.
 
     Args:
-        first_wait: seconds after which an answer is missed while little is known.
-        longest_wait: seconds to which that grows while nobody answers.
-        most_window: commands under way at the most.
-        room: bytes under way at the most, by what each command costs; one always may be.
+        initial_timeout: the timeout in seconds until there are enough RTT samples.
+        max_backoff: the cap on the exponential backoff, in seconds.
+        max_window: the maximum number of commands in flight.
+        max_bytes: the maximum total `cost` in flight; one command is always allowed.
     """
 
     def __init__(
@@ -62,40 +66,40 @@ class Flow:
         self._least_window = min(LEAST_WINDOW, most_window)
         self._most_window = most_window
         self._window = float(min(FIRST_WINDOW, most_window))
-        self._threshold = float(most_window)  # up to here every answer widens the window by one
+        self._threshold = float(most_window)  # below it, each reply adds 1 to the window
         self._patience = Patience(first_wait, QUICKEST * first_wait, longest_wait, ENOUGH)
-        self._narrowed_at = 0  # what was sent up to then says nothing about the narrower window
+        self._narrowed_at = 0  # the highest sequence number sent before the last halving
         self.room: Final = room
-        self._long_answer = 0.0  # bytes of the longest answer of late
+        self._long_answer = 0.0  # a decaying maximum, in bytes
 
     @property
     def window(self) -> int:
-        """How many commands may be under way."""
+        """The number of commands that may be in flight."""
         return int(self._window)
 
     @property
     def wait(self) -> float:
-        """Seconds after which an answer is missed."""
+        """The current retry timeout, in seconds."""
         return self._patience.wait
 
     def ask_again(self) -> None:
-        """Note that commands are asked again."""
+        """Double the timeout after a retransmission."""
         self._patience.ask_again()
 
     def hear(self) -> None:
-        """Note that a leader is heard: it is no silence that makes answers late."""
+        """Reset the backoff, because a leader has responded."""
         self._patience.hear()
 
     def cost(self, size: int) -> int:
-        """Return the bytes that a command of `size` bytes takes on its way, or its answer may."""
+        """Estimate the buffer bytes for a command of `size` bytes, or its reply if larger."""
         return max(size, int(self._long_answer)) + OVERHEAD
 
     def answered(self, seconds: float | None, size: int = 0) -> None:
-        """Widen the window: by one for each answer at first, later by one for each windowful.
+        """Grow the window: by one per reply in slow start, then by one per full window.
 
         Args:
-            seconds: how long the answer took; None if that says nothing (Karn's rule).
-            size: of the answer, in bytes: what is asked next may have one like it.
+            rtt: the round-trip time in seconds; None if it is ambiguous (Karn's rule).
+            size: the reply's size in bytes, used to predict the size of later replies.
         """
         self._long_answer = max(float(size), self._long_answer * FORGET)
         step = 1.0 if self._window < self._threshold else 1.0 / self._window
@@ -105,11 +109,11 @@ class Flow:
             self._patience.took(seconds)
 
     def narrow(self, sequence: int, newest: int) -> None:
-        """Halve the window, once for all that was under way when it was last halved.
+        """Halve the window, unless the command was sent before the last halving.
 
         Args:
-            sequence: of a command that a leader has in hand for longer than usual.
-            newest: the last one that was sent.
+            sequence: the sequence number of a command that timed out while pending at the primary.
+            newest: the highest sequence number sent.
         """
         if sequence > self._narrowed_at:
             self._threshold = max(self._window / 2.0, float(self._least_window))

@@ -1,4 +1,4 @@
-"""Gaps: when a primary fills one, and what came out of it."""
+"""Gaps in the log: the timer that makes a primary fill them, and the resulting event."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from paxos_engine.roles.values import NoOp, Value
 
 
 class GapWatch:
-    """Says when the first hole of a history has been open for too long.
+    """Detects that the first gap in the log has been open for too long.
 
     Args:
-        fill_after: seconds.
+        fill_after: the age in seconds at which a gap is filled.
     """
 
     def __init__(self, fill_after: float) -> None:
@@ -20,20 +20,20 @@ class GapWatch:
 
     @property
     def deadline(self) -> float | None:
-        """When the present hole will be too old."""
+        """The time at which the current gap is to be filled; None if the timer is not set."""
         return self._since[1] + self._fill_after if self._since else None
 
     def forget(self) -> None:
-        """Begin anew: the holes are being filled."""
+        """Stop the timer, because the gaps are being filled."""
         self._since = None
 
     def due(self, first_open: int, highest_chosen: int, busy: bool, now: float) -> bool:
-        """Take a look; return whether the hole at `first_open` is to be filled now."""
+        """Update the timer; return whether the gap at `first_open` is to be filled now."""
         if highest_chosen < first_open or busy:
             self._since = None
         elif self._since is None or self._since[0] != first_open:
             self._since = (first_open, now)
-        elif now >= self._since[1] + self._fill_after:  # the very sum that `deadline` returns
+        elif now >= self._since[1] + self._fill_after:  # must round exactly as `deadline` does
             self._since = None
             return True
         return False
@@ -42,13 +42,13 @@ class GapWatch:
 def how_filled(
     instance: int, gap: tuple[str, AcceptedReport | None], value: Value, wanted: Value | None
 ) -> GapFilled:
-    """Say what came out of a gap: the value found, the no-op, or the own command.
+    """Return the `GapFilled` event, which classifies the value that filled a gap.
 
     Args:
-        instance: the gap.
-        gap: why it was filled, and what the promises reported there.
-        value: what was chosen.
-        wanted: what this leader would have liked there.
+        instance: the instance of the gap.
+        gap: the reason for filling it, and the vote that the promises reported there.
+        value: the chosen value.
+        wanted: this leader's own value for the instance, if any.
     """
     reason, found = gap
     if found is not None:

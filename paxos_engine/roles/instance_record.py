@@ -27,7 +27,7 @@ class InstanceRecord:
         self._protocol = protocol
 
     def proposal(self, number: ProposalNumber) -> PaxosLeaderProtocol:
-        """Return the proposal under `number`, begun now if it is the first heard of it."""
+        """Return the proposal under `number`, creating it if necessary."""
         known = self.proposals.get(number)
         if known is None:
             known = self._protocol(self.instance, number, self._quorums)

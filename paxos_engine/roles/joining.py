@@ -1,4 +1,4 @@
-"""Merges what a node sends to one peer in one turn into few messages.
+"""Coalesces the messages that a node sends to one peer in one turn.
 
 Votes for neighbouring instances become one acknowledgement. Many requests of a client, many
 answers, and the proposals of a primary for many instances share a message, because most of the cost
@@ -34,19 +34,19 @@ from paxos_engine.roles.values import (
 )
 
 Vote: TypeAlias = tuple[ProposalNumber, int, int]
-"""A number, and the first and the last of the instances in which it was voted for."""
+"""A proposal number, and the first and last instance of a run of votes for it."""
 
 MANY: Final = 8
-"""Accepts, requests or replies from which on they share a message: fewer are easier to follow."""
+"""The minimum run of accepts, requests or replies to merge; fewer are easier to follow singly."""
 
 TOGETHER_BYTES: Final = 32_000
-"""About how many bytes such a message may have: it shares the fate of its datagram."""
+"""The approximate size limit of a merged message, all of which is lost with its datagram."""
 
 
 def all_together(outbox: Mapping[str, Sequence[Outgoing]]) -> dict[str, Sequence[Outgoing]]:
-    """Return what is said to each peer, joined; what several hear alike is joined once for all.
+    """Coalesce the messages for each peer; identical batches are coalesced only once.
 
-    They then share the very messages, so that these are packed and read once, too.
+    Those peers then share the message objects, which are also encoded and decoded only once.
     """
     joined: dict[tuple[tuple[int, int], ...], list[Outgoing]] = {}
     said: dict[str, Sequence[Outgoing]] = {}
@@ -67,9 +67,9 @@ def all_together(outbox: Mapping[str, Sequence[Outgoing]]) -> dict[str, Sequence
 
 
 def together(batch: Sequence[Outgoing]) -> list[Outgoing]:
-    """Return the messages for one peer, those of a kind that follow each other as few.
+    """Merge consecutive messages of the same type in a batch for one peer.
 
-    A message depends on every record that those depend on which it stands for.
+    A merged message depends on every record that its parts depend on.
     """
     messages: list[Outgoing] = []
     for kind, run in groupby(batch, key=lambda outgoing: type(outgoing.message)):
@@ -89,14 +89,14 @@ def _votes(said: Sequence[Outgoing]) -> Iterator[Outgoing]:
 
 
 def acknowledgements(votes: Iterable[Vote]) -> Iterator[Accepted]:
-    """Return as few acknowledgements as say these votes, in their order."""
+    """Pack `votes`, in order, into as few `Accepted` messages as possible."""
     return starmap(Accepted, _in_intervals(votes))
 
 
 def decisions(number: ProposalNumber, instances: Iterable[int]) -> Iterator[Decision]:
-    """Return as few messages as say that `number` is chosen in these instances, in ascending order.
+    """Pack the ascending `instances` chosen under `number` into few `Decision` messages.
 
-    As with votes, what lies between two intervals is not among them.
+    As with votes, instances between two intervals are not included.
     """
     return starmap(Decision, _in_intervals((number, i, i) for i in instances))
 
@@ -104,7 +104,7 @@ def decisions(number: ProposalNumber, instances: Iterable[int]) -> Iterator[Deci
 def _in_intervals(
     votes: Iterable[Vote],
 ) -> Iterator[tuple[ProposalNumber, tuple[tuple[int, int], ...]]]:
-    """Yield number and intervals: only neighbours become one, or what lies between would count."""
+    """Yield (number, intervals), merging only adjacent ranges so that no vote is invented."""
     number, intervals, end = ZERO, list[tuple[int, int]](), 0
     for voted, low, high in votes:
         if low == end + 1 and voted == number and intervals:
@@ -133,7 +133,7 @@ def _as_accepts(accepts: Sequence[Accept]) -> Accepts:
 
 
 def _consecutive(said: Sequence[Outgoing]) -> Iterator[list[Outgoing]]:
-    """Cut what is said where one accept is not for the next instance, or not alike otherwise."""
+    """Split accepts into runs of consecutive instances with equal number and chosen prefix."""
     run: list[Outgoing] = []
     expected: tuple[Any, ...] = ()
     for outgoing in said:
@@ -152,8 +152,8 @@ def _requests(said: Sequence[Outgoing]) -> Iterator[Outgoing]:
 
 
 def _replies(said: Sequence[Outgoing]) -> Iterator[Outgoing]:
-    # Bytes, not letters: a message that fits no datagram would never arrive, however often it is
-    # asked for again.
+    # Count bytes, not characters: a message too large for a datagram would never arrive, however
+    # often the client retries.
     for part in _parts(said, lambda reply: utf8_size(reply.result) + utf8_size(reply.client) + 64):
         yield from _if_many(part, lambda replies: Replies(tuple(replies)))
 
@@ -167,7 +167,7 @@ def _if_many(part: list[Outgoing], join: Callable[[Sequence[Any]], Message]) -> 
 
 
 def _parts(said: Sequence[Outgoing], size_of: Callable[[Any], int]) -> Iterator[list[Outgoing]]:
-    """Cut what follows each other so that each part fits a message."""
+    """Split `group` into parts that each fit one merged message."""
     sizes = [size_of(outgoing.message) for outgoing in said]
     if sum(sizes) <= TOGETHER_BYTES and len(said) <= MAX_BATCH:
         yield [*said]

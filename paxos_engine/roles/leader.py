@@ -1,9 +1,9 @@
-"""The leader: it claims the primacy, proposes, fills gaps, and answers clients.
+"""The leader role: runs for primary, proposes values, fills gaps and serves clients.
 
-A leader is following, preparing (phase 1 for every open instance) or primary. Here it begins
-phase 1 (`_prepare`), proposes (`_propose`), and yields (`_yield`). What makes a value safe to
-propose is in `leader_protocol.py`; who should lead is in `election.py`; counting votes and
-catching up are in `learner.py`.
+A leader is following, preparing (phase 1 for every open instance) or primary. The main steps are
+`_prepare`, `_propose` and `_step_down`. The rule for choosing a safe value is in
+`leader_protocol.py`, leader election in `election.py`, and vote counting and catch-up in
+`learner.py`.
 """
 
 from __future__ import annotations
@@ -57,25 +57,25 @@ from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber
 
 
 class PaxosLeader(Role):
-    """One leader of the cluster.
+    """One leader of the cluster: a proposer and learner, whether or not it is the primary.
 
     Args:
-        name: its node id, `L2`; its rank is its position in `leaders`, from 1.
-        leaders: all leaders, itself included.
-        quorums: the acceptors, and how many of them are enough.
-        timing: the clockwork, in seconds.
-        rng: the source of jitter, handed in so that a run can be repeated.
-        classic: run both phases for each command, as the seed does, instead of phase 1 once.
-        pipeline: how many instances may be under way at once.
-        batch: how many commands one instance may decide.
-        thrifty: send an accept to a quorum first, and to the others if that does not answer.
+        name: the node id, such as `L2`; its rank is its position in `leaders`, from 1.
+        leaders: all leaders, including this one.
+        quorums: the acceptors and the quorum sizes.
+        timing: the intervals and timeouts.
+        rng: the source of jitter, injected so that runs are reproducible.
+        classic: run both phases for each command, as Robinson's toy Paxos does.
+        pipeline: the maximum number of instances in flight.
+        batch: the maximum number of commands per instance.
+        thrifty: send an accept to a quorum first, and to the other acceptors only on timeout.
         distinguished: see `Learner`.
-        election: the rule of primacy.
+        election: the election policy.
         protocol: the state machine of one proposal; a wrong rule is a subclass of it.
-        machine: makes the state machine that the history is applied to.
+        machine: the factory for the replicated state machine.
         snapshot_every: instances between two snapshots.
-        retain: instances above what is compacted from which on no new command is taken.
-        log: the ordered history; a wrong rule is a subclass of it.
+        retain: the number of uncompacted instances above which new commands are refused.
+        log: the replicated log class; a wrong rule is a subclass of it.
     """
 
     def __init__(
@@ -112,14 +112,14 @@ class PaxosLeader(Role):
         )
         self.copies = Copies(name, everyone)
         self._mark = self._bound = self._round_used = 0  # the marks as in `Effects`
-        self._round_mark = 0  # that of the record which keeps the round
+        self._round_mark = 0  # the mark of the latest `RoundRecord`
         self.log = self.learner.log
         self._classic, self._thrifty = classic, thrifty
         self._pipeline = pipeline
         self._rng = rng
         self._proposals = Proposals({a: Pace(timing, rng) for a in quorums.acceptors}, batch)
         self._phase_one: PhaseOne | None = None
-        self._promises = PhaseOne(ZERO, 1, quorums, "")  # those that this primacy rests on
+        self._promises = PhaseOne(ZERO, 1, quorums, "")  # the last completed phase 1
         self._pulse = Pulse(quorums, timing)
         self._next_instance = 1
         self._recover_next, self._recover_last = 1, 0  # of phase 1's range, still to be re-proposed
@@ -131,7 +131,7 @@ class PaxosLeader(Role):
 
     @property
     def timers(self) -> dict[str, float | None]:
-        """When what is due."""
+        """The expiry time of each timer; None if it is not set."""
         leads, follows = Standing.PRIMARY, Standing.FOLLOWING
         return {
             "catch-up": self.learner.ask_at,
@@ -144,7 +144,7 @@ class PaxosLeader(Role):
         }
 
     def start(self, now: float) -> Effects:
-        """Begin, or begin again after a failure: what was heard before it is stale."""
+        """Start or recover: reset the timers, and drop stale liveness data and requests."""
         self.election.start(now)
         self._pulse.restart(now)
         self._reception.restart()
@@ -160,7 +160,7 @@ class PaxosLeader(Role):
         return self._finish(effects, now)
 
     def tick(self, now: float) -> Effects:
-        """Do what is due: beat, suspect, ask again, retransmit, fill gaps, catch up."""
+        """Handle expired timers: election, pre-vote, heartbeat, retransmission, gap, catch-up."""
         effects = self._effects()
         follows = self.standing is Standing.FOLLOWING
         if follows and self.election.suspects(now) and not self._inquiry.holds_back(now, effects):
@@ -188,12 +188,12 @@ class PaxosLeader(Role):
         return self._finish(effects, now)
 
     def write_off(self, leaders: Iterable[str]) -> Effects:
-        """Wait no more for the snapshots of `leaders`, which are gone for good (see `Copies`)."""
+        """Stop waiting for the snapshots of permanently lost `leaders` (`SnapshotTracker`)."""
         self.copies.write_off(leaders)
         return self._effects()
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Take back what was durable: above all, which rounds were used."""
+        """Restore the highest round used, and the log, from the durable records."""
         self._mark = self._bound = mark
         for record in records:
             if isinstance(record, RoundRecord):
@@ -202,10 +202,10 @@ class PaxosLeader(Role):
             else:
                 self.learner.restore(record)
         for _ in self.log.apply_ready():
-            pass  # applied before the restart, and told then
+            pass  # these events were already emitted before the restart
 
     def checkpoint(self) -> list[Record]:
-        """Return what restores this leader."""
+        """Return records that rebuild this leader's durable state."""
         return [RoundRecord(self._round_used), *self.learner.checkpoint()]
 
     def _dispatch(self, envelope: Envelope, now: float, effects: Effects) -> None:
@@ -237,7 +237,7 @@ class PaxosLeader(Role):
                 state = self.learner.take_chunk(sender, envelope.id, piece, now, effects)
                 if state is not None:
                     self._proposals.overtaken(state.applied)
-                    # Of what it covers no row will answer anybody: who waits asks again.
+                    # Commands in the snapshot produce no replies here, so make the clients retry.
                     self._reception.send_on(None, effects)
                     self._filling = {i: g for i, g in self._filling.items() if i > state.applied}
             case _:
@@ -254,7 +254,7 @@ class PaxosLeader(Role):
         if rows := self.learner.apply(effects):
             self._reception.answer(rows, effects)
         if self.standing is Standing.PRIMARY and self.log.applied_up_to >= self._recover_last:
-            for node, command in self._reception.let_in():  # it can be told what is chosen already
+            for node, command in self._reception.let_in():  # duplicates are detectable now
                 self._request(node, command, now, effects)
                 self._propose_more(now, effects)
         self._mark, self._bound = effects.mark, effects.bound
@@ -295,10 +295,10 @@ class PaxosLeader(Role):
             effects.send(acceptor, phase.ask(acceptor))
 
     def _begin_when_informed(self, phase: PhaseOne, now: float, effects: Effects) -> None:
-        """Begin phase 2, unless an acceptor has dropped instances that we do not know.
+        """Begin phase 2, unless an acceptor has compacted instances that we have not learned.
 
-        They are decided, and no promise tells how: to propose there could choose a second value.
-        A peer's history or snapshot tells.
+        Those instances are decided, but no promise reports their values, so proposing there could
+        choose a second value. They must first be fetched from a peer's log or snapshot.
         """
         if phase.compacted <= self.log.chosen_up_to:
             self._begin_phase_two(phase, now, effects)
@@ -306,7 +306,7 @@ class PaxosLeader(Role):
             self.learner.hear_of(phase.compacted, now)
 
     def _begin_phase_two(self, phase: PhaseOne, now: float, effects: Effects) -> None:
-        """Take the primacy: what the quorum reported is proposed again, holes get the no-op.
+        """Become primary: plan to re-propose the reported values, and no-ops for the holes.
 
         Any two quorums share an acceptor, so whatever may be chosen already is in these reports.
         Beyond the last instance that they name, the leader is free to propose new commands (3).
@@ -343,7 +343,7 @@ class PaxosLeader(Role):
     # --- phase 2 -------------------------------------------------------------------------
 
     def _propose_more(self, now: float, effects: Effects) -> None:
-        """Propose while there is room: first what phase 1 found open, then new commands."""
+        """Fill the pipeline: first the instances that phase 1 left open, then new commands."""
         if self._phase_one is not None:
             return
         under_way = self._proposals.under_way
@@ -364,7 +364,7 @@ class PaxosLeader(Role):
                 return
 
     def _propose(self, instance: int, prepare: bool, now: float, effects: Effects) -> None:
-        """Begin the proposal for `instance`, with its own phase 1 or on the range's promises."""
+        """Propose for `instance`, with its own phase 1 if `prepare`, else on range promises."""
         proposal = self.learner.record(instance).proposal(self.number)
         assert proposal.value is None, f"{self.number} has proposed for {instance} already"
         if prepare:
@@ -426,10 +426,10 @@ class PaxosLeader(Role):
             self._reception.hear(reply.number.leader, reply.number, effects)
 
     def _beat(self, now: float, effects: Effects) -> None:
-        """Ask the acceptors whether they hear us, and tell the peers only if a quorum does.
+        """Send a heartbeat to the acceptors, and to the peers only while a quorum responds.
 
-        A primary that cannot hear must fall silent, or its heartbeats would keep the others
-        from leading for ever (S15).
+        A primary that can send but not receive must stop announcing itself, or its heartbeats would
+        prevent a takeover for ever (S15).
         """
         self.copies.know(self.name, self.learner.snapshot_applied)
         compacted = min(self.copies.covered, self.log.chosen_up_to)
@@ -443,23 +443,23 @@ class PaxosLeader(Role):
         self._pulse.beaten(now)
 
     def may_say_that_it_leads(self, now: float) -> bool:
-        """Say whether phase 1 is complete, and a quorum was heard lately (S15)."""
+        """Return whether phase 1 is complete and a quorum has responded recently (S15)."""
         return self._pulse.hears_quorum(now) and self._phase_one is None
 
     def _outbid(
         self, acceptor: str, answer: Nack | HeartbeatReply, now: float, effects: Effects
     ) -> None:
-        """Give way to a higher promise: with our number this acceptor is lost to us."""
+        """Step down, or prepare again, if `acceptor` has promised a number above ours."""
         number, promised = answer.number, answer.promised
         current = number == self.number and self.standing is not Standing.FOLLOWING
         if current and promised > number and promised.rank != self.election.rank:
             self._yield(promised, f"{acceptor} has promised {promised}", now, effects)
         elif current and promised > number:
-            # Our own number from before a restart or a recovery: nobody to give way to.
+            # Our own number from before a restart or recovery: there is no rival to yield to.
             self._prepare("outbid by an own number", now, effects)
 
     def _yield(self, number: ProposalNumber, reason: str, now: float, effects: Effects) -> None:
-        """Follow. What was proposed may still be chosen: the next leader finds it in phase 1."""
+        """Become a follower; the next phase 1 finds any proposal that may still be chosen."""
         assert self.standing is not Standing.FOLLOWING
         self.standing = Standing.FOLLOWING
         self._phase_one = None
@@ -481,13 +481,13 @@ class PaxosLeader(Role):
     def _requests(
         self, node: str, commands: Iterable[Command], now: float, effects: Effects
     ) -> None:
-        """Take commands. Who asks again for what is in hand is told so, once for all of them."""
+        """Handle requests; acknowledge those already pending with one redirect to ourselves."""
         in_hand = [each for each in commands if self._request(node, each, now, effects)]
         if in_hand:
             effects.send(node, Redirect(in_hand[-1].client, in_hand[-1].sequence, self.name))
 
     def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
-        """Take a command, or lead its client on; say whether it was in hand already."""
+        """Queue, answer, forward or redirect a command; return whether it was already pending."""
         if self.standing is Standing.PRIMARY:
             return self._reception.lead(node, command, effects)
         self._reception.follow(node, command, self.election.primary, now, effects)

@@ -1,4 +1,4 @@
-"""One proposal for one instance, as a leader sees it: who promised, who accepted, what follows.
+"""The leader's state machine for one proposal in one instance: counts promises and votes.
 
     PREPARING --quorum of promises--> PREPARED --propose--> ACCEPTING --quorum of votes--> CHOSEN
 
@@ -27,7 +27,7 @@ from paxos_engine.roles.values import ProposalNumber, Value
 
 
 class ProposalState(Enum):
-    """Where a proposal stands."""
+    """The state of a proposal."""
 
     PREPARING = "preparing"
     PREPARED = "prepared"
@@ -36,7 +36,7 @@ class ProposalState(Enum):
 
 
 class PromiseHeard(Struct, frozen=True, gc=False):
-    """An acceptor's complete promise, as far as this instance goes; `messages` carried it."""
+    """An acceptor's complete promise for this instance; `messages` are its message ids."""
 
     acceptor: str
     report: AcceptedReport | None
@@ -44,7 +44,7 @@ class PromiseHeard(Struct, frozen=True, gc=False):
 
 
 class AcceptSeen(Struct, frozen=True, gc=False):
-    """The accept itself, ours or a peer's: it tells the value that the votes are for."""
+    """An accept, ours or a peer's, which supplies the value that the votes refer to."""
 
     value: Value
 
@@ -56,7 +56,7 @@ class AcceptedHeard(Struct, frozen=True, gc=False):
 
 
 class DecisionHeard(NamedTuple):
-    """The word of the leader that proposed, in `message`: a quorum has accepted this."""
+    """The proposing leader's notice that a quorum has accepted; `message` is its id."""
 
     leader: str
     message: str
@@ -96,7 +96,7 @@ class PaxosLeaderProtocol:
         self.value: Value | None = None
 
     def is_quorum(self, voters: Collection[str], size: int) -> bool:
-        """Say whether `voters` are enough: `size` distinct acceptors, not messages (2.2)."""
+        """Return whether `voters` has `size` distinct acceptors; duplicates count once (2.2)."""
         return len(voters) >= size and len(self.quorums.distinct(voters)) >= size
 
     def value_to_propose(self, own: Value) -> Value:
@@ -112,7 +112,7 @@ class PaxosLeaderProtocol:
         return max(reports, key=lambda report: report.number).value
 
     def lacks(self, acceptor: str) -> bool:
-        """Say whether an acceptor has not answered what it was last asked."""
+        """Return whether `acceptor` has yet to respond in the current phase."""
         preparing = self.state is ProposalState.PREPARING
         return acceptor not in (self.promises if preparing else self.voters)
 
@@ -128,7 +128,7 @@ class PaxosLeaderProtocol:
         return tuple(m for promise in self.promises.values() for m in promise.messages)
 
     def propose(self, own: Value) -> Value:
-        """Fix the value of this proposal, once: what the promises demand, or else `own`."""
+        """Fix the proposal's value, once: the highest reported value, or else `own`."""
         assert self.state is ProposalState.PREPARED, f"propose in state {self.state}"
         assert self.value is None, "a second value under the same number"
         assert self.is_quorum(self.promises, self.quorums.phase1), "P2c needs a quorum of promises"
@@ -137,7 +137,7 @@ class PaxosLeaderProtocol:
         return self.value
 
     def transition(self, heard: Input) -> ProposalState:
-        """Take one input and return the state after it; what does not apply changes nothing."""
+        """Apply one input and return the new state; an irrelevant input is ignored."""
         match heard:
             case AcceptedHeard(acceptor=acceptor):
                 self.voters.append(acceptor)

@@ -1,10 +1,10 @@
-"""How a leader learns, primary or not: from votes, or a word about them, and from its peers.
+"""The learner in every leader: vote counting, catch-up from peers, snapshots and compaction.
 
-It counts votes, unless they go to the leader alone that proposed, which then tells what they came
-to; and it asks for what it missed.
+A learner counts the votes itself. With `distinguished`, only the proposing leader does, and sends
+its decisions to the others. Missed instances are fetched from peers.
 
-Every leader follows every proposal that has reached phase 2 ("Paxos Made Simple", 2.3), so that
-one that takes over is nearly up to date.
+Every leader follows every proposal that has reached phase 2 ("Paxos Made Simple", 2.3), so that a
+new primary is nearly up to date.
 """
 
 from __future__ import annotations
@@ -60,28 +60,28 @@ from paxos_engine.roles.transfer import SnapshotTransfer, chunk
 from paxos_engine.roles.values import ProposalNumber, Value, value_size
 
 CATCH_UP_SPAN: Final = 4096
-"""How many instances one catch-up request asks for at the most."""
+"""The maximum number of instances in one catch-up request."""
 
 TRANSFER_STALLS: Final = 4
-"""Times `catch_up_after` without a new piece after which a snapshot is fetched from the start."""
+"""A snapshot transfer restarts after this many `catch_up_after` periods without a chunk."""
 
 HOLES_NAMED: Final = 64
-"""How many holes are named one by one before a request says it all."""
+"""The maximum number of holes per catch-up request that get their own trace event."""
 
 
 class Learner:
-    """What one leader knows of the history, and how it comes to know the rest.
+    """Learns chosen values into one leader's log, and catches up when the log lags.
 
     Args:
-        quorums: whose votes count.
-        peers: the other leaders, who can be asked.
-        timing: when to ask.
+        quorums: the acceptors and the quorum sizes.
+        peers: the other leaders, which serve catch-up requests.
+        timing: the catch-up and retransmission timeouts.
         protocol: the state machine of one proposal.
-        machine: makes the state machine that the history is applied to.
+        machine: the factory for the replicated state machine.
         snapshot_every: instances between two snapshots.
-        log: the ordered history; a wrong rule is a subclass of it.
-        distinguished: the others hear no votes for what this leader proposed, but what comes of
-            them, from it ("Paxos Made Simple", 2.3).
+        log: the replicated log class; a wrong rule is a subclass of it.
+        distinguished: the peers receive no votes for this leader's proposals, so send them
+            decisions ("Paxos Made Simple", 2.3).
     """
 
     def __init__(
@@ -98,7 +98,7 @@ class Learner:
         self.log = log(machine)
         self._snapshot_every = snapshot_every
         self._transfer: SnapshotTransfer | None = None
-        self._served: dict[str, Snapshot] = {}  # what each peer is being sent
+        self._served: dict[str, Snapshot] = {}  # the snapshot being sent to each peer
         self.records: dict[int, InstanceRecord] = {}
         self.ask_at: float | None = None
         self._quorums = quorums
@@ -109,7 +109,7 @@ class Learner:
         self._target = 0
         self._instances = Belief(WINDOW)
         self._asked_from = 0
-        self._source = ""  # who sends the snapshot that is under way
+        self._source = ""  # the sender of the snapshot being received
         self._heard_piece_at = 0.0
         self._turn = 0
 
@@ -122,17 +122,17 @@ class Learner:
         return known
 
     def is_open(self, instance: int) -> bool:
-        """Say whether `instance` is undecided as far as we know, and near enough to care."""
+        """Return whether `instance` is not known as chosen and lies within the tracked window."""
         known = self.log.chosen_up_to
         return known < instance <= known + WINDOW and not self.log.knows(instance)
 
     def believes(self, instance: int) -> bool:
-        """Say whether anything can have happened in `instance` already, as far as we heard."""
+        """Advance the instance watermark; return whether `instance` is plausible."""
         self._instances.know(self.log.chosen_up_to)
         return self._instances.takes(instance)
 
     def receive(self, envelope: Envelope, now: float, effects: Effects) -> list[int]:
-        """Learn from a peer, or help one to learn; return the instances that are newly decided."""
+        """Handle a peer's accept or catch-up message; return the newly decided instances."""
         sender = envelope.sender
         match envelope.message:
             case Accept() | Accepts() as accepts:
@@ -146,7 +146,7 @@ class Learner:
         return []
 
     def _see_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
-        """Note what a peer proposes, so that votes for it can be understood; return what is new."""
+        """Record proposed values, which votes do not carry; return the newly decided instances."""
         new: list[int] = []
         for accept in accepts.each():
             if not self.is_open(accept.instance):
@@ -159,10 +159,10 @@ class Learner:
     def see_votes(
         self, envelope: Envelope, said: Accepted | Decision, now: float, effects: Effects
     ) -> list[int]:
-        """Count a vote, or take a leader's word for a quorum of them; return what is new by it.
+        """Count an acceptor's votes or a leader's decision; return the newly decided instances.
 
-        Both may be about many instances. Of one whose accept was lost the value is unknown: a peer
-        is asked before long.
+        Both messages may cover many instances. If the accept for one was lost, its value is
+        unknown, and a catch-up is scheduled.
         """
         heard: AcceptedHeard | DecisionHeard
         if isinstance(said, Accepted):
@@ -176,7 +176,7 @@ class Learner:
                 new += self._chosen(proposal, effects)
             elif proposal.value is None and self._has_quorum(proposal):
                 unknown = proposal.instance
-        if unknown:  # who is cut off from the primary alone hears of it in no other way
+        if unknown:  # the only sign of lag for a leader that is cut off from the primary alone
             self.hear_of(unknown, now)
         if isinstance(said, Decision):
             self.hear_of(max((high for _, high in said.intervals), default=0), now)
@@ -186,7 +186,7 @@ class Learner:
         return new
 
     def _open_proposals(self, said: Accepted | Decision) -> Iterator[PaxosLeaderProtocol]:
-        """Yield the proposals that are meant, where nothing is known as chosen yet."""
+        """Yield the proposals that `votes` refers to, skipping instances known as chosen."""
         for low, high in said.intervals:
             # Clipped to what can be open: an interval of 2^48 instances costs no more than that.
             known = self.log.chosen_up_to
@@ -212,10 +212,10 @@ class Learner:
         return [instance]
 
     def decree(self, instance: int, number: ProposalNumber, value: Value, effects: Effects) -> int:
-        """Take `value` as chosen for `instance`, for good; return the mark of its record.
+        """Add the chosen `value` to the log at `instance`; return the mark of its record.
 
-        Nothing waits for that record, not even the client's answer: what is chosen rests on the
-        votes of a quorum, which are durable, and who forgets it in a crash learns it again.
+        No message waits for that record, not even the client's reply: the votes of a quorum are
+        durable, so a leader that loses the record in a crash learns the value again.
         """
         is_new = self.log.learn(instance, number, value)
         assert is_new, f"instance {instance} is decided already"
@@ -223,7 +223,7 @@ class Learner:
         return effects.note(ChosenRecord(instance, number, value))
 
     def apply(self, effects: Effects) -> list[Applied]:
-        """Apply what has become contiguous and return it, so that clients can be answered."""
+        """Apply the chosen prefix and take a snapshot if due; return the `Applied` events."""
         rows: list[Applied] = []
         if self.log.applied_up_to < self.log.chosen_up_to:
             rows += self.log.apply_ready()
@@ -234,15 +234,15 @@ class Learner:
             self._keep(snapshot, "taken", effects)
         return rows
 
-    # --- snapshots and what they allow to drop -------------------------------------------
+    # --- snapshots and compaction --------------------------------------------------------
 
     @property
     def snapshot_applied(self) -> int:
-        """How far our snapshot goes."""
+        """The last instance that the local snapshot covers; 0 if there is none."""
         return self.log.snapshot.applied if self.log.snapshot else 0
 
     def compact(self, up_to: int, effects: Effects) -> None:
-        """Drop what a majority of leaders has in durable snapshots, ours among them."""
+        """Compact the log up to `up_to`, as far as the local snapshot covers it."""
         before = self.log.compacted
         if self.log.compact(up_to) > before:
             effects.record(CompactedRecord(self.log.compacted))
@@ -250,7 +250,7 @@ class Learner:
             effects.compact = True
 
     def restore(self, record: Record) -> None:
-        """Take back one durable record; what it makes contiguous is applied by `resume`."""
+        """Replay one durable record; the caller applies the chosen prefix afterwards."""
         match record:
             case ChosenRecord(instance, number, value):
                 self.log.learn(instance, number, value)
@@ -262,7 +262,7 @@ class Learner:
                 self.log.compact(up_to)
 
     def checkpoint(self) -> list[Record]:
-        """Return records that restore the history: the snapshot, and what lies behind it."""
+        """Return records that rebuild the log: the snapshot, and the chosen values after it."""
         kept: list[Record] = [
             ChosenRecord(instance, *row)
             for instance, row in self.log.all_chosen()
@@ -271,10 +271,10 @@ class Learner:
         return [SnapshotRecord(self.log.snapshot), *kept] if self.log.snapshot else kept
 
     def _send_snapshot(self, peer: str, request: SnapshotRequest, effects: Effects) -> None:
-        """Send a peer the piece that it asks for, or the beginning of the latest snapshot.
+        """Send `peer` the requested chunk, or the first chunk of the latest snapshot.
 
-        A snapshot that is under way is served to its end, though a later one was taken since: else
-        a peer on a slow network would begin anew each time, and never have one.
+        A transfer in progress continues even if a newer snapshot exists. Otherwise a peer on a slow
+        network would keep restarting and never finish.
         """
         served = self._served.get(peer)
         if served is None or served.applied != request.applied:
@@ -286,7 +286,7 @@ class Learner:
     def take_chunk(
         self, peer: str, message: str, piece: SnapshotChunk, now: float, effects: Effects
     ) -> Snapshot | None:
-        """Take a piece of a snapshot; return the snapshot if it is complete and was installed."""
+        """Handle a snapshot chunk; return the snapshot once it is complete and installed."""
         if piece.applied <= self.log.applied_up_to:
             return None
         transfer = self._transfer
@@ -294,11 +294,11 @@ class Learner:
             transfer = self._transfer = SnapshotTransfer(piece)
             self._source = peer
         elif peer != self._source:
-            return None  # one at a time, or two that serve different ones would undo each other
+            return None  # one source at a time: different snapshots would displace each other
         had = transfer.received
         snapshot = transfer.take(piece)
         if snapshot is None:
-            if transfer.received != had:  # a piece that comes twice must not be asked on twice
+            if transfer.received != had:  # a duplicate chunk must not trigger a second request
                 effects.send(peer, transfer.request)
                 self._heard_piece_at = now
                 self.ask_at = now + self._timing.retransmit_after
@@ -325,24 +325,24 @@ class Learner:
     # --- catching up ---------------------------------------------------------------------
 
     def hear_of(self, chosen_up_to: int, now: float) -> None:
-        """Note how far a peer's history goes, and plan to ask if ours stays behind."""
+        """Record that instances up to `chosen_up_to` are chosen; schedule a catch-up if needed."""
         self._instances.know(self.log.chosen_up_to)
         self._target = max(self._target, self._instances.hear(chosen_up_to))
         self.watch(now)
 
     def watch(self, now: float) -> None:
-        """Plan a request if the history is behind or has a hole, and none is planned."""
+        """Schedule a catch-up if the log lags or has a hole, unless one is scheduled."""
         if self.ask_at is None and self._behind() and self._peers:
             self._plan(now)
 
     def ask_now(self, now: float) -> None:
-        """Ask at the next tick instead of waiting for a stall."""
+        """Request catch-up at the next tick instead of waiting for a stall."""
         if self._behind() and self._peers:
             self._asked_from = self.log.chosen_up_to
             self.ask_at = now
 
     def tick(self, primary: str | None, now: float, effects: Effects) -> None:
-        """Ask a peer, if the planned time has come and no progress was made meanwhile."""
+        """Send a catch-up or chunk request if the timer has expired without progress."""
         if self.ask_at is None or now < self.ask_at:
             return
         self.ask_at = None
@@ -351,13 +351,13 @@ class Learner:
                 effects.send(self._source, self._transfer.request)
                 self.ask_at = now + self._timing.retransmit_after
                 return
-            self._transfer = None  # whoever sent it is gone, or has another one by now
+            self._transfer = None  # the sender is down, or has a different snapshot by now
         if self._behind() and self.log.chosen_up_to == self._asked_from:
             self._ask(self._next_peer(primary), effects)
         self.watch(now)
 
     def _answer(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
-        """Send a peer the chosen rows that it asks for, as many as one message holds."""
+        """Send `peer` as many of the requested log entries as fit one message."""
         base, kept, _ = self.log.tail
         if request.first <= base:
             effects.send(peer, CatchUpReply(request.first, (), self.log.chosen_up_to, base))
@@ -376,9 +376,9 @@ class Learner:
     def _take(
         self, peer: str, message: str, reply: CatchUpReply, now: float, effects: Effects
     ) -> list[int]:
-        """Learn the rows that a peer sent; ask it for the next page if there is one.
+        """Learn the entries that `peer` sent, and request the next page if there is one.
 
-        No votes are needed: a peer tells only what is chosen, and that never changes.
+        No votes are needed: a peer sends only chosen values, which never change.
         """
         if reply.compacted > self.log.chosen_up_to:
             if self._transfer is None:
@@ -405,7 +405,7 @@ class Learner:
         return list(islice(self.log.holes(), HOLES_NAMED))
 
     def _plan(self, now: float) -> None:
-        """Ask again later, unless there is progress until then."""
+        """Set the catch-up timer, and remember the chosen prefix to detect progress."""
         self._asked_from = self.log.chosen_up_to
         self.ask_at = now + self._timing.catch_up_after
 

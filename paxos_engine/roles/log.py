@@ -1,8 +1,8 @@
-"""The ordered history of one leader: what is chosen, applied once and in order.
+"""A leader's replicated log: chosen values, applied exactly once and in order.
 
-Chosen values may be learned in any order; they are applied strictly by instance, without holes.
-A command that was chosen twice, since its client had to retry, has its effect once. What a
-snapshot covers may be dropped, and a snapshot of a peer may take the place of what was missed.
+Values may be learned in any order, but are applied strictly by instance, without holes. A command
+that was chosen twice, because its client retried, takes effect once. Entries covered by a snapshot
+may be compacted, and a peer's snapshot may replace missed entries.
 """
 
 from __future__ import annotations
@@ -29,17 +29,17 @@ from paxos_engine.roles.sessions import EXPIRED, Session, Sessions
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
 
 RESULT_BYTES: Final = 60_000
-"""The most that a result may have, or its reply would fit no datagram and never arrive."""
+"""The size limit of a result; a larger reply would not fit a datagram."""
 
 LONG: Final = 512
-"""Characters, or bytes, from which on the digest of a text stands for it in the hash."""
+"""Values of at least this many characters or bytes enter the state hash as their digest."""
 
 
 _new_hash: Final = blake2b(digest_size=8).copy
 
 
 class Chosen(NamedTuple):
-    """One row of the history."""
+    """A log entry: a chosen value and its proposal number."""
 
     number: ProposalNumber
     value: Value
@@ -47,9 +47,9 @@ class Chosen(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The state after `applied` instances, whole: machine and sessions, with the history's hash.
+    """The state machine, sessions and state hash after `applied` instances.
 
-    `digest` is the hash of the body, made once: every piece that a peer is sent carries it.
+    `digest` is the hash of the body. It is computed once, because every chunk sent carries it.
     """
 
     applied: int
@@ -73,10 +73,10 @@ class Snapshot:
 
 
 class Tail(NamedTuple):
-    """The rows from `base` + 1 on, and which of their commands had no effect of their own.
+    """The log entries from instance `base` + 1 on.
 
-    A command is (instance, place), the first of an instance at place 0. Both only grow, so that
-    any thread may read them.
+    `skipped` holds the (instance, index in the batch) of each command that did not reach the state
+    machine. Both collections only grow, so any thread may read them.
     """
 
     base: int
@@ -85,13 +85,13 @@ class Tail(NamedTuple):
 
 
 class ReplicatedLog:
-    """The history as one leader knows it.
+    """One leader's copy of the log, with the state machine and client sessions.
 
-    `tail` is replaced as a whole where rows are dropped, and its list only grows: another thread
-    takes it once and may then read any row up to `applied_up_to` without a lock.
+    Compaction replaces `tail` atomically, and its list only grows. So another thread can fetch
+    `tail` once and then read any entry up to `applied_up_to` without a lock.
 
     Args:
-        machine: makes the state machine that the history is applied to.
+        machine: the factory for the replicated state machine.
     """
 
     def __init__(self, machine: Callable[[], StateMachine] = KeyValueStore) -> None:
@@ -109,17 +109,17 @@ class ReplicatedLog:
 
     @property
     def compacted(self) -> int:
-        """Up to which instance the rows are dropped."""
+        """The highest compacted instance."""
         return self.tail.base
 
     @property
     def rows(self) -> list[Chosen]:
-        """The rows behind `compacted`."""
+        """The contiguous entries after `compacted`."""
         return self.tail.rows
 
     @property
     def kept(self) -> int:
-        """How many instances of the prefix without holes are not dropped."""
+        """The number of uncompacted entries in the chosen prefix."""
         return len(self.tail.rows)
 
     @property
@@ -133,11 +133,11 @@ class ReplicatedLog:
         return self._digest.hex()
 
     def knows(self, instance: int) -> bool:
-        """Say whether `instance` is known as chosen, its value perhaps dropped."""
+        """Return whether `instance` is known as chosen, even if it is compacted."""
         return instance <= self.chosen_up_to or instance in self._beyond
 
     def chosen(self, instance: int) -> Chosen | None:
-        """Return what is known as chosen for `instance`; None too for what is dropped."""
+        """Return the entry for `instance`, or None if it is unknown or compacted."""
         base, rows, _ = self.tail
         if base < instance <= base + len(rows):
             return rows[instance - base - 1]
@@ -149,23 +149,23 @@ class ReplicatedLog:
         return self.highest_chosen > self.chosen_up_to
 
     def holes(self) -> Iterator[int]:
-        """Yield the instances not chosen below the highest that is."""
+        """Yield the undecided instances below the highest chosen instance."""
         for instance in range(self.chosen_up_to + 1, self.highest_chosen):
             if instance not in self._beyond:
                 yield instance
 
     def all_chosen(self) -> Iterator[tuple[int, Chosen]]:
-        """Yield every row that is kept, those beyond holes included."""
+        """Yield (instance, entry) for all uncompacted entries, including those after holes."""
         yield from enumerate(self.tail.rows, self.tail.base + 1)
         yield from sorted(self._beyond.items())
 
     def newest(self) -> Iterator[AcceptedReport]:
-        """Yield what is known as chosen and kept, the newest instance first."""
+        """Yield the uncompacted entries, highest instance first."""
         for instance, (number, value) in reversed(list(self.all_chosen())):
             yield AcceptedReport(instance, number, value)
 
     def learn(self, instance: int, number: ProposalNumber, value: Value) -> bool:
-        """Take a chosen value; return False if it was known already."""
+        """Add a chosen value; return False if the instance was already known."""
         if self.knows(instance):
             return False
         self._beyond[instance] = Chosen(number, value)
@@ -175,12 +175,12 @@ class ReplicatedLog:
         return True
 
     def reply(self, command: Command) -> tuple[int, str] | None:
-        """Return (instance, result) of a command that is applied, if it is still remembered."""
+        """Return the cached (instance, result) of an applied command, or None."""
         session = self._sessions.find(command)
         return session.replies.get(command.sequence) if session else None
 
     def apply_ready(self) -> Iterator[Applied]:
-        """Apply, in order, what has become contiguous; yield what each command or no-op did."""
+        """Apply the rest of the chosen prefix in order; yield an event per command or no-op."""
         base, rows, _ = self.tail
         assert base <= self.applied_up_to, "what is dropped was applied before"
         while self.applied_up_to < self.chosen_up_to:
@@ -192,7 +192,7 @@ class ReplicatedLog:
     # --- snapshots -----------------------------------------------------------------------
 
     def take_snapshot(self) -> Snapshot:
-        """Return, and remember, the state as it is after the last applied instance."""
+        """Take, store and return a snapshot at the last applied instance."""
         before = self.snapshot.applied if self.snapshot else 0
         assert self.applied_up_to >= before, "a later snapshot covers no less"
         try:
@@ -204,7 +204,7 @@ class ReplicatedLog:
         return self.snapshot
 
     def install(self, snapshot: Snapshot) -> bool:
-        """Take a snapshot's state in place of ours; return False if ours is as far.
+        """Replace the state with `snapshot`; return False if it is not newer or is malformed.
 
         Rows that it covers are dropped: nobody has seen here which of them had an effect. One that
         cannot be read leaves the state as it is, sets `restore_error` and returns False too.
@@ -224,14 +224,14 @@ class ReplicatedLog:
         base, rows, _ = self.tail
         kept = rows[max(0, snapshot.applied - base) :]
         self._beyond = {i: c for i, c in self._beyond.items() if i > snapshot.applied}
-        # In this order: who reads on another thread finds each row that `applied_up_to` promises.
+        # Order matters: another thread must find every entry up to `applied_up_to`.
         self.tail = Tail(snapshot.applied, kept, set())
         self._join()
         self.applied_up_to = snapshot.applied
         return True
 
     def compact(self, up_to: int) -> int:
-        """Drop the rows up to `up_to`, as far as our own snapshot covers them; return how far."""
+        """Drop entries up to `up_to` that the local snapshot covers; return the new base."""
         covered = self.snapshot.applied if self.snapshot else 0
         base, rows, silent = self.tail
         last = min(up_to, covered, self.chosen_up_to)
@@ -294,7 +294,7 @@ class ReplicatedLog:
             raise _machine_error(f"apply({reprlib.repr(value)})", instance, error) from error
 
     def is_done(self, command: Command, session: Session) -> bool:
-        """Say whether a command had its effect already, and must not have it again."""
+        """Return whether `command` is a duplicate, which must not be applied again."""
         return command.sequence in session.replies or command.sequence < session.oldest
 
     def _without_effect(
@@ -311,7 +311,7 @@ class ReplicatedLog:
         return Applied(at[0], command, result, state, duplicate_of, (), expired, more)
 
     def _chain(self, did: str) -> str:
-        """Take what was done into the hash of the history, and return it."""
+        """Chain `text` into the state hash, and return the new hash."""
         hashed = _new_hash()
         hashed.update(self._digest + did.encode("utf-8", "surrogatepass"))
         self._digest = hashed.digest()
@@ -325,7 +325,7 @@ def _machine_error(call: str, instance: int, cause: Exception) -> StateMachineEr
 
 
 def clipped(result: str) -> str:
-    """Return `result`, or as much of it as a reply can carry: the same on every leader."""
+    """Truncate `result` to fit a reply, identically on every leader."""
     if len(result) * 4 <= RESULT_BYTES:
         return result
     data = _bytes(result)
@@ -335,11 +335,11 @@ def clipped(result: str) -> str:
 
 
 def _hashed(text: str | bytes) -> str | bytes | tuple[str, bytes]:
-    """Return what stands for a text in the hash: to write out and hash a long one costs more."""
+    """Return `text`, or its digest if it is long: hashing a long `repr` would be slower."""
     if len(text) < LONG:
         return text
     digest = sha256(_bytes(text) if isinstance(text, str) else text).digest()
-    return (type(text).__name__, digest)  # written as no text and no bytes are
+    return (type(text).__name__, digest)  # a tuple's repr cannot collide with str or bytes
 
 
 def _bytes(text: str) -> bytes:

@@ -1,4 +1,4 @@
-"""The state machine: what the ordered history is for.
+"""The replicated state machine interface, and the default key-value store.
 
 Any class with the three methods of `StateMachine` will do. Every leader runs its own copy over
 the same history, so `apply` must depend on nothing but the values before it: no clock, no random
@@ -16,11 +16,11 @@ from typing import Any, Final, NamedTuple, Protocol
 
 
 class Outcome(NamedTuple):
-    """What applying a value came to.
+    """The outcome of applying one command.
 
     Args:
-        result: what the client is told.
-        changed: (key, new content) of what is different now, None for what is gone; for display.
+        result: the reply to the client.
+        changed: (key, new content) for each changed key, with None if deleted; for display.
     """
 
     result: str
@@ -28,7 +28,7 @@ class Outcome(NamedTuple):
 
 
 class StateMachine(Protocol):
-    """What the history is applied to."""
+    """A deterministic state machine to which the chosen commands are applied."""
 
     def apply(self, value: str | bytes) -> Outcome | str:
         """Apply one command and return its result. An exception stops the leader for good."""
@@ -37,10 +37,10 @@ class StateMachine(Protocol):
         """Return the whole state; equal states give equal bytes."""
 
     def restore(self, snapshot: bytes) -> None:
-        """Take the state that `snapshot` returned in place of the present one.
+        """Replace the current state with one that `snapshot()` returned.
 
         Raises:
-            ValueError: it is no such state.
+            ValueError: the snapshot is malformed.
         """
 
 
@@ -74,7 +74,7 @@ def as_outcome(returned: Any) -> Outcome:
 
 
 WHOLE_NUMBER: Final = re.compile(r"-?[0-9]{1,18}", re.ASCII)
-"""What `incr` counts up: bounded, so that every leader can add one to it."""
+"""The integers that `incr` accepts: bounded, so that every leader can increment them."""
 
 FORMS: Final = {
     "set": "set KEY CONTENT",
@@ -83,22 +83,21 @@ FORMS: Final = {
     "incr": "incr KEY",
     "cas": "cas KEY OLD NEW",
 }
-"""How each command is written."""
+"""The syntax of each command."""
 
 _BEGINNINGS: Final = frozenset(word[:3] for word in FORMS)
-"""What begins otherwise is not cut into words to see that it is no command."""
+"""A fast check: a value without one of these prefixes is not parsed."""
 
 ABSENT: Final = "(none)"
 
 OK: Final = Outcome("ok")
-"""What changes nothing, and could not fail."""
+"""The outcome of an opaque value, which changes nothing."""
 
 
 class KeyValueStore:
     """The default machine: `set k v`, `get k`, `del k`, `incr k`, `cas k old new`.
 
-    What begins with another word is an opaque value: it has its place in the history and changes
-    nothing.
+    Any other value is opaque: it is stored in the log and changes nothing.
     """
 
     def __init__(self) -> None:
@@ -133,7 +132,7 @@ class KeyValueStore:
         return json.dumps(self.items, sort_keys=True).encode()
 
     def restore(self, snapshot: bytes) -> None:
-        """Take back what `snapshot` returned."""
+        """Replace the contents with those of `snapshot`."""
         items = json.loads(snapshot)
         if type(items) is not dict or any(type(content) is not str for content in items.values()):
             raise ValueError("keys and texts are what a snapshot of the store holds")

@@ -1,13 +1,12 @@
-"""The messages of the protocol: everything that one node may say to another.
+"""The protocol messages.
 
-Each is a frozen struct with one line that describes it (`describe`), which is also what log panes,
-text scripts and failed assertions print. `wire/` turns them into bytes; roles never see bytes.
+Each is a frozen struct with a one-line `describe`, which log panes, text scripts and failed
+assertions print. `wire/` encodes them; roles never see bytes.
 
-Messages, events, values and records are made by the ten thousand in each second of a cluster, and
-nobody may change one after that: several nodes, the readers of the trace and a disk hold the same
-object. So they are structs of msgspec, which makes, compares and hashes them in C, and refuses a
-change. What is said can only hold what was there before, so no cycle can begin in it, and the
-garbage collector is told to pass it over (`gc=False`).
+A cluster creates tens of thousands of messages, events, values and records per second. They must be
+immutable, because nodes, trace readers and disks share the same object. So they are frozen msgspec
+structs, which are created, compared and hashed in C. An immutable object can refer only to older
+objects and cannot start a cycle, so the garbage collector skips them (`gc=False`).
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from paxos_engine.roles.values import Command, ProposalNumber, Value
 
 
 class AcceptedReport(NamedTuple):
-    """One line of a promise: the highest-numbered proposal accepted for an instance."""
+    """A vote reported in a promise: the highest-numbered proposal accepted for an instance."""
 
     instance: int
     number: ProposalNumber
@@ -64,7 +63,7 @@ class Promise(Struct, frozen=True, gc=False):
 
     @property
     def tells_of_one(self) -> bool:
-        """Whether this is a whole report on a range of one instance: half of one says nothing."""
+        """Whether this is a complete promise for exactly one uncompacted instance."""
         one = self.first == self.cursor == self.last
         fits = all(report.instance == self.first for report in self.reported)
         return one and self.final and fits and self.compacted < self.first
@@ -91,7 +90,7 @@ class Accept(Struct, frozen=True, gc=False):
     chosen_up_to: int
 
     def each(self) -> tuple[Accept]:
-        """Return the accepts that this stands for: itself."""
+        """Return this accept as a 1-tuple, to match `Accepts.each`."""
         return (self,)
 
     def describe(self) -> str:
@@ -100,7 +99,7 @@ class Accept(Struct, frozen=True, gc=False):
 
 
 class Accepts(Struct, frozen=True, gc=False):
-    """Phase 2a for several instances that follow each other, under one number.
+    """Phase 2a for several consecutive instances, under one number.
 
     `values` are those of `first` and the following instances; each is an accept of its own.
     """
@@ -116,7 +115,7 @@ class Accepts(Struct, frozen=True, gc=False):
         return self.first + len(self.values) - 1
 
     def each(self) -> Iterator[Accept]:
-        """Yield the accepts that this stands for."""
+        """Yield one `Accept` per instance."""
         for instance, value in enumerate(self.values, self.first):
             yield Accept(self.number, instance, value, self.chosen_up_to)
 
@@ -155,7 +154,7 @@ class Decision(Struct, frozen=True, gc=False):
 
 
 MAX_INTERVALS: Final = 256
-"""Intervals that one message names at the most, so that it stays a small one."""
+"""The maximum number of intervals per message, which keeps the message small."""
 
 
 class Nack(Struct, frozen=True, gc=False):
@@ -171,10 +170,11 @@ class Nack(Struct, frozen=True, gc=False):
 
 
 class Heartbeat(Struct, frozen=True, gc=False):
-    """A primary says that it leads under `number`, and how far its prefix of the history goes.
+    """A primary announces its leadership under `number`, and the end of its chosen prefix.
 
-    Up to `compacted` a majority of leaders has durable snapshots: every node may drop that. Without
-    `leads` it only asks acceptors whether they hear it, since too few did lately.
+    A majority of leaders has durable snapshots up to `compacted`, so every node may compact that
+    far. If `leads` is false, the heartbeat only probes the acceptors, as when too few have
+    responded recently.
     """
 
     number: ProposalNumber
@@ -188,7 +188,7 @@ class Heartbeat(Struct, frozen=True, gc=False):
 
 
 class HeartbeatReply(Struct, frozen=True, gc=False):
-    """A node heard the primary; `promised` is the highest number an acceptor promised anywhere.
+    """A heartbeat acknowledgement; `promised` is the acceptor's highest promise.
 
     A leader answers too, with the instance up to which its durable snapshot reaches.
     """
@@ -203,7 +203,7 @@ class HeartbeatReply(Struct, frozen=True, gc=False):
 
 
 class PreVote(Struct, frozen=True, gc=False):
-    """A leader that misses the heartbeats of `number` asks an acceptor which primary it hears."""
+    """A leader that misses the heartbeats of `number` asks an acceptor for its last heartbeat."""
 
     number: ProposalNumber
 
@@ -213,7 +213,7 @@ class PreVote(Struct, frozen=True, gc=False):
 
 
 class PreVoteReply(Struct, frozen=True, gc=False):
-    """The acceptor last heard a primary under `number`, so many milliseconds ago."""
+    """The acceptor last received a primary's heartbeat `ago` milliseconds ago, under `number`."""
 
     number: ProposalNumber
     ago: int
@@ -235,9 +235,9 @@ class CatchUpRequest(Struct, frozen=True, gc=False):
 
 
 class CatchUpReply(Struct, frozen=True, gc=False):
-    """A leader tells a peer the chosen values from `first` on, without holes.
+    """A leader sends a peer the consecutive chosen values from `first` on.
 
-    Up to `compacted` it has none any more: the peer needs its snapshot.
+    The values up to `compacted` are gone: for those, the peer needs the snapshot.
     """
 
     first: int
@@ -253,7 +253,7 @@ class CatchUpReply(Struct, frozen=True, gc=False):
 
 
 class Compacted(Struct, frozen=True, gc=False):
-    """An acceptor will not speak of `instance`: it has dropped everything up to `up_to`.
+    """An acceptor refuses a request for `instance`, because it has compacted up to `up_to`.
 
     Answering "nothing accepted" instead would let a leader choose a second value there.
     """
@@ -268,7 +268,7 @@ class Compacted(Struct, frozen=True, gc=False):
 
 
 class SnapshotRequest(Struct, frozen=True, gc=False):
-    """A leader asks a peer for its snapshot, from byte `offset` of the one after `applied` on.
+    """A leader requests the chunk at byte `offset` of a peer's snapshot at instance `applied`.
 
     `applied` 0 asks for whatever is the latest.
     """
@@ -282,7 +282,7 @@ class SnapshotRequest(Struct, frozen=True, gc=False):
 
 
 class SnapshotChunk(Struct, frozen=True, gc=False):
-    """A piece of a snapshot: `data` at `offset` of `size` bytes, whose digest is `digest`."""
+    """`data` at `offset` in a snapshot; `size` and `digest` describe the complete snapshot."""
 
     applied: int
     state: str
@@ -303,7 +303,7 @@ class Request(Struct, frozen=True, gc=False):
 
     @property
     def commands(self) -> tuple[Command]:
-        """The commands that this asks for: the one."""
+        """The command as a 1-tuple, to match `Requests.commands`."""
         return (self.command,)
 
     def describe(self) -> str:
@@ -312,7 +312,7 @@ class Request(Struct, frozen=True, gc=False):
 
 
 class Requests(Struct, frozen=True, gc=False):
-    """A client asks for many commands at once; each is handled for itself, in this order."""
+    """Several requests of one client, which are handled separately and in order."""
 
     commands: tuple[Command, ...]
 
@@ -322,7 +322,10 @@ class Requests(Struct, frozen=True, gc=False):
 
 
 class Redirect(Struct, frozen=True, gc=False):
-    """A leader that is not primary sends a client on; `primary` None: it knows of none."""
+    """A leader redirects a client to `primary`; None means to retry later.
+
+    A primary that names itself acknowledges that the command is already pending.
+    """
 
     client: str
     sequence: int
@@ -334,7 +337,7 @@ class Redirect(Struct, frozen=True, gc=False):
 
 
 class Reply(Struct, frozen=True, gc=False):
-    """The one answer to a command: it is chosen, in `instance`, and applied with `result`.
+    """The reply to a command that was chosen in `instance` and applied with `result`.
 
     `outcome` is "unknown" where its session had expired: it may have been applied before.
     """
@@ -352,7 +355,7 @@ class Reply(Struct, frozen=True, gc=False):
 
 
 class Replies(Struct, frozen=True, gc=False):
-    """The answers to many commands of a client; each is the one answer to its command."""
+    """Several replies to one client, coalesced into one message."""
 
     replies: tuple[Reply, ...]
 
@@ -408,11 +411,11 @@ KINDS: dict[type[Message], str] = {
     PreVote: "pre-vote",
     PreVoteReply: "pre-vote-reply",
 }
-"""The word for each message, as the trace, the screen and the documentation use it."""
+"""The name of each message type in the trace, on screen and in the documentation."""
 
 
 class Envelope(Struct, frozen=True, gc=False):
-    """A message on its way: its unique id, who sent it, and to whom."""
+    """A message with its unique id, sender and recipient."""
 
     id: str
     sender: str
@@ -421,12 +424,12 @@ class Envelope(Struct, frozen=True, gc=False):
 
 
 def span(first: int, last: int | None) -> str:
-    """Return `first`..`last` as people write it: `7`, `7..9`, or `7..` without an end."""
+    """Format a range as `7`, `7..9`, or `7..` if it is open-ended."""
     if last is None:
         return f"{first}.."
     return str(first) if first == last else f"{first}..{last}"
 
 
 def spans(intervals: Iterable[tuple[int, int]]) -> str:
-    """Return intervals as people write them: `2, 7..9`."""
+    """Format intervals as `2, 7..9`."""
     return ", ".join(span(low, high) for low, high in intervals)

@@ -1,8 +1,8 @@
-"""What a leader refuses although it is well-formed and authentic, because it cannot be true.
+"""Validation of the messages that a leader receives: their senders, rounds and instances.
 
-The codec has checked the form, and the votes of acceptors are counted by name. Here are the claims
-on which a leader would act at once. Rounds and instances far above all earlier ones are refused by
-`belief.py`.
+The codec has already checked format and authenticity, and votes are counted by acceptor name. This
+module checks the fields that a leader would act on immediately. Rounds and instances far above all
+earlier ones are detected by `watermark.py`.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ OF_LEADERS: Final = (
 )
 
 MAX_SNAPSHOT_BYTES: Final = 2**30
-"""No snapshot is larger; it is collected in memory until it is whole."""
+"""The size limit of a received snapshot, which is assembled in memory."""
 
 
 def nonsense(
@@ -60,16 +60,17 @@ def nonsense(
     election: Election,
     learner: Learner,
 ) -> str:
-    """Return in one line why a leader must not take a message; empty where it may.
+    """Return why a leader must refuse a message, or "" if the message is valid.
 
-    The numbers and instances that the message claims move the beliefs of `election` and `learner`.
+    As a side effect, the message's round and instance advance the watermarks of `election` and
+    `learner`.
     """
     message = envelope.message
     if isinstance(message, OF_CLIENTS):
-        return ""  # whoever asks, it claims nothing
+        return ""  # any node may send a request, and it has no numbers to check
     reason = _not_from_there(envelope, peers, quorums)
     if reason or isinstance(message, Accepted):
-        return reason  # votes count for what somebody has proposed, and for nothing else
+        return reason  # votes count only towards a value that was proposed
     if isinstance(message, Accept | Accepts | Decision) and message.number.rank == election.rank:
         return f"{message.number} is a number that only {election.name} proposes under"
     if isinstance(message, Decision) and message.number.leader != envelope.sender:
@@ -104,7 +105,7 @@ def _fits(piece: SnapshotChunk) -> bool:
 
 
 def _number_in_use(message: Message) -> ProposalNumber | None:
-    """Return the number above which this message makes a leader go."""
+    """Return the proposal number in `message` that the leader's next number must exceed."""
     match message:
         case Nack(promised=number) | HeartbeatReply(promised=number):
             return number
@@ -117,7 +118,7 @@ def _number_in_use(message: Message) -> ProposalNumber | None:
 
 
 def _instance_dropped(message: Message) -> int:
-    """Return the instance up to which this message makes a leader wait for others to tell it."""
+    """Return the instance up to which `message` forces the leader to catch up, or 0."""
     match message:
         case Promise(compacted=instance) | SnapshotChunk(applied=instance):
             return instance

@@ -1,4 +1,4 @@
-"""When a primary asks an acceptor again, and what it learns from the votes."""
+"""The primary's retransmission timer for each acceptor, with RTT samples taken from votes."""
 
 from __future__ import annotations
 
@@ -12,19 +12,18 @@ from paxos_engine.roles.patience import NEARLY, Patience, jittered
 Intervals: TypeAlias = Sequence[tuple[int, int]]
 
 QUICKEST: Final = 1 / 3
-"""The part of the first wait that is left at the least, however quick votes are: a thread waits for
-its turn, too."""
+"""The minimum timeout, as a fraction of the initial one; it allows for thread scheduling."""
 
 
 class Pace:
-    """When one acceptor is asked again: each has a link and a disk of its own.
+    """The retransmission timer for one acceptor, since each has its own link and disk.
 
-    Which of two sendings a vote answers nobody knows (Karn's rule). Where the acceptor votes twice,
-    it had both, and so was slow: the first vote took since the first sending. Else one was lost,
-    and that says nothing.
+    The RTT of a retransmitted accept is ambiguous (Karn's rule). But if the acceptor votes twice,
+    it received both copies and was merely slow, so its first vote is a valid sample for the first
+    transmission. Otherwise one message was lost, and no sample is taken.
 
     Args:
-        timing: the wait before its first vote, and the longest one while it is silent.
+        timing: supplies the initial timeout and the cap on the backoff.
         rng: the source of jitter.
     """
 
@@ -33,29 +32,29 @@ class Pace:
         self._patience = Patience(first, QUICKEST * first, most)
         self._rng = rng
         self._asked_again = float("-inf")
-        self._up_to = float("-inf")  # what was first sent until then was asked again
-        self._probe = (0, 0.0)  # an instance that was asked again, and when it was first sent
-        self._first_vote: tuple[str, float] | None = None  # for that: its id, and how long it took
+        self._up_to = float("-inf")  # proposals first sent by then were resent
+        self._probe = (0, 0.0)  # a retransmitted instance, and when it was first sent
+        self._first_vote: tuple[str, float] | None = None  # the probe's first vote: id and RTT
         self.wait = jittered(self._patience.wait, rng)
 
     def due(self, sent: float) -> float:
-        """Return when something first sent at `sent` goes again, if there is no answer."""
+        """Return when to retransmit an unanswered proposal that was first sent at `sent`."""
         return self._last(sent) + self.wait
 
     def nearly_due(self, sent: float, now: float) -> bool:
-        """Say whether something first sent at `sent` may as well go again with what is due."""
+        """Return whether a proposal first sent at `sent` should join a retransmission now."""
         return now >= self._last(sent) + NEARLY * self.wait
 
     def _last(self, sent: float) -> float:
         return self._asked_again if sent <= self._up_to else sent
 
     def ask_again(self, instance: int, sent: float, now: float) -> None:
-        """Note that all that lacks an answer goes again.
+        """Record a retransmission of the unanswered proposals, and back off.
 
         Args:
-            instance: the newest of it.
-            sent: when that was first sent.
-            now: seconds.
+            instance: the newest retransmitted instance.
+            sent: the time at which that instance was first sent.
+            now: the current time, in seconds.
         """
         self._patience.ask_again()
         if sent > self._up_to:
@@ -65,13 +64,13 @@ class Pace:
         self.wait = jittered(self._patience.wait, self._rng)
 
     def voted(self, message: str, intervals: Intervals, sent: float | None, now: float) -> None:
-        """Learn from a vote.
+        """Take an RTT sample from a vote, if it is unambiguous.
 
         Args:
-            message: its id: a network may deliver it twice.
-            intervals: the instances that it is for.
-            sent: when the last of them was first sent; None if it is chosen already.
-            now: seconds.
+            message: the vote's message id, to detect network duplicates.
+            intervals: the instances voted for.
+            sent: when the last of them was first sent; None if it is already chosen.
+            now: the current time, in seconds.
         """
         instance, first_sent = self._probe
         if any(low <= instance <= high for low, high in intervals):
@@ -84,9 +83,10 @@ class Pace:
             self._patience.took(now - sent)
 
     def hear(self) -> bool:
-        """Note that the acceptor is there: what it has not answered was lost.
+        """Reset the backoff: the acceptor is alive, so its missing responses were lost.
 
-        Return whether it was silent, so that something may be due sooner now.
+        Return whether a backoff was in effect, in which case a retransmission may now be due
+        sooner.
         """
         was_silent = self._patience.hear()
         self.wait = jittered(self._patience.wait, self._rng)

@@ -1,9 +1,9 @@
-"""How long to wait for an answer before asking again: learned from earlier answers.
+"""Round-trip time (RTT) estimation and retransmission timeouts, with backoff and jitter.
 
-If the wait is too short, everything is sent twice, which takes more and more of a slow cluster's
-time until nothing else is left. If it is too long, a network that loses a message now and then
-stands idle. So clients and primaries follow the rules that keep the internet from both (RFC 6298;
-Karn and Partridge, "Improving Round-Trip Time Estimates in Reliable Transport Protocols", 1987).
+Too short a timeout sends everything twice, until retransmissions take all of a slow cluster's time.
+Too long a timeout leaves a lossy network idle. So clients and primaries follow TCP's rules (RFC
+6298; Karn and Partridge, "Improving Round-Trip Time Estimates in Reliable Transport Protocols",
+1987).
 """
 
 from __future__ import annotations
@@ -12,36 +12,38 @@ import random
 from typing import Final
 
 EARLIEST: Final = 0.75
-"""The part of a wait that jitter leaves at the least; it adds as much at the most."""
+"""The lower bound of the jitter factor, which is symmetric around 1."""
 
 LONGEST_WAIT: Final = 2.0
-"""Seconds that the wait for an answer may grow to where answers do come, but slowly."""
+"""The cap on the RTT-based timeout, in seconds."""
 
 NEARLY: Final = 0.5
-"""The part of a wait after which something goes again with what is late: where a datagram was lost,
-all of it was, and one that goes anyhow has room."""
+"""The fraction of its timeout after which a message joins another's retransmission.
+
+Messages that shared a datagram were lost together, and the new datagram has spare capacity.
+"""
 
 
 MARGIN: Final = 1.125
-"""By how much an answer may take longer than the mean where all take the same."""
+"""The safety factor on the mean RTT, which matters when the deviation is near zero."""
 
 
 def jittered(wait: float, rng: random.Random) -> float:
-    """Return `wait` in seconds with some jitter, so that nodes do not go on in step."""
+    """Return `timeout` with random jitter, so that nodes do not retry in lockstep."""
     return wait * (EARLIEST + 2.0 * (1.0 - EARLIEST) * rng.random())
 
 
 class Patience:
-    """How long answers usually take, and so when one is missed.
+    """Estimates the retransmission timeout from RTTs, with exponential backoff (RFC 6298).
 
-    A lost message is no reason to wait longer; silence is. So the wait doubles each time that
-    something is asked again, until anything is heard.
+    An unresponsive peer is a reason to wait longer; a lost message is not. So the timeout doubles
+    with each retransmission, and any response resets it.
 
     Args:
-        first: seconds; the wait before anything is known.
-        least: seconds; no answer is missed sooner than this.
-        most: seconds; doubling does not go beyond.
-        enough: how many answers say what is usual.
+        initial_timeout: the timeout in seconds until there are enough samples.
+        min_timeout: the lower bound on the timeout, in seconds.
+        max_backoff: the cap on the doubling, in seconds.
+        min_samples: the number of samples needed before the estimate is used.
     """
 
     def __init__(self, first: float, least: float, most: float, enough: int = 1) -> None:
@@ -53,7 +55,7 @@ class Patience:
 
     @property
     def usual(self) -> float:
-        """Seconds within which an answer comes, even one that takes somewhat longer than most."""
+        """The timeout in seconds before backoff: the smoothed RTT plus a safety margin."""
         if self._lacking > 0:
             return self._first
         usual = (MARGIN * self._smoothed + self._deviation) / EARLIEST
@@ -61,12 +63,12 @@ class Patience:
 
     @property
     def wait(self) -> float:
-        """Seconds to wait, before jitter."""
+        """The timeout in seconds, with backoff but without jitter."""
         usual = self.usual
         return min(usual * 2.0 ** min(self._silences, 16), max(usual, self._most))
 
     def took(self, seconds: float) -> None:
-        """Learn from an answer that took so long."""
+        """Update the smoothed RTT and its deviation with a sample, in seconds."""
         if self._smoothed == 0.0:
             self._smoothed, self._deviation = seconds, seconds / 2.0
         else:
@@ -75,11 +77,11 @@ class Patience:
         self._lacking -= 1
 
     def ask_again(self) -> None:
-        """Note that something is asked again."""
+        """Double the timeout after a retransmission."""
         self._silences += 1
 
     def hear(self) -> bool:
-        """Note that anything is heard; return whether nothing was since something went again."""
+        """Reset the backoff after any response; return whether a backoff was in effect."""
         was_silent = self._silences > 0
         self._silences = 0
         return was_silent

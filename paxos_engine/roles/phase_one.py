@@ -1,9 +1,8 @@
-"""Phase 1 over a range of instances: promises in pages, complete ones counted.
+"""Phase 1 for a range of instances: collects paged promises until a quorum is complete.
 
-A promise for "all instances from n on" can be longer than a datagram, so it is fetched page by
-page: the leader asks for the page that it lacks, and goes on asking until it comes. A promise
-counts only when all its pages are there; to propose on half a report could overwrite what the
-other half tells.
+A promise for "all instances from n on" can be longer than a datagram, so the leader requests it
+page by page, retransmitting as needed. A promise counts only when all its pages have arrived,
+because a missing page could report a chosen value.
 """
 
 from __future__ import annotations
@@ -21,11 +20,11 @@ from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
 
 OFTEN: Final = 8
-"""Sendings without an answer that no slow network explains: they take some four seconds."""
+"""More unanswered prepares than a slow network explains; they take about four seconds."""
 
 
 class _Page(NamedTuple):
-    """A page that has come: the first instance that it speaks of, and the message's id."""
+    """A received page of a promise: its first instance and its message id."""
 
     cursor: int
     message: str
@@ -52,12 +51,12 @@ class PhaseOne:
         self._pages: dict[str, list[_Page]] = {name: [] for name in quorums.acceptors}
         self._reports: dict[str, dict[int, AcceptedReport]] = {n: {} for n in quorums.acceptors}
         self._complete: list[str] = []
-        self.compacted = 0  # the highest instance that a complete promise will not speak of
+        self.compacted = 0  # the highest compaction point among the complete promises
         self._of_the_rest: tuple[int, list[PromiseHeard]] | None = None
 
     @property
     def is_complete(self) -> bool:
-        """Whether a quorum has promised, each with its whole report."""
+        """Whether all pages of the promises of a quorum have arrived."""
         return len(self._quorums.distinct(self._complete)) >= self._quorums.phase1
 
     @property
@@ -67,9 +66,9 @@ class PhaseOne:
 
     @property
     def is_unheard(self) -> bool:
-        """Whether it was asked for often, and no acceptor has said anything.
+        """Whether no acceptor has promised, despite many retransmissions.
 
-        Such a claim can only be in the way of a primary, which a quorum hears.
+        Such a claim can only obstruct a primary that does reach a quorum.
         """
         return self.attempts >= OFTEN and not any(self._pages.values())
 
@@ -97,13 +96,13 @@ class PhaseOne:
         self.attempts += 1
 
     def ask(self, acceptor: str) -> Prepare:
-        """Return the prepare for the page that is lacking from `acceptor`."""
+        """Return the prepare that requests the next page from `acceptor`."""
         return Prepare(self.number, self.first, None, self._cursor[acceptor])
 
     def hear(self, acceptor: str, promise: Promise, message: str) -> bool:
-        """Take one page; return whether it was the page that was lacking.
+        """Add one page of a promise; return whether it was the expected page.
 
-        A page that comes twice, out of turn, or for another number or range changes nothing.
+        A page is ignored if it is a duplicate, out of order, or for another number or range.
         """
         expected = self._cursor.get(acceptor)
         ours = (promise.number, promise.first, promise.last) == (self.number, self.first, None)
@@ -121,15 +120,16 @@ class PhaseOne:
             self._complete.append(acceptor)
             self._of_the_rest = None
             return True
-        self.attempts = 0  # pages come: a lost one is to be asked for again soon
+        self.attempts = 0  # progress: reset the backoff
         self._cursor[acceptor] = covers + 1
         return True
 
     def promises_for(self, instance: int) -> list[PromiseHeard]:
-        """Return what each complete promise says of `instance`, in the order of arrival.
+        """Return each complete promise as it applies to `instance`, in arrival order.
 
-        All say the same of every instance beyond what they report on, which is nearly all that a
-        primacy will ever propose for. This is why one phase 1 is enough for all of them (3).
+        The result is the same for every instance after the last reported vote, which is nearly
+        every instance that a primary proposes for. That is why one phase 1 is enough for all of
+        them (3).
         """
         assert instance >= self.first, f"nobody was asked to promise anything for {instance}"
         if self._of_the_rest is None:
@@ -148,7 +148,7 @@ class PhaseOne:
         ]
 
     def _messages(self, acceptor: str, instance: int) -> tuple[str, ...]:
-        """Return the ids of the page that speaks of `instance`, and of the final one."""
+        """Return the message ids of the page that covers `instance` and of the final page."""
         pages = self._pages[acceptor]
         page = pages[bisect_right(pages, instance, key=lambda page: page.cursor) - 1]
         last = pages[-1]

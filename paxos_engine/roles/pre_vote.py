@@ -1,9 +1,9 @@
-"""What a leader asks the acceptors before it claims the primacy: whom they hear.
+"""Pre-vote: before claiming the primacy, a leader asks the acceptors if the primary is alive.
 
-A leader that misses heartbeats cannot tell a primary that has failed from a link that is cut. The
-acceptors can. So it leaves a primary alone that one of them hears, and claims nothing while too few
-answer to lead: its number would only disturb a leader that reaches a quorum. (Raft asks likewise:
-Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 9.6.)
+A leader that misses heartbeats cannot distinguish a failed primary from a cut link; the acceptors
+can. It makes no claim if any acceptor still receives heartbeats, or if less than a quorum replies:
+its higher number would only disrupt a leader that does reach a quorum. (Raft does likewise: Ongaro,
+"Consensus: Bridging Theory and Practice", 2014, section 9.6.)
 """
 
 from __future__ import annotations
@@ -18,16 +18,18 @@ from paxos_engine.roles.messages import PreVote, PreVoteReply
 from paxos_engine.roles.quorum import Quorums
 
 EARLY: Final = 0.4
-"""The part of the election time-out before the suspicion at which it asks: the answers are there in
-time, even if one is lost, and cost a takeover nothing."""
+"""How long before the election timer expires the pre-vote starts, as a fraction of the timeout.
+
+Replies then arrive in time, even if one is lost, and do not delay a takeover.
+"""
 
 
 class Inquiry:
-    """The pre-votes of one leader.
+    """Sends one leader's pre-votes and counts the replies.
 
     Args:
-        election: what the leader believes about the primacy.
-        quorums: the acceptors, and how many of them are enough.
+        election: the leader's election state.
+        quorums: the acceptors and the quorum sizes.
         rng: the source of jitter.
     """
 
@@ -35,13 +37,13 @@ class Inquiry:
         self._election = election
         self._quorums = quorums
         self._rng = rng
-        self._suspicion = -1.0  # the one before which it asked
+        self._suspicion = -1.0  # the `suspect_at` for which the last pre-vote was sent
         self._attempts = 0
         self._answered: set[str] = set()
 
     @property
     def ask_at(self) -> float:
-        """When to ask: once before each suspicion, except in a cluster where nobody led yet."""
+        """When the next pre-vote starts: once per election timeout, except in a new cluster."""
         election = self._election
         is_new = election.rounds.highest == 0
         if is_new or election.primary == election.name or self._suspicion == election.suspect_at:
@@ -49,7 +51,7 @@ class Inquiry:
         return election.suspect_at - EARLY * election.timing.election_timeout
 
     def ask(self, effects: Effects) -> None:
-        """Ask the acceptors which primary they hear."""
+        """Start a new pre-vote with all acceptors."""
         self._answered.clear()
         self._attempts = 0
         self._send(effects)
@@ -59,9 +61,9 @@ class Inquiry:
         effects.send_all(self._quorums.acceptors, PreVote(self._election.primary_number))
 
     def holds_back(self, now: float, effects: Effects) -> bool:
-        """Say whether a claim has to wait, since too few acceptors have answered; ask them again.
+        """Return whether a claim must wait for a quorum of replies, and if so retransmit.
 
-        Who was not asked, as where a person wants this leader to claim, need not answer.
+        A claim without a pre-vote, such as one that the user forces, does not wait.
         """
         election = self._election
         if self._suspicion != election.suspect_at or self._reaches_quorum:
@@ -76,9 +78,9 @@ class Inquiry:
         return len(self._answered) >= self._quorums.phase1
 
     def hear(self, acceptor: str, reply: PreVoteReply, now: float) -> bool:
-        """Take an answer; return whether it tells of a primary that is to be left alone.
+        """Count a pre-vote reply; return whether it shows that a primary is alive.
 
-        One acceptor is enough for that: a primary says that it leads only while a quorum answers.
+        One such reply is enough, because a primary announces itself only while a quorum responds.
         """
         election = self._election
         if election.hears_of(reply.number, now - reply.ago / 1000):

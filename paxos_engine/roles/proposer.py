@@ -1,4 +1,4 @@
-"""What a primary has under way: phase 2 of many instances at once, and their retransmission."""
+"""The primary's proposal pipeline: command queue, batching, and retransmission of proposals."""
 
 from __future__ import annotations
 
@@ -25,12 +25,11 @@ from paxos_engine.roles.values import (
 
 @dataclass(slots=True)
 class Proposals:
-    """The proposals of one primacy that are not chosen yet, and the commands that wait.
+    """A primary's in-flight proposals and its queue of client commands.
 
-    `paces` says when each acceptor is asked again.
-
-    `own` says what this leader would like to see in an instance: the commands of it that do not
-    come out there take the next free instance. An instance decides up to `batch` commands.
+    `retransmit_timers` has one timer per acceptor. `own` maps an instance to the value that this
+    leader wants there; commands that are not chosen there move to the next free instance. An
+    instance holds up to `batch` commands.
     """
 
     paces: Mapping[str, Pace]
@@ -42,24 +41,24 @@ class Proposals:
     _first_sent: dict[int, float] = field(
         default_factory=dict
     )  # instance -> when it was first sent
-    _look_at: float = math.inf  # before then nothing is late
+    _look_at: float = math.inf  # no retransmission is due before this time
 
     @property
     def deadline(self) -> float | None:
-        """When to look for what has to be sent again."""
+        """The time of the next retransmission check; None if nothing is in flight."""
         return self._look_at if self.under_way else None
 
     def take(self, command: Command) -> None:
-        """Queue a client's command that is not in hand yet (see `Service.take`)."""
+        """Queue a client command that is not already pending (see `PendingReplies.add`)."""
         size = command_size(command)
         self._queue.append((command, size))
         self._queued_bytes += size
 
     def next_value(self, log: ReplicatedLog) -> Value | None:
-        """Take from the queue what the next instance is to decide; None if nothing for now.
+        """Dequeue the command or batch for the next instance; None if none is ready.
 
-        A batch that is not full waits while anything is under way, as small segments do in TCP
-        (RFC 896): what comes meanwhile shares an instance, and a lone command waits for nothing.
+        As in Nagle's algorithm (RFC 896), a partial batch waits while any proposal is in flight.
+        Commands that arrive meanwhile share an instance, and a lone command is not delayed.
         """
         if not self._queue:
             return None
@@ -85,20 +84,20 @@ class Proposals:
         return value_of(commands) if commands else None
 
     def begin(self, proposal: PaxosLeaderProtocol, now: float) -> None:
-        """Watch over a proposal until it is chosen."""
+        """Track a proposal for retransmission until it is chosen."""
         assert proposal.instance not in self.under_way, "one proposal for each instance"
         self.under_way[proposal.instance] = proposal
         self._first_sent[proposal.instance] = now
         self._look_at = min(self._look_at, now + self._least_wait)
 
     def decided(self, instance: int, value: Value) -> None:
-        """Forget an instance; commands that were to go there and did not are proposed again."""
+        """Stop tracking a decided instance, and requeue our commands that it did not choose."""
         self.under_way.pop(instance, None)
         self._first_sent.pop(instance, None)
         self.displaced(instance, value)
 
     def displaced(self, instance: int, value: Value) -> None:
-        """Put what was wanted in an instance and is not part of `value` at the queue's head.
+        """Requeue, at the front, our commands for `instance` that `value` does not contain.
 
         A command that is chosen twice in the end is still applied once (`log.py`).
         """
@@ -116,20 +115,20 @@ class Proposals:
             self.decided(instance, NOOP)
 
     def abandon(self) -> None:
-        """Drop everything under way: another leader goes on, and the clients ask there."""
+        """Drop all proposals and queued commands; the clients retry with the next primary."""
         self._queue.clear()
         self._queued_bytes = 0
         self.own.clear()
         self.pause()
 
     def pause(self) -> None:
-        """Stop retransmitting under the old number; the commands stay in hand."""
+        """Stop retransmitting under the old number, but keep the commands."""
         self.under_way.clear()
         self._first_sent.clear()
         self._look_at = math.inf
 
     def hear(self, envelope: Envelope, now: float) -> None:
-        """Learn from what an acceptor says how long its answers take."""
+        """Update the RTT estimate of the responding acceptor, and reset its backoff."""
         pace, message = self.paces.get(envelope.sender), envelope.message
         if pace is None:
             return
@@ -145,7 +144,7 @@ class Proposals:
     def retransmit(
         self, now: float, peers: tuple[str, ...], chosen_up_to: int, effects: Effects
     ) -> None:
-        """Ask again, for all that it has not answered, each acceptor that is late.
+        """Retransmit the unanswered proposals to each acceptor whose timer has expired.
 
         It gets the same number and value as before, so a vote counts whichever copy it answers.
         """
@@ -189,12 +188,11 @@ def send(
     The accept goes to the peer leaders too: votes carry no value, so they need it to learn.
 
     Args:
-        proposal: whose.
-        acceptors: whom it goes to for the time being. Whom it does not reach has only nothing to
-            say: any quorum will do ("Paxos Made Simple", 2.2).
+        proposal: the proposal to send.
+        acceptors: the recipients. A subset is safe: any quorum will do ("Paxos Made Simple", 2.2).
         peers: the other leaders.
-        chosen_up_to: the sender's prefix of chosen instances.
-        effects: takes the messages.
+        chosen_up_to: the end of the sender's chosen prefix.
+        effects: collects the messages.
     """
     instance, number = proposal.instance, proposal.number
     lacking = [acceptor for acceptor in acceptors if proposal.lacks(acceptor)]

@@ -1,4 +1,4 @@
-"""Who must agree: quorums of acceptors, and the arithmetic that makes any two of them meet."""
+"""Quorums of acceptors: their sizes, and the check that they intersect."""
 
 from __future__ import annotations
 
@@ -41,10 +41,10 @@ class Quorums:
         return frozenset(self.acceptors).intersection(voters)
 
     def one_of_phase2(self, instance: int, alive: Collection[str]) -> tuple[str, ...]:
-        """Return a quorum of phase 2, of those `alive` where they are enough.
+        """Pick a phase 2 quorum for `instance`, preferring acceptors that are `alive`.
 
-        Each instance has the next one, so that all acceptors have their share of the work. Safety
-        does not depend on whom a leader asks, only on who accepts.
+        The choice rotates with the instance, to spread the load. Safety depends only on which
+        acceptors vote, not on which are asked.
         """
         turn = instance % len(self.acceptors)
         in_turn = (*self.acceptors[turn:], *self.acceptors[:turn])
@@ -54,7 +54,7 @@ class Quorums:
 
 
 def majority(count: int) -> int:
-    """Return the smallest number of `count` acceptors of which any two sets share a member."""
+    """Return the size of the smallest majority of `count` nodes."""
     return count // 2 + 1
 
 

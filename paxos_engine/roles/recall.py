@@ -1,16 +1,16 @@
-"""Whether a node that comes back may speak: only if it knows all that it ever said."""
+"""The crash recovery rule: a node may rejoin only if its WAL has lost no synced record."""
 
 from __future__ import annotations
 
 
 class Recall:
-    """Judges what a node finds on its disk."""
+    """Checks the WAL that a node finds on restart; a wrong rule overrides the check."""
 
     def is_whole(self, held: int, had: int | None) -> bool:
-        """Say whether no record is missing: a vote or a number may have rested on it.
+        """Return whether no record is missing; a sent vote or number may depend on any.
 
         Args:
-            held: records that the disk holds, with those that were dropped in order.
-            had: as many as it held before; None where nobody knows, and it has to be believed.
+            found: the number of records on disk, counting those replaced by compaction.
+            expected: the number before the restart; None if unknown, and the disk is trusted.
         """
         return had is None or held >= had

@@ -1,7 +1,8 @@
-"""What a leader does with the commands that clients send to it.
+"""A leader's handling of client requests: deduplication, replies, redirects and forwarding.
 
-A primary has each chosen once, and answers once. A follower names the primary to the client, or
-asks the primary itself if that did not help. It also keeps the command in case it leads soon.
+A primary proposes each command once and replies once. A follower redirects the client to the
+primary, or forwards the request if that did not help. It also holds the request in case it soon
+becomes primary.
 """
 
 from __future__ import annotations
@@ -20,13 +21,13 @@ from paxos_engine.roles.values import Command, ProposalNumber
 
 
 class Reception:
-    """The clients of one leader.
+    """Handles the client requests that one leader receives.
 
     Args:
         peers: the other leaders.
-        log: the ordered history.
-        proposals: take what is to be chosen.
-        retain: instances kept from which on no new command is taken.
+        log: the replicated log, which caches replies.
+        proposals: the queue for new commands.
+        retain: the number of uncompacted instances above which new commands are refused.
     """
 
     def __init__(
@@ -41,14 +42,14 @@ class Reception:
         self._relay = Relay()
 
     def restart(self) -> None:
-        """Forget what was asked of a follower before it failed: clients have asked elsewhere."""
+        """Drop deferred and forwarded requests after a failure: clients have retried elsewhere."""
         self._doorstep.clear()
         self._relay.clear()
 
     def lead(self, node: str, command: Command, effects: Effects) -> bool:
-        """Have a command chosen, since this leader is the primary; say whether it was in hand."""
+        """Queue a command or resend its cached reply; return whether it was already pending."""
         done = self._history.reply(command)
-        if node in self._peers:  # it asks for a client that does not reach us, and answers it
+        if node in self._peers:  # forwarded by a follower, which also replies to the client
             if done is None and not self._is_full and self._service.take("", command):
                 self._proposer.take(command)
         elif done is not None:
@@ -64,12 +65,12 @@ class Reception:
     def follow(
         self, node: str, command: Command, primary: str | None, now: float, effects: Effects
     ) -> None:
-        """Help a client as far as a follower can."""
+        """Reply from the cache, or else defer the command and forward or redirect it."""
         key = (command.client, command.sequence)
         if node in self._peers:
-            return  # it takes us for the primary, and will soon know better
+            return  # the peer mistakes us for the primary; a heartbeat will correct it
         if (done := self._history.reply(command)) is not None:
-            self._relay.was_led_on(node, command, now)  # only the primary's answer was lost
+            self._relay.was_led_on(node, command, now)  # only the primary's reply was lost
             effects.send(node, Reply(*key, *done))
             return
         self._doorstep.keep(node, command)
@@ -80,26 +81,26 @@ class Reception:
 
     @property
     def _is_full(self) -> bool:
-        """Whether no new command is taken until the leaders have snapshots again."""
+        """Whether the log exceeds `retain`, so that new commands must wait for compaction."""
         return self._history.kept > self._retain
 
     def answer(self, rows: Iterable[Applied], effects: Effects) -> None:
-        """Give each client whose command has been applied its one reply."""
+        """Reply to the clients that wait for the `applied` commands."""
         self._service.answer(rows, effects)
         self._relay.answer(rows, effects)
 
     def send_on(self, primary: str | None, effects: Effects) -> None:
-        """Have every waiting client ask another leader, or, if there is none, ask again."""
+        """Redirect every waiting client to `primary`, or make it retry if that is None."""
         self._service.send_on(primary, effects)
 
     def hear(self, primary: str, number: ProposalNumber, effects: Effects) -> None:
-        """Note that `primary` leads under `number`: clients that asked here are led on to it."""
+        """Record that `primary` leads under `number`; if it is new, redirect deferred requests."""
         if number != self._doorstep.primary_number:
             self._relay.clear()
         self._doorstep.hear(primary, number, effects)
 
     def let_in(self) -> Collection[tuple[str, Command]]:
-        """Return who asked for what before this leader led, to be answered now, and forget it."""
+        """Remove and return the (node, command) pairs deferred while this leader followed."""
         if kept := self._doorstep.take():
             self._relay.clear()
         return kept

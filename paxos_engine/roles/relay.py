@@ -1,8 +1,4 @@
-"""Clients that cannot reach the primary: a follower passes their commands on, and answers.
-
-A follower first names the primary to a client. If the client asks again although the follower hears
-the primary, the link between the client and the primary must be cut.
-"""
+"""Forwarding of requests by a follower, for clients that cannot reach the primary."""
 
 from __future__ import annotations
 
@@ -15,31 +11,37 @@ from paxos_engine.roles.service import Service
 from paxos_engine.roles.values import Command
 
 ROOM: Final = 4096
-"""Commands of which a follower remembers that it led their client on, and as many that it asks for;
-beyond that, clients have to ask more often."""
+"""The limit on remembered redirects, and on forwarded commands; beyond it, clients retry more."""
 
 LASTS: Final = 5.0
-"""Seconds for which all commands of such a client are passed on at once. Then it is led on again:
-its link may be whole."""
+"""Seconds for which a cut-off client's commands are forwarded without a redirect first.
+
+After that the client is redirected again, because its link may have healed.
+"""
 
 
 class Relay:
-    """What one follower does for clients that the primary does not hear, or that do not hear it."""
+    """Tracks the requests that a follower forwards for clients cut off from the primary.
+
+    A follower first redirects a client. If the client repeats the request although the primary is
+    alive, the link between the two must be cut. The follower then forwards the request, and
+    replies.
+    """
 
     def __init__(self) -> None:
         self._service = Service()
         self._led_on: dict[tuple[str, int], None] = {}
-        self._until: dict[str, float] = {}  # client node -> until when it is helped at once
+        self._until: dict[str, float] = {}  # client node -> end of its forwarding period
 
     def was_led_on(self, node: str, command: Command, now: float) -> bool:
-        """Return whether `node` was sent to the primary for this command before, in vain."""
+        """Return whether `command` was redirected before; if so, start forwarding for `node`."""
         in_vain = (command.client, command.sequence) in self._led_on
         if in_vain:
             self._until[node] = now + LASTS
         return in_vain
 
     def helps(self, node: str, command: Command, now: float) -> bool:
-        """Say whether to ask the primary for a command of `node`, and note who waits for it."""
+        """Return whether to forward `command`, and register it as forwarded or redirected."""
         if not self.was_led_on(node, command, now) and now >= self._until.get(node, 0.0):
             if len(self._led_on) >= ROOM:
                 self._led_on.clear()
@@ -51,11 +53,11 @@ class Relay:
         return True
 
     def answer(self, rows: Iterable[Applied], effects: Effects) -> None:
-        """Give each client that was helped its reply, once its command has been applied here."""
+        """Reply to the clients whose forwarded commands are among `applied`."""
         self._service.answer(rows, effects)
 
     def clear(self) -> None:
-        """Forget everybody: there is another primary, and clients are sent to that one first."""
+        """Reset all state, so that clients are first redirected to a new primary."""
         self._service.clear()
         self._led_on.clear()
         self._until.clear()

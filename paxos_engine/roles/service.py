@@ -1,4 +1,4 @@
-"""The clients of one leader: who waits for what, and the one answer to each command."""
+"""The commands for which a leader owes a reply."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from paxos_engine.roles.values import Command
 
 
 class Service:
-    """The commands that this leader has taken, and the node that waits for each."""
+    """Maps each pending command to the client node that waits for its reply."""
 
     def __init__(self) -> None:
         self._waiting: dict[tuple[str, int], str] = {}
@@ -21,11 +21,11 @@ class Service:
         return len(self._waiting)
 
     def take(self, node: str, command: Command) -> bool:
-        """Note that `node` waits for `command`; return False if it is in hand already.
+        """Register that `node` waits for `command`; return False if it was already pending.
 
         Args:
-            node: who waits; empty if nobody does, since somebody else answers.
-            command: what for.
+            node: the node to reply to; empty if a forwarding follower sends the reply.
+            command: the requested command.
         """
         key = (command.client, command.sequence)
         is_new = key not in self._waiting
@@ -34,13 +34,13 @@ class Service:
         return is_new
 
     def clear(self) -> None:
-        """Forget who waits."""
+        """Drop all pending commands without replying."""
         self._waiting.clear()
 
     def answer(self, rows: Iterable[Applied], effects: Effects) -> None:
-        """Give each client whose command has been applied its one reply."""
+        """Reply, once, to each client that waits for one of the `applied` commands."""
         if not self._waiting:
-            return  # as ever where another leader leads
+            return  # the usual case on a follower
         for row in rows:
             command = row.command
             if command is None:
@@ -56,7 +56,7 @@ class Service:
                 effects.send(node, Reply(*key, at, row.result or ""))
 
     def send_on(self, primary: str | None, effects: Effects) -> None:
-        """Have every waiting client ask another leader, or, if there is none, ask again."""
+        """Redirect every waiting client to `primary`, or make it retry if that is None."""
         for key, node in self._waiting.items():
             if node:
                 effects.send(node, Redirect(*key, primary))

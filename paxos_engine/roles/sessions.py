@@ -1,4 +1,4 @@
-"""Client sessions: the memory by which a command that is asked twice is applied once.
+"""Client sessions, which deduplicate retried commands so that each is applied once.
 
 A session opens by a chosen command, and its id is that instance, so no two are ever mixed up,
 whatever is retried or arrives late. It is part of the replicated state: every leader opens,
@@ -15,15 +15,14 @@ from typing import Any, Final
 from paxos_engine.roles.values import Command
 
 LIFE: Final = 100_000
-"""Instances without a command after which a session expires: a rule of the log itself, since
-clocks differ between leaders."""
+"""Idle instances after which a session expires; not a time, because leaders' clocks differ."""
 
 EXPIRED: Final = "session expired, outcome unknown"
 
 
 @dataclass(slots=True)
 class Session:
-    """What the history remembers of one client: the replies that it may still ask for."""
+    """One client's replicated state: the cached replies that it may still request."""
 
     client: str
     last_used: int
@@ -46,7 +45,7 @@ class Session:
 
 
 class Sessions:
-    """All open sessions, the one longest unused first."""
+    """All open sessions, least recently used first."""
 
     def __init__(self) -> None:
         self._open: OrderedDict[int, Session] = OrderedDict()
@@ -64,15 +63,15 @@ class Sessions:
         return session if session is not None and session.client == command.client else None
 
     def use(self, command: Command, instance: int) -> Session | None:
-        """Return the session of a command that was chosen in `instance`, if it is open."""
+        """Return the command's session, if open, and mark it as used in `instance`."""
         session = self.find(command)
-        if session is not None and session.last_used != instance:  # not once for each of a batch
+        if session is not None and session.last_used != instance:  # once per batch
             session.last_used = instance
             self._open.move_to_end(command.session)
         return session
 
     def expire(self, instance: int) -> None:
-        """Close what has been unused for `LIFE` instances when `instance` is applied."""
+        """Close the sessions that have been idle for `SESSION_TTL` instances as of `instance`."""
         while self._open:
             oldest = next(iter(self._open))
             if self._open[oldest].last_used + LIFE > instance:
@@ -80,7 +79,7 @@ class Sessions:
             del self._open[oldest]
 
     def to_plain(self) -> list[Any]:
-        """Return everything as lists, in order."""
+        """Serialize the sessions, in order, as JSON-compatible lists."""
         return [
             [at, s.client, s.last_used, s.oldest, [[k, *v] for k, v in s.replies.items()]]
             for at, s in self._open.items()
@@ -88,10 +87,10 @@ class Sessions:
 
     @classmethod
     def from_plain(cls, plain: list[Any]) -> Sessions:
-        """Return what `to_plain` wrote.
+        """Rebuild the sessions from the output of `to_plain`.
 
         Raises:
-            ValueError: it is something else.
+            ValueError: the data is malformed.
             TypeError: likewise.
         """
         sessions = cls()

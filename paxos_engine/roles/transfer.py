@@ -1,4 +1,4 @@
-"""A snapshot on its way from one leader to another, in numbered pieces that can be asked again."""
+"""Snapshot transfer between leaders, in chunks that the receiver requests by offset."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ CHUNK_BYTES: Final = 32_000
 
 
 def chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
-    """Return the piece that is asked for; of a later snapshot than asked for, the first."""
+    """Return the requested chunk, or the first chunk if the request is for another snapshot."""
     same = request.applied == snapshot.applied
     offset = min(request.offset, len(snapshot.body)) if same else 0
     data = snapshot.body[offset : offset + CHUNK_BYTES]
@@ -20,10 +20,10 @@ def chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
 
 
 class SnapshotTransfer:
-    """The receiving end: pieces in order, verified as a whole before anything is installed.
+    """Assembles a snapshot from chunks in order, and verifies its digest.
 
     Args:
-        first: any piece of the snapshot that is to be fetched.
+        first: any chunk of the snapshot to fetch.
     """
 
     def __init__(self, first: SnapshotChunk) -> None:
@@ -32,24 +32,23 @@ class SnapshotTransfer:
         self._body = bytearray()
 
     def is_of(self, piece: SnapshotChunk) -> bool:
-        """Say whether a piece is of the snapshot that is being fetched."""
+        """Return whether a chunk belongs to the snapshot being fetched."""
         return (piece.applied, piece.state, piece.size, piece.digest) == self._head
 
     @property
     def received(self) -> int:
-        """How many bytes have come."""
+        """The number of bytes received."""
         return len(self._body)
 
     @property
     def request(self) -> SnapshotRequest:
-        """The question for the next piece."""
+        """The request for the next chunk."""
         return SnapshotRequest(self.applied, len(self._body))
 
     def take(self, piece: SnapshotChunk) -> Snapshot | None:
-        """Take a piece; return the snapshot once it is whole and its digest is right.
+        """Append a chunk; return the snapshot once it is complete and its digest matches.
 
-        A piece that comes twice or out of turn changes nothing; a whole that does not match its
-        digest is fetched anew.
+        Duplicate and out-of-order chunks are ignored. A digest mismatch restarts the transfer.
         """
         if not self.is_of(piece) or piece.offset != len(self._body):
             return None

@@ -1,6 +1,6 @@
-"""Copies of roles, from which a run can be continued later.
+"""Fast deep copies of roles, from which a run can be continued later.
 
-What never changes is shared, so that a long history costs no more than a list of pointers.
+Immutable objects are shared, so that a long log costs no more than a list of pointers.
 """
 
 from __future__ import annotations
@@ -31,18 +31,18 @@ _CONSTANT: Final = (
 )
 
 
-# What is known of each type that was met.
+# The cached classification of each type seen so far.
 _constants: Final[set[type[Any]]] = set()
 _changing: Final[set[type[Any]]] = set()
 _objects: Final[set[type[Any]]] = set()
 
 
 def twin(thing: T, shared: Iterable[object] = ()) -> T:
-    """Return a copy of a role, or of anything that roles are made of.
+    """Return a deep copy of a role, or of any component of a role.
 
     Args:
-        thing: what to copy.
-        shared: what the copy is to have in common with it, though it may change.
+        obj: the object to copy.
+        shared: mutable objects to share with the copy instead of copying them.
     """
     copied: T = _Copier({id(each): each for each in shared}).copy(thing)
     return copied
@@ -76,7 +76,7 @@ class _Copier:
                 return thing.copy() if _all_constant(thing) else [*map(self.copy, thing)]
             case deque():
                 return deque(map(self.copy, thing), thing.maxlen)
-            case set() | array():  # of what has a hash, or of numbers
+            case set() | array():  # their items are hashable or numeric
                 return copy(thing)
             case dict():
                 new = copy(thing)
@@ -103,12 +103,12 @@ class _Copier:
 
 
 def _all_constant(things: Iterable[Any]) -> bool:
-    """Say so of what stands in one list or table, which is of one make: a few tell of all."""
+    """Return whether the items of a homogeneous collection are immutable, from a sample."""
     return all(is_constant(type(thing)) for thing in islice(things, LOOKED_AT))
 
 
 def is_constant(kind: type[Any]) -> bool:
-    """Say whether nothing of that type ever changes."""
+    """Return whether instances of `kind` are immutable."""
     if kind not in _constants and kind not in _changing:
         (_constants if _find_constant(kind) else _changing).add(kind)
     return kind in _constants

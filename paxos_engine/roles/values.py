@@ -1,4 +1,4 @@
-"""What the cluster agrees on, and the numbers it agrees under.
+"""Proposal numbers and values: commands, batches and the no-op.
 
 Three words of the field, kept apart everywhere in this program: an *instance* is a slot of the
 history (1, 2, 3, ...), a *proposal number* orders the attempts to fill one slot, and a *value* is
@@ -22,7 +22,7 @@ MAX_COMMAND_BYTES: Final = 60_000
 """The largest value, in bytes. With its headers it must fit a UDP datagram of 65,507 bytes."""
 
 MAX_BATCH: Final = 1_024
-"""The most commands that one instance may decide."""
+"""The maximum number of commands per instance."""
 
 
 class ProposalNumber(NamedTuple):
@@ -45,7 +45,7 @@ class ProposalNumber(NamedTuple):
 
 
 ZERO: Final = ProposalNumber(0, 0)
-"""Below every number that a leader can use: what an acceptor has promised at birth."""
+"""An acceptor's initial promise: lower than every number that a leader can use."""
 
 
 class NoOp(Struct, frozen=True, gc=False):
@@ -59,7 +59,7 @@ NOOP: Final = NoOp()
 
 
 class Command(Struct, frozen=True, gc=False):
-    """What a client asks for: its value, and the (client, sequence) by which it is applied once.
+    """A client's value, with the (client, sequence) pair that deduplicates it.
 
     `oldest` is the client's oldest sequence still unanswered when it sent this: everything below
     may be forgotten by the session, everything from there on must be remembered. `session` is the
@@ -74,7 +74,7 @@ class Command(Struct, frozen=True, gc=False):
 
     @property
     def opens_session(self) -> bool:
-        """Whether this is no value of a client, but asks for a session."""
+        """Whether this command opens a session instead of carrying a client value."""
         return self.sequence == 0
 
     def __str__(self) -> str:
@@ -94,35 +94,35 @@ class Batch(Struct, frozen=True, gc=False):
 
 
 Value: TypeAlias = Command | Batch | NoOp
-"""What can be chosen for an instance."""
+"""A value that can be chosen for an instance."""
 
 
 def commands_of(value: Value) -> tuple[Command, ...]:
-    """Return the commands that a value asks for, in order: none for the no-op."""
+    """Return the commands in `value`, in order; empty for the no-op."""
     if isinstance(value, Command):
         return (value,)
     return value.commands if isinstance(value, Batch) else ()
 
 
 def value_of(commands: Sequence[Command]) -> Value:
-    """Return the value that asks for `commands`; the no-op if there are none."""
+    """Pack `commands` into a value: a batch, a single command, or the no-op if empty."""
     if len(commands) > 1:
         return Batch(tuple(commands))
     return commands[0] if commands else NOOP
 
 
 def command_size(command: Command) -> int:
-    """Estimate from above the bytes that `command` takes in a message."""
+    """Return an upper bound on the encoded size of `command`, in bytes."""
     return utf8_size(command.client) + utf8_size(command.value) + 64
 
 
 def utf8_size(text: str | bytes) -> int:
-    """Return how many bytes a text, or bytes, take in a message."""
+    """Return the size of `text` in bytes, as UTF-8 if it is a string."""
     if text.isascii() or isinstance(text, bytes):
-        return len(text)  # most are, and each is weighed more than once
+        return len(text)  # fast path: most values are ASCII, and each is measured several times
     return len(text.encode("utf-8", "surrogatepass"))
 
 
 def value_size(value: Value) -> int:
-    """Estimate from above the bytes that `value` takes in a message."""
+    """Return an upper bound on the encoded size of `value`, in bytes."""
     return sum(map(command_size, commands_of(value))) + 8

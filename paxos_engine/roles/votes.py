@@ -1,4 +1,4 @@
-"""The votes of an acceptor, in columns: a million objects would stall the collector."""
+"""An acceptor's votes, in parallel lists: a million objects would stall the garbage collector."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from typing import TypeAlias
 from paxos_engine.roles.values import ProposalNumber, Value
 
 Vote: TypeAlias = tuple[ProposalNumber, Value]
-"""What was accepted last for an instance, and under which number."""
+"""The proposal number and value last accepted for an instance."""
 
 
 class Votes:
-    """The instances with a vote, ascending, and beside each what was accepted there last.
+    """The latest vote for each instance, sorted by instance.
 
     Earlier votes can go: the last one has the highest number, and a promise reports no other
     ("Paxos Made Simple", 2.2).
@@ -32,8 +32,8 @@ class Votes:
         return self.instances[-1] if self.instances else 0
 
     def cast(self, instance: int, number: ProposalNumber, value: Value) -> None:
-        """Keep a vote, in place of an earlier one for the same instance."""
-        if instance > self.last:  # as most are
+        """Store a vote, replacing any earlier vote for the same instance."""
+        if instance > self.last:  # the common case
             at = len(self.instances)
         else:
             at = bisect_left(self.instances, instance)
@@ -47,7 +47,7 @@ class Votes:
     def of(self, instance: int) -> Vote | None:
         """Return the vote for `instance`, None where there is none."""
         if not self.instances or instance > self.instances[-1]:
-            return None  # most are asked for when they are new
+            return None  # the common case: a new instance
         at = bisect_left(self.instances, instance)
         if self.instances[at] != instance:
             return None

@@ -1,1 +1,1 @@
-"""The real driver: background threads, real sockets, one cluster."""
+"""The real-time driver: runs a cluster on background threads, UDP sockets and disks."""

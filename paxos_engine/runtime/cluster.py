@@ -66,7 +66,7 @@ class Cluster:
         self.config = config or ClusterConfig()
         began = clock()
         self._clock: Callable[[], float] = lambda: clock() - began
-        # Without this a command of an earlier run could be answered in place of one of ours.
+        # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
         run = secrets.token_hex(3) if self.config.data_dir is not None else ""
         shape = self.config.shape
         self.leaders = list(shape.leader_names)
@@ -79,14 +79,14 @@ class Cluster:
         self.faults.set_profile(self.config.profile)
         allow_open_files(files_of(self.config))
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
-        with contextlib.ExitStack() as undo:  # for a cluster that cannot be made
+        with contextlib.ExitStack() as undo:  # cleans up if construction fails
             network = Network(everyone, self.config.base_port)
             undo.callback(network.close)
             self._shape = replace(shape, run=run, room=network.room)
             self.ports = network.ports
             self._disks = Disks(self.config, shape)
             undo.callback(self._disks.close)
-            # Last: a recording of before is replaced only by a cluster that can start.
+            # Last, so that an existing recording is overwritten only if the cluster can start.
             self._observers = Observers(self.config, self.ports, self.faults.to_dict(), trace_clock)
             undo.callback(self._observers.stop)
             self.trace = self._observers.trace
@@ -111,7 +111,7 @@ class Cluster:
                 for name, running in self._running.items():
                     self._memory.follow(running, self._pumps[name])
             order = TurnOrder([*self._running.values()], self._shape)
-            self.right_of_way = RightOfWay()  # for a screen that shows this cluster
+            self.right_of_way = RightOfWay()  # lets a UI pause the nodes briefly
             self._observers.watch.rest = self.right_of_way.give
             self._loops = loops_for(
                 order,
@@ -123,7 +123,7 @@ class Cluster:
             self._life = Life(self._begin, self._end, self._loops, self._histories)
             undo.pop_all()
 
-    # --- life ----------------------------------------------------------------------------
+    # --- lifecycle -----------------------------------------------------------------------
 
     def start(self) -> Cluster:
         """Start every node, the checker and the recorder. A second call does nothing.
@@ -136,7 +136,7 @@ class Cluster:
         return self
 
     def stop(self) -> None:
-        """Stop all threads, close all sockets and complete the recording. Again does nothing.
+        """Stop all threads, close all sockets and complete the recording; idempotent.
 
         Unanswered commands end with `OutcomeUnknown`, and subscribers get their remaining commands.
         In a callback this returns at once, and the cluster stops after the callback; elsewhere it
@@ -228,13 +228,13 @@ class Cluster:
         return log.applied_up_to, log.state
 
     def kept(self, leader: str) -> int:
-        """Return how many instances `leader` keeps one by one. KeyError if there is none."""
+        """Return the number of uncompacted instances on `leader`. KeyError if it is unknown."""
         return self._log(leader).kept
 
     # --- failures ------------------------------------------------------------------------
 
     def fail(self, node: str) -> None:
-        """Let a node neither send nor receive. It keeps its memory. KeyError if there is none."""
+        """Stop a node's sending and receiving; it keeps its memory. KeyError if it is unknown."""
         self._node(node).fail()
 
     def pause(self, node: str) -> None:
@@ -332,7 +332,7 @@ class Cluster:
 
     @property
     def checked(self) -> str:
-        """Why the checker cannot say "safe"; empty while it sees everything."""
+        """Why the checker cannot confirm safety; empty while it sees every event."""
         return self._observers.watch.unchecked
 
     @property
@@ -374,7 +374,7 @@ class Cluster:
 
     @property
     def counters(self) -> dict[str, dict[str, int]]:
-        """How often each thing happened on each node: node -> name -> count.
+        """The event counts of each node: node -> name -> count.
 
         Messages (`sent`, `received`, `lost` and so on) are counted at every trace level. Other
         events are counted only at trace level counters, where the trace does not have them.
@@ -386,7 +386,7 @@ class Cluster:
 
     @property
     def past(self) -> Past | None:
-        """The cluster's past, which can be read at any moment; None if `past_bytes` is 0."""
+        """The journal, which can replay any earlier moment; None if `past_bytes` is 0."""
         return self._memory.past if self._memory is not None else None
 
     @property
@@ -484,7 +484,7 @@ class Cluster:
         self._ask_leaders(Call("write off", leaders))
 
     def _ask_leaders(self, call: Call) -> None:
-        """Ask every leader for something, each in a turn of its own."""
+        """Post `call` to every leader, to run in that leader's next turn."""
         for name in self.leaders:
             running = self._running[name]
             running.post(partial(running.node.call, call))
@@ -508,7 +508,7 @@ class Cluster:
         return running
 
     def _factory(self, name: str) -> Callable[[], Role]:
-        """Return what makes a node's role: at the start, and again after each crash."""
+        """Return the factory for a node's role, called at the start and after each crash."""
         lives = itertools.count(1)
         return lambda: self._shape.make(name, next(lives), self._write_offs.names)
 
@@ -519,7 +519,7 @@ class Cluster:
         self.trace.publish("network", FaultsChanged(plan, reason))
 
     def _publisher(self, name: str) -> Publish:
-        """Return how a node tells the trace what happened."""
+        """Return the function through which a node publishes its events."""
         if name == CLIENT:
             return self._publish_client
         return self._votes.publish if name in self.acceptors else self.trace.publish

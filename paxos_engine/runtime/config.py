@@ -1,4 +1,4 @@
-"""What a cluster is made of, checked before anything is opened."""
+"""The cluster configuration, which is validated before any socket or file is opened."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ THREADS: Final = ("auto", "each", "one")
 
 
 class ConfigError(ValueError):
-    """A configuration that cannot run; its text says in one line what is wrong and what to do."""
+    """An invalid configuration; the one-line message gives the problem and a remedy."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +146,7 @@ class ClusterConfig:
 
     @property
     def shape(self) -> Shape:
-        """The cluster as the protocol knows it."""
+        """The protocol parameters of this configuration."""
         return Shape(
             leaders=self.leaders,
             acceptors=self.acceptors,

@@ -10,14 +10,14 @@ from paxos_engine.storage.memory import MemoryDisk
 
 
 class Disks:
-    """A disk for each node.
+    """The disk of each node, by node id.
 
     Args:
-        config: says where they are.
-        shape: the cluster.
+        config: supplies the data directory, if any, and the recovery options.
+        protocol: supplies the node ids and quorum sizes.
 
     Raises:
-        StorageError: the data directory cannot be used; the text says why, and what to do.
+        StorageError: the data directory cannot be used.
     """
 
     def __init__(self, config: ClusterConfig, shape: Shape) -> None:
@@ -44,10 +44,10 @@ class Disks:
         return self._disks[node]
 
     def note(self, node: str) -> str:
-        """Say what was unusual about a node's disk when it was opened; empty if nothing was."""
+        """Return any anomaly found when the node's disk was opened, or ""."""
         return self._data.note(node) if self._data is not None else ""
 
     def close(self) -> None:
-        """Free the directory for another process; again is harmless."""
+        """Close and unlock the data directory; idempotent."""
         if self._data is not None:
             self._data.close()

@@ -1,4 +1,4 @@
-"""The histories that the leaders of a running cluster know, and everybody who follows them."""
+"""Read access to the leaders' logs in a running cluster, and the subscriptions to them."""
 
 # ruff: noqa: SLF001 - `Subscription` is public, but only this module may finish one
 
@@ -15,11 +15,11 @@ from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subsc
 
 
 class Histories:
-    """What each leader has of the history.
+    """Looks up each leader's log and manages the subscriptions.
 
     Args:
-        leaders: their names.
-        role_of: returns the role that a node plays now: another one after each crash.
+        leaders: the names of the leaders.
+        role_of: returns a node's current role object, which a crash replaces.
     """
 
     def __init__(self, leaders: Iterable[str], role_of: Callable[[str], Role]) -> None:
@@ -37,7 +37,7 @@ class Histories:
         return role.log
 
     def values(self, leader: str) -> list[tuple[int, str | bytes | None]]:
-        """Return (instance, value) of all that a leader holds one by one; None is the no-op."""
+        """Return (instance, value) for a leader's uncompacted commands; None is the no-op."""
         base, rows, _ = self.log(leader).tail
         return [
             (instance, command.value if command else None)
@@ -49,7 +49,7 @@ class Histories:
     def subscribe(
         self, from_instance: int, callback: Callable[[ChosenCommand | StateReached], None] | None
     ) -> Subscription:
-        """Let somebody follow the longest history; see `Subscription`."""
+        """Create a subscription that follows the longest log; see `Subscription`."""
         subscription = Subscription(self._logs, from_instance, callback)
         self._subscriptions.append(subscription)
         if self._closed:
@@ -60,11 +60,11 @@ class Histories:
 
     @property
     def is_subscriber(self) -> bool:
-        """Whether a subscriber is called on this thread."""
+        """Whether the current thread is the callback thread of a subscription."""
         return any(subscription.is_calling for subscription in self._subscriptions)
 
     def notify(self) -> None:
-        """Tell everybody who follows that a history may have grown."""
+        """Wake all subscriptions, because a log may have grown."""
         for subscription in self._subscriptions:
             subscription.notify()
 

@@ -1,4 +1,4 @@
-"""How a cluster starts and stops: once, and only in the process that made it."""
+"""Cluster startup and shutdown: each happens once, and only in the creating process."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class Life:
         self._owner: int | None = None  # the thread that is running `begin` or `end`
 
     def start(self) -> None:
-        """Start everything, unless that was done.
+        """Start the cluster, unless it is already running.
 
         Raises:
             RuntimeError: it was stopped, or this process is a fork of the one that made it.
@@ -71,12 +71,12 @@ class Life:
                 self._owner = None
 
     def stop(self) -> None:
-        """Stop everything, and return once it has stopped; in a callback, at once.
+        """Stop the cluster and wait for it; from a callback, stop it in the background.
 
         Another thread does the work, so Ctrl-C interrupts only the waiting.
         """
         if os.getpid() != self._process:
-            return  # files and sockets are those of the process that made it
+            return  # a fork must not close the parent's files and sockets
         in_callback = (
             self._owner == threading.get_ident()
             or self._histories.is_subscriber

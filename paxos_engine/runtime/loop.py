@@ -1,8 +1,8 @@
-"""A loop: one thread that waits for datagrams, wake-ups and timers, and gives nodes their turns.
+"""The event loop: a thread that waits for datagrams, wake-ups and timers, and runs node turns.
 
-It waits in one selector for the sockets of all its nodes. Nothing in a turn waits for anything but
-the node's own disk, so a loop may serve one node or all of a cluster: threads of one interpreter
-never run at the same time, and each change from one to another costs more than a message does.
+One selector watches the sockets of all the loop's nodes. A turn blocks only on the node's own disk,
+so a loop can serve one node or a whole cluster. Under the GIL threads do not run in parallel, and a
+thread switch costs more than a message.
 """
 
 from __future__ import annotations
@@ -21,32 +21,35 @@ from paxos_engine.runtime.turns import TurnOrder
 from paxos_engine.runtime.way import RightOfWay
 
 SLEEP_AT_MOST: Final = 1.0
-"""Seconds; a loop that missed a wake-up would notice after this long."""
+"""The longest selector wait, in seconds; it bounds the delay after a missed wake-up."""
 
 BLOCKED: Final = 0.25
-"""Seconds after which a turn that is not over holds up no other loop: somebody's callback, or state
-machine, may wait for something. It is longer than a turn in which the nodes rest."""
+"""Seconds after which other loops stop waiting for the turn lock.
+
+A user's callback or state machine may block. The timeout is longer than a turn that includes a
+pause for the UI.
+"""
 
 REST: Final = 0.0001
-"""Seconds for which a loop leaves the interpreter to others where nobody has a turn."""
+"""Seconds for which a loop releases the GIL when the scheduler picks no node."""
 
 FirstOf: TypeAlias = Callable[[list[RunningNode], float], list[RunningNode]]
-"""Picks who has a turn, of those that have something to do at a time in seconds."""
+"""Given the runnable nodes and the time in seconds, returns the nodes that get a turn now."""
 
 
 class OneByOne:
-    """Has the loops that share it take their turns one by one, each on its own thread.
+    """Serializes the turns of several loops, each of which has its own thread.
 
-    Otherwise all these threads compete for the interpreter with that of a screen.
+    Otherwise all these threads compete with the UI thread for the GIL.
     """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._turn = 0  # counts them
-        self._blocked = -1  # the last one that took too long
+        self._turn = 0  # the number of the current turn
+        self._blocked = -1  # the last turn that exceeded the timeout
 
     def begin(self) -> bool:
-        """Wait for the turn; return False if the one before it is blocked, and holds up nobody."""
+        """Acquire the lock; return False, without it, if its holder has exceeded the timeout."""
         while not self._lock.acquire(blocking=False):
             turn = self._turn
             if turn == self._blocked:
@@ -59,20 +62,20 @@ class OneByOne:
         return True
 
     def end(self) -> None:
-        """Let the next one begin."""
+        """Release the lock at the end of a turn."""
         self._lock.release()
 
 
 class NodeLoop:
-    """The thread of one or several nodes.
+    """The event loop thread of one or several nodes.
 
     Args:
-        name: of the thread.
-        nodes: whom it serves.
-        first_of: picks who has a turn now.
+        name: the suffix of the thread name.
+        nodes: the nodes to run.
+        pick: selects which runnable nodes get a turn.
         clock: the clock of the nodes, in seconds.
-        way: who goes before any turn.
-        turns: shared with loops that are not to have a turn at the same time.
+        ui_priority: pauses the loop while the UI is busy.
+        turn_lock: shared by loops whose turns must not overlap.
     """
 
     def __init__(
@@ -90,7 +93,7 @@ class NodeLoop:
         self._first_of = first_of
         self._clock = clock
         self._stopping = False
-        self._woken = False  # a wake-up is under way that the thread has not taken yet
+        self._woken = False  # a wake-up byte was sent and not yet read
         self._wake_in, self._wake_out = socket.socketpair()
         self._wake_in.setblocking(False)
         self._wake_out.setblocking(False)
@@ -101,7 +104,7 @@ class NodeLoop:
 
     @property
     def is_current(self) -> bool:
-        """Whether this is its thread."""
+        """Whether the caller is running on this loop's thread."""
         return threading.get_ident() == self._thread.ident
 
     def start(self) -> None:
@@ -116,7 +119,7 @@ class NodeLoop:
         self._wake()
 
     def join(self) -> None:
-        """Wait until the thread has ended, and close what it used."""
+        """Wait for the thread to end, then close the wake-up sockets and the nodes."""
         if self._thread.ident is not None:
             self._thread.join()
         self._wake_in.close()
@@ -126,18 +129,18 @@ class NodeLoop:
 
     def _wake(self) -> None:
         if self._woken or self.is_current:
-            return  # it will look at what is posted before it sleeps
+            return  # the loop checks for posted work before it sleeps
         self._woken = True
         # A full pipe means that the thread is about to wake anyway; a closed one, that it ended.
         with contextlib.suppress(BlockingIOError, OSError):
             self._wake_out.send(b"\0")
 
     def _take_wake_up(self) -> None:
-        """Empty the pipe; what is posted from now on wakes the thread again."""
+        """Drain the wake-up socket, so that the next post wakes the thread again."""
         with contextlib.suppress(BlockingIOError):
             self._wake_in.recv(4096)
-        # In this order: a byte sent after the reading is not read, so that it still wakes; and
-        # whoever found the flag set had posted before it was cleared, so that it is seen now.
+        # Clear the flag after reading. A byte sent later stays unread and wakes the loop again; a
+        # thread that saw the flag set has already posted, so this iteration sees its work.
         self._woken = False
 
     # --- the thread ----------------------------------------------------------------------
@@ -198,9 +201,10 @@ class NodeLoop:
 def loops_for(
     order: TurnOrder, clock: Callable[[], float], way: RightOfWay, *, shared: bool, on_disk: bool
 ) -> list[NodeLoop]:
-    """Return one loop for all nodes of `order`, if it is `shared`, or else one for each.
+    """Create one loop for all nodes if `shared`, otherwise one loop per node.
 
-    Nodes that wait for real disks do so at the same time; others have their turns one by one.
+    With real disks, turns may overlap so that fsyncs run in parallel; otherwise they are
+    serialized.
     """
     if shared:
         return [NodeLoop("nodes", order.nodes, order.first_of, clock, way)]
@@ -209,5 +213,5 @@ def loops_for(
 
 
 def everybody(called: list[RunningNode], now: float) -> list[RunningNode]:
-    """Give a turn to all that have something to do."""
+    """Give every runnable node a turn."""
     return called

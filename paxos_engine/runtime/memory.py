@@ -1,6 +1,6 @@
-"""Records every input of every node of a running cluster.
+"""Writes every input of every node of a running cluster to the journal.
 
-A thread of its own writes them. Nodes never wait for it: if it falls behind, the record has a hole.
+The writer has its own thread. Nodes never wait for it: if it lags too far, the journal has a hole.
 """
 
 from __future__ import annotations
@@ -30,21 +30,23 @@ from paxos_engine.wire.pump import MessagePump
 POLL_SECONDS: Final = 0.1
 
 RARELY: Final = 100
-"""A node spends one part in this many of its time on copies of itself, at the most. The closer they
-are, the sooner a moment is there again: it is played from the copy before it."""
+"""A node spends at most one part in this many of its time on taking checkpoints.
+
+More frequent checkpoints make seeking faster, because replay starts at the preceding checkpoint.
+"""
 
 _log = logging.getLogger(__name__)
 
 
 class Memory:
-    """The inputs of one cluster's nodes, on their way into its past and into its recording.
+    """Collects the nodes' inputs and writes them to the `Past` and to the recording.
 
     Args:
-        setting: what runs.
-        trace: their events. The checker reads them, and passes them on to `take`: to order them
-            again would cost as much as to write them.
-        past_bytes: what the past may take of the disk; 0 for none.
-        records: whether the trace is recorded, so that it has to tell what goes in.
+        run_config: the configuration needed to replay the run.
+        trace: the nodes' events. The checker reads them and passes them to `add_entries`, because
+            ordering them a second time would cost as much as writing them.
+        past_bytes: the disk space for the `Past`; 0 disables it.
+        records: whether the trace is being recorded, and so must carry the inputs.
     """
 
     def __init__(self, setting: Setting, trace: Trace, past_bytes: int, *, records: bool) -> None:
@@ -62,33 +64,34 @@ class Memory:
         self._poller = Poller("paxos-memory", POLL_SECONDS, self._write, self._on_failure)
 
     def follow(self, running: RunningNode, pump: MessagePump) -> None:
-        """Remember what goes into a node from now on; before its first turn."""
+        """Start journaling a node's inputs; call this before its first turn."""
         running.node.write = self._scribe.writer(running.node.name)
         pump.letters = running.node.letters
         if self.past is not None:
             running.after_each = self._after_turn
 
     def take(self, entries: Sequence[Entry]) -> None:
-        """Take what was said since the last time."""
+        """Queue new trace entries for the writer thread."""
         if self.past is not None:
             self._said.append(entries)
 
     def start(self) -> None:
-        """Begin to write."""
+        """Start the writer thread."""
         self._poller.start()
 
     def stop(self) -> None:
-        """Write what went into the nodes, once they have stopped; harmless without a start."""
+        """Write the remaining inputs of the stopped nodes, and join the thread if started."""
         self._poller.stop()
 
     def end(self) -> None:
-        """Write what was said last, once that was looked at."""
+        """Write the last trace entries; call this after the checker has stopped."""
         self._poller.poll()
 
     def _after_turn(self, running: RunningNode) -> None:
-        """Take a copy of a node, if it is time for one; called by its own thread."""
+        """Checkpoint a node if a checkpoint is due; runs on the node's thread."""
         at = self._places[running.node.name]
-        stands_still = running.node.standing == "paused"  # it has no turn in which to be copied
+        # it has no later turn for a checkpoint
+        stands_still = running.node.standing == "paused"
         if self.error or not (self._scribe.wants(at) or stands_still):
             return
         copies = self._copies[at]
@@ -125,7 +128,7 @@ class Memory:
                 self._scribe.want_moments()
 
     def _tell(self, written: Sequence[Written]) -> None:
-        """Have the recording carry what went in."""
+        """Publish the inputs as a `TurnsTaken` event, for the recording."""
         given = [(at, what) for at, what in written if not isinstance(what, Moment)]
         setting = None if self._has_told else self._setting.to_plain()
         self._has_told = True
@@ -135,9 +138,9 @@ class Memory:
 def memory_of(
     config: ClusterConfig, shape: Shape, trace: Trace, written_off: tuple[str, ...]
 ) -> Memory | None:
-    """Return what remembers a cluster; None if it has neither a past nor a recording.
+    """Return the cluster's journal writer, or None if no journal is wanted or possible.
 
-    A state machine of somebody's own is not run a second time: it may do more than answer.
+    A custom state machine is never replayed, because it may have side effects.
     """
     wanted = config.past_bytes or config.record is not None
     if (

@@ -29,12 +29,12 @@ class Network:
     def pumps(
         self, coalesce_bytes: int, publish: Tell | None, plan: Plan
     ) -> dict[str, AdversarialMessagePump]:
-        """Return the pump of each node; they share a secret that nobody else knows.
+        """Create a pump for each node, with a fresh shared cluster id and MAC key.
 
         Args:
             coalesce_bytes: see `Codec`.
             publish: see `MessagePump`.
-            plan: what the network does to whom.
+            plan: the fault plan that the pumps obey.
         """
         of_codec = (secrets.token_hex(4), secrets.token_bytes(32), coalesce_bytes)
         peers = {name: ("127.0.0.1", port) for name, port in self.ports.items()}

@@ -1,8 +1,7 @@
-"""A running node: its socket, the requests of other threads, and its turns.
+"""A node in the real-time driver: its socket, its inbox, and work posted by other threads.
 
-A turn takes everything that has arrived, and lets the node handle it message by message. The thread
-belongs to the node's loop (`loop.py`). Other threads post what they want of the node, which wakes
-the loop.
+A turn drains the socket and passes the messages to the node one by one, on the thread of the node's
+loop (`loop.py`). Other threads post actions and status changes, which wakes the loop.
 """
 
 from __future__ import annotations
@@ -20,18 +19,20 @@ from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk
 
 TAKE_AT_MOST: Final = 512
-"""Messages, or submissions, taken in one turn."""
+"""The maximum number of messages, or submissions, handled in one turn."""
 
 TURN_AT_MOST: Final = 0.02
-"""Seconds after which a turn takes no further message, so that no timer waits behind a queue: a
-heartbeat is sent on time under any load, whatever a message costs."""
+"""Seconds after which a turn handles no more messages.
+
+A long queue thus cannot starve the timers, and heartbeats are sent on time under any load.
+"""
 
 LOOK_AGAIN: Final = 0.02
-"""Seconds between two looks whether actions that wait are admitted by now."""
+"""Seconds between two checks whether back-pressure on posted actions has ended."""
 
 
 class Pump(Protocol):
-    """What a node needs of its message pump."""
+    """The interface of a message pump, as a running node uses it."""
 
     next_id: int
 
@@ -47,34 +48,34 @@ class Pump(Protocol):
         """Return the socket's descriptor, for the selector."""
 
     def receive_all(self, limit: int) -> list[Envelope]:
-        """Take off the socket what is there."""
+        """Drain the socket without blocking, up to about `limit` messages."""
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
         """Send the messages for each peer."""
 
     def tick(self, now: float) -> None:
-        """Send what is due."""
+        """Send the delayed datagrams that are due."""
 
     def close(self) -> None:
         """Close the socket."""
 
 
 class RunningNode:
-    """One running node; its loop alone calls `begin`, `turn`, `next_turn` and `close`.
+    """One running node; only its loop may call `begin`, `turn`, `next_turn` and `close`.
 
     Args:
-        make: makes the protocol object, at the start and after each crash; only the loop's thread
-            touches what it returns.
-        disk: where its records go; it survives crashes.
-        pump: its socket.
-        publish: how the trace is told.
-        clock: seconds since the cluster began.
-        admits: asked before posted actions are run; False leaves them waiting (back-pressure).
+        make_role: creates the role, at the start and after each crash. Only the loop's thread
+            uses the role.
+        disk: the node's WAL, which survives crashes.
+        pump: the node's UDP transport.
+        publish: publishes events to the trace.
+        clock: returns the seconds since the cluster was created.
+        admits: checked before posted actions run; False leaves them queued (back-pressure).
         after_turn: called by the loop after each turn in which the node is up.
-        sync_after: seconds for which a sync may wait for more records (a slow disk).
-        note: what was unusual about its disk when it was opened; said when it starts.
+        sync_after: returns the seconds by which a sync is delayed (a slow disk).
+        note: any anomaly found when the disk was opened; reported at the start.
         allow_empty: see `Node`.
-        tells_messages: see `Node`.
+        traces_messages: see `Node`.
     """
 
     def __init__(
@@ -107,22 +108,22 @@ class RunningNode:
         self.on_post: Callable[[], None] = lambda: None  # wakes the loop
         self.on_break: Callable[[Node], None] = lambda node: None  # called once
         self._break_reported = False
-        self.rest: Callable[[], object] = bool  # called between messages, to let others go first
+        self.rest: Callable[[], object] = bool  # called between messages
 
     @property
     def role(self) -> Role:
-        """The protocol object of this life; only the loop's thread may call it."""
+        """The current role object; only the loop's thread may call it."""
         return self.node.role
 
     @property
     def disk(self) -> Disk:
-        """Where its records go."""
+        """The node's WAL."""
         return self.node.disk
 
-    # --- what others ask of it -----------------------------------------------------------
+    # --- called from other threads -------------------------------------------------------
 
     def post(self, action: Action) -> None:
-        """Have `action` run by the node's loop, and its effects carried out."""
+        """Queue `action` for the node's loop, which runs it and applies its effects."""
         self._actions.append(action)
         self._say_posted()
 
@@ -144,7 +145,7 @@ class RunningNode:
             self._order("up", self.node.recover, when=("failed", "paused", "crashed"))
 
     def forgets(self, kind: str) -> str:
-        """Say in one line what a crash of this kind would forget now."""
+        """Describe in one line the state that a crash of this kind would lose now."""
         return self.node.forgets(kind)
 
     def _order(self, status: Status, order: Callable[[], None], when: tuple[Status, ...]) -> None:
@@ -154,22 +155,22 @@ class RunningNode:
             self._say_posted()
 
     def _say_posted(self) -> None:
-        # In this order: whoever finds the flag set after waking finds what was posted, too.
+        # Queue, set the flag, then wake: a loop that sees the flag also sees the work.
         self.posted = True
         self.on_post()
 
     @property
     def outside(self) -> tuple[int, list[Envelope]]:
-        """What is not part of `node`: the number of its next message, and its inbox."""
+        """The state that a checkpoint needs besides `node`: the next message id and the inbox."""
         return self._pump.next_id, [*self._inbox]
 
-    # --- what its loop calls -------------------------------------------------------------
+    # --- called by the loop --------------------------------------------------------------
 
     def begin(self) -> None:
         """Restore the node from its disk; before the first turn."""
         if self.disk.mark or self.disk.refusal or self._note:
             self.node.restore(self._note, is_first=True)
-            if not self._orders:  # else it was failed before the start, and is about to obey
+            if not self._orders:  # otherwise a change requested before the start is pending
                 self.status = self.node.standing
             self._report_break()
 
@@ -184,12 +185,12 @@ class RunningNode:
 
     @property
     def listens(self) -> bool:
-        """Whether its socket is to be watched: what comes to a paused node waits there."""
+        """Whether the loop should watch the socket; a paused node's datagrams wait there."""
         return self.node.standing != "paused"
 
     def turn(self) -> None:
         """Handle what has arrived. An exception breaks only this node."""
-        # Cleared first: what is posted from now on is seen by this turn, or asks for another one.
+        # Clear first: a later post is either seen by this turn or triggers another.
         self.posted = False
         try:
             self._turn()
@@ -205,7 +206,7 @@ class RunningNode:
         self._report_break()
 
     def next_turn(self, now: float) -> float | None:
-        """Say when the next turn is due if nothing comes before; None if never."""
+        """Return when the next turn is due if no input arrives first, or None."""
         if not self.listens:
             return now if self._orders else None
         up = self.node.standing == "up"
@@ -254,8 +255,8 @@ class RunningNode:
                 return
 
     def _due_actions(self, end: float) -> Iterator[Action]:
-        # Again: who was handed an answer by this turn may have asked for more, which is taken now.
-        # An order is not, but `next_turn` looks for one.
+        # Clear again: reply callbacks in this turn may have posted actions, which run now. Status
+        # changes do not, but `next_turn` checks for them.
         self.posted = False
         for _ in range(min(len(self._actions), TAKE_AT_MOST)):
             if not self._admits():
@@ -265,6 +266,6 @@ class RunningNode:
                 return
 
     def _obey_crash(self, kind: str) -> None:
-        # Forgotten first: what is posted while the new role is made is meant for that one.
+        # Clear first: actions posted while the new role is created are meant for that role.
         self._actions.clear()
         self.node.crash(kind)

@@ -1,4 +1,4 @@
-"""The trace of a running cluster, and who reads all of it: the checker and the recorder."""
+"""The trace of a running cluster and its lossless readers: the safety checker and the recorder."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recorder import Recorder
 
 BACKLOG_AT_MOST: Final = 200_000
-"""Entries that checker and recorder may be behind before new commands have to wait."""
+"""The backlog of the checker or recorder, in entries, at which new commands have to wait."""
 
 
 class Observers:
-    """The trace of one cluster, and its lossless readers, each on a thread of its own.
+    """The trace of one cluster, and its lossless readers, each on its own thread.
 
     Args:
-        config: says how much is told, and where it is recorded.
-        ports: node -> its port.
-        faults: the fault plan at the beginning.
-        clock: seconds since the cluster began.
+        config: supplies the trace level and the path of the recording.
+        ports: the port of each node.
+        faults: the initial fault plan.
+        clock: returns the seconds since the cluster was created.
 
     Raises:
-        RecorderError: the file to record to cannot be written.
+        RecorderError: the recording cannot be written.
     """
 
     def __init__(
@@ -49,39 +49,39 @@ class Observers:
         self.recorder: Recorder | None = None
         self.watch = SafetyWatch(self.trace.reader(), self.checker, self._violated)
         if config.record is not None:
-            if compressor(config.record) is None:  # else no place in the file can be sought
+            if compressor(config.record) is None:  # a compressed file is not seekable
                 self.archive = Archive(config.record, self.trace.header)
             self.recorder = Recorder(config.record, self.trace.reader(), archive=self.archive)
 
     @property
     def tells_messages(self) -> bool:
-        """Whether the trace has messages."""
+        """Whether the trace includes message events."""
         return self.level is TraceLevel.EVERYTHING
 
     @property
     def counts(self) -> dict[str, dict[str, int]]:
-        """Node -> event -> how often, where nothing else is told; empty elsewhere."""
+        """Node -> event name -> count at trace level counters; empty at other levels."""
         if not isinstance(self.trace, CountingTrace):
             return {}
         return {node: dict(counts) for node, counts in list(self.trace.counts.items())}
 
     @property
     def keep_up(self) -> bool:
-        """Whether nobody is so far behind that new commands have to wait."""
+        """Whether the backlogs are small enough to admit new commands."""
         behind = self.watch.backlog
         if self.recorder is not None:
             behind = max(behind, self.recorder.backlog)
         return behind < BACKLOG_AT_MOST
 
     def start(self) -> None:
-        """Begin to look."""
+        """Start the checker and recorder threads."""
         if self.checker.rules:
             self.watch.start()
         if self.recorder is not None:
             self.recorder.start()
 
     def stop(self) -> None:
-        """Look at what is left and end; harmless without a start."""
+        """Process the remaining entries and stop the threads; safe without `start`."""
         self.watch.stop()
         if self.recorder is not None:
             self.recorder.stop()
@@ -92,7 +92,7 @@ class Observers:
 
 
 def _header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any]) -> Header:
-    """Return what every reader gets first."""
+    """Build the header, the first entry of the trace."""
     shape = config.shape
     return Header(
         acceptors=shape.acceptor_names,

@@ -13,17 +13,17 @@ OF_NODE: Final = 1
 """The socket of a node."""
 
 OF_DISK: Final = 3
-"""Its log, its lock, and sometimes its directory."""
+"""A node's WAL, its lock file, and sometimes its directory."""
 
 OF_THREAD: Final = 3
 """A selector and the socket pair that wakes it."""
 
 OF_REST: Final = 24
-"""The recording, the past, and files that are open for a moment."""
+"""The recording, the journal, and files that are open only briefly."""
 
 
 def files_of(config: ClusterConfig) -> int:
-    """Return how many files a cluster has open at the most."""
+    """Return the maximum number of file descriptors that a cluster uses."""
     nodes = config.leaders + config.acceptors + 1  # the client
     threads = nodes if config.has_thread_each else 1
     disks = nodes if config.data_dir is not None else 0

@@ -6,10 +6,11 @@ import gc
 from typing import Final
 
 COLLECT_AFTER: Final = (50_000, 20, 20)
-"""New containers after which the collector looks for cycles, and how often it looks further back.
+"""The thresholds for `gc.set_threshold`.
 
-At its default of 700 it looks often, and a key of the console waits while it looks through all that
-there is. Messages and events are none of its business, but the lists around them are."""
+At the default of 700, collections are frequent, and a full collection delays key presses in the
+console. Messages and events are not tracked, but the lists that hold them are.
+"""
 
 
 def relax_collector() -> None:

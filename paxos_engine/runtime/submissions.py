@@ -1,7 +1,6 @@
-"""Commands that were submitted and not answered yet: each gets exactly one outcome.
+"""The thread-safe queue of submitted commands; each command gets exactly one outcome.
 
-Any thread may submit. The client's own loop takes the commands, many at once if many wait, and gets
-the answers.
+Any thread may submit. The client's loop dequeues the commands in batches and delivers the outcomes.
 """
 
 from __future__ import annotations
@@ -29,15 +28,15 @@ _log = logging.getLogger(__name__)
 
 
 Told: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
-"""Is told the one outcome of a command: the reply, or that there is none."""
+"""Called once per command, with its reply or with `OutcomeUnknown`."""
 
 
 class Submissions:
-    """The commands of one client that nobody has answered yet.
+    """The unanswered commands of one client, with their callbacks.
 
     Args:
-        wake: called where something was submitted and `ask` is not due anyway.
-        tell: told where commands wait that the client has not seen yet, and when they are gone.
+        wake: schedules a `flush`; called when commands are queued and none is scheduled.
+        publish: receives a `Waiting` event when the queue backs up, and when it has emptied.
     """
 
     def __init__(
@@ -45,9 +44,9 @@ class Submissions:
     ) -> None:
         self._wake = wake
         self._tell = tell
-        self._told = False  # that some wait
-        self._asked: deque[tuple[str | bytes, Told]] = deque()  # the client has yet to see
-        self._waiting: dict[int, Told] = {}  # by the sequence of the command
+        self._told = False  # the last `Waiting` event had a nonzero count
+        self._asked: deque[tuple[str | bytes, Told]] = deque()  # not yet flushed
+        self._waiting: dict[int, Told] = {}  # by sequence number
         self._lock = threading.Lock()
         self._refusal: Callable[[], OutcomeUnknown] | None = None  # set by `end`
 
@@ -57,13 +56,13 @@ class Submissions:
         return len(self._asked) + len(self._waiting)
 
     def submit(self, value: str | bytes) -> Future[Reply]:
-        """Take a value as `submit_then` does; the future holds the outcome."""
+        """Queue a value as `submit_then` does, and return a future of its outcome."""
         future: Future[Reply] = Future()
         self.submit_then(value, partial(_settle, future))
         return future
 
     def submit_then(self, value: str | bytes, told: Told) -> None:
-        """Take a value; `told` is called once, when it is chosen and applied or given up.
+        """Queue a value; `callback` is called once, when the value is applied or given up.
 
         Raises:
             ValueError: the value is too large for a datagram, in one line.
@@ -81,11 +80,11 @@ class Submissions:
             self._wake()
 
     def ask(self, last: int, call: Callable[[Call, float], Effects], now: float) -> Effects:
-        """Have the client ask for what was submitted; only its own loop may call this.
+        """Pass a batch of queued values to the client role; only its loop may call this.
 
         Args:
-            last: the sequence of the last command that it was given.
-            call: asks the client for something.
+            last: the last sequence number that the client has assigned.
+            call: invokes the client role.
             now: the time of this turn.
         """
         with self._lock:
@@ -100,7 +99,7 @@ class Submissions:
         return call(Call("submit", tuple([value for value, _ in asked])), now)
 
     def hold(self, reason: str) -> None:
-        """Say that the client is kept from asking, if anything waits for it."""
+        """Report, once, that back-pressure is holding up queued commands."""
         if self._asked and not self._told:
             self._say(len(self._asked), reason)
 
@@ -109,15 +108,16 @@ class Submissions:
         self._tell(Waiting(CLIENT, count, reason if count else ""))
 
     def give_up(self) -> None:
-        """End every command that the client has not seen yet: its outcome is unknown.
+        """Complete every queued command with `OutcomeUnknown`.
 
-        Only the client's own loop may call this, and has the client give up the rest.
+        Only the client's loop may call this. The caller must also make the client role give up the
+        commands already passed to it.
         """
         for told in self._not_asked():
             _tell(told, OutcomeUnknown("given up before it was asked for"))
 
     def answered(self, event: Answered) -> None:
-        """Give a command its one outcome."""
+        """Deliver a command's outcome to its callback."""
         told = self._waiting.pop(event.sequence, None)
         if told is None:
             return
@@ -133,13 +133,13 @@ class Submissions:
         """
         with self._lock:
             self._refusal = make_error or partial(OutcomeUnknown, "the cluster has stopped")
-            waiting, self._waiting = self._waiting, {}  # so that nobody is told twice
+            waiting, self._waiting = self._waiting, {}  # so that no callback runs twice
         make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
         for told in [*waiting.values(), *self._not_asked()]:
             _tell(told, make_error())
 
     def _not_asked(self) -> list[Told]:
-        """Return who waits for what the client has yet to see, which it then never will."""
+        """Empty the queue, and return the callbacks of the removed commands."""
         with self._lock:
             waiting = [told for _, told in self._asked]
             self._asked.clear()
@@ -147,10 +147,10 @@ class Submissions:
 
 
 def _tell(told: Told, outcome: Reply | OutcomeUnknown) -> None:
-    """Tell an outcome; a caller's defect must not take the client of all others down."""
+    """Call `callback`, and log its exceptions so that they cannot break the shared client."""
     try:
         told(outcome)
-    except BaseException as error:  # sys.exit() would end nothing but this thread
+    except BaseException as error:  # sys.exit() would end only this thread
         on_main_thread = threading.current_thread() is threading.main_thread()
         if on_main_thread and isinstance(error, KeyboardInterrupt):
             raise
@@ -158,11 +158,11 @@ def _tell(told: Told, outcome: Reply | OutcomeUnknown) -> None:
 
 
 def _settle(future: Future[Reply], outcome: Reply | OutcomeUnknown) -> None:
-    """Give a future its outcome, unless somebody has cancelled it already."""
+    """Complete a future with `outcome`, unless it was cancelled."""
     try:
         if isinstance(outcome, Reply):
             future.set_result(outcome)
         else:
             future.set_exception(outcome)
     except InvalidStateError:
-        future.set_running_or_notify_cancel()  # cancelled: who waits for it is to know
+        future.set_running_or_notify_cancel()  # cancelled: wake its waiters

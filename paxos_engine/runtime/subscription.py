@@ -23,7 +23,7 @@ class ChosenCommand(NamedTuple):
 
 
 class StateReached(NamedTuple):
-    """The state after `instance`, in place of commands that have been dropped."""
+    """The state machine's snapshot at `instance`, delivered instead of compacted commands."""
 
     instance: int
     state: bytes
@@ -52,7 +52,7 @@ class Subscription:
         if from_instance < 1:
             raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
         self._logs = logs
-        self._next = (from_instance, 0)  # instance, and place among its commands
+        self._next = (from_instance, 0)  # instance, and index within its batch
         self._news = threading.Condition()
         self._closed = False
         self._finished = False  # the history will not grow any more
@@ -81,7 +81,7 @@ class Subscription:
                     raise self._make_error()
                 if self._finished:
                     return None
-                # News that are not for us must not begin the time anew.
+                # A wake-up without a new command must not restart the timeout.
                 left = None if end is None else end - time.monotonic()
                 if (left is not None and left <= 0) or not self._news.wait(left):
                     return None
@@ -97,7 +97,7 @@ class Subscription:
         return self._thread is threading.current_thread()
 
     def notify(self) -> None:
-        """Look for new commands: a history may have grown."""
+        """Wake the waiting readers, because a log may have grown."""
         with self._news:
             if not self._closed:
                 self._follow_longest()
@@ -145,7 +145,7 @@ class Subscription:
             for command in self:
                 try:
                     callback(command)
-                except BaseException:  # sys.exit() would end nothing but this thread
+                except BaseException:  # sys.exit() would end only this thread
                     _log.exception("a subscriber has failed at instance %s", command.instance)
         except Exception:
             _log.exception("a subscription ended before instance %s", self._next[0])

@@ -1,9 +1,8 @@
-"""In which order the nodes of one thread have their turns: first those that a command waits for.
+"""Schedules the turns of nodes that share a thread, favouring a command's critical path.
 
-An answer waits for a quorum of acceptors, not for the slowest of them, nor for a leader that only
-follows. One thread that gave each of them its turn before the answer would undo that. So the others
-are passed over while somebody is busy with a command, and then take all that has come to them in
-one turn, which costs less than a turn for each.
+A reply needs only a quorum of acceptors, not the slowest acceptor or the followers. Running every
+node before the reply would lose that advantage. So the other nodes are deferred while a command is
+in progress. They then handle their backlog in one turn, which is cheaper than a turn per message.
 """
 
 from __future__ import annotations
@@ -18,32 +17,32 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.runtime.node import RunningNode
 
 PASSED_OVER_AT_MOST: Final = 0.005
-"""Seconds; far less than any timer of the protocol."""
+"""The longest deferral of a node, in seconds; far below any protocol timeout."""
 
 
 class TurnOrder:
-    """Picks who has a turn now among the nodes of one thread.
+    """Picks which of the nodes on one thread get a turn next.
 
     Args:
-        nodes: all of them.
-        shape: the cluster.
+        nodes: all nodes of the thread.
+        protocol: the protocol configuration.
     """
 
     def __init__(self, nodes: Sequence[RunningNode], shape: Shape) -> None:
         self.nodes: Final = nodes
-        # Thrifty accepts go to another quorum for each instance: no acceptor is one too many.
+        # Thrifty accepts rotate through the quorums, so every acceptor is on the critical path.
         self._acceptors = shape.acceptors if shape.thrifty else shape.quorums.phase2
         self._unread_at_most = shape.room // 8
-        self._is_quiet = False  # nobody has anything to do that is waited for
-        self._passed_over: dict[RunningNode, float] = {}  # since when
-        self._had_sent = dict.fromkeys(nodes, 0)  # bytes that all had sent before its last turn
+        self._is_quiet = False  # no critical node was runnable at the last pick
+        self._passed_over: dict[RunningNode, float] = {}  # in seconds
+        self._had_sent = dict.fromkeys(nodes, 0)  # total bytes sent by all nodes
 
     def first_of(self, called: list[RunningNode], now: float) -> list[RunningNode]:
-        """Return who has a turn now, of those that have something to do; nobody for a short rest.
+        """Return the runnable nodes that get a turn now; an empty list means a short sleep.
 
-        When the last that was waited for had its turn, a command may just have been answered. Its
-        caller needs the interpreter to ask for the next one, and has it once. Then the others
-        follow one by one, so that the next command waits for one turn at the most.
+        When the critical nodes go idle, a command may just have been answered, so the loop sleeps
+        once to give the caller the GIL for its next command. The deferred nodes then run one at a
+        time, so that the next command waits for at most one turn.
         """
         sent = sum([node.bytes_sent for node in self.nodes])
         waited_for = self.waited_for()
@@ -61,7 +60,7 @@ class TurnOrder:
         return turns
 
     def waited_for(self) -> list[RunningNode]:
-        """Return the nodes without which no command is answered, as far as they are up."""
+        """Return the live nodes that a reply needs: client, non-following leaders and a quorum."""
         found = []
         acceptors = 0
         for node in self.nodes:
@@ -78,10 +77,10 @@ class TurnOrder:
         return found
 
     def _pass_over(self, node: RunningNode, now: float, sent: int) -> bool:
-        """Let a node wait that nobody waits for, unless that would go wrong; say whether it does.
+        """Defer a non-critical node if that is harmless; return whether it was deferred.
 
-        No timer may be late. And what was sent since its last turn may all lie in its socket, while
-        it is answered already, and the client fills the room again.
+        Its timers must not run late, and its socket buffer must not overflow: all bytes sent since
+        its last turn may still be there, while the client already has its replies and sends more.
         """
         since = self._passed_over.setdefault(node, now)
         unread = sent - self._had_sent[node]

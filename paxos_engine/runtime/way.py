@@ -1,4 +1,4 @@
-"""The right of way: while a person waits for the screen, the nodes rest."""
+"""Gives the UI thread priority by pausing the nodes while it handles a key or paints."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from collections.abc import Callable
 from typing import Final
 
 LONGEST: Final = 0.1
-"""Seconds for which the nodes rest at once, at the most: less than any timer of the protocol."""
+"""The longest single pause, in seconds: shorter than any protocol timer."""
 
 WORK: Final = 1 / 3
-"""How long they work after a rest, as a part of it, before they rest again."""
+"""The minimum running time after a pause, as a fraction of that pause."""
 
 
 class RightOfWay:
-    """Lets one thread have the interpreter for itself, for up to three quarters of the time.
+    """Lets the UI thread have the GIL to itself, for up to three quarters of the time.
 
-    Threads of one interpreter take turns. One that shares it with ten others gets a tenth of it,
-    and a person at the keyboard would wait ten times as long.
+    A thread that shares the GIL with ten others gets about a tenth of the time, so the user would
+    wait ten times as long for a response.
 
     Args:
         clock: a monotonic clock in seconds.
@@ -26,14 +26,14 @@ class RightOfWay:
 
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
-        self._since = self._until = 0.0  # when the rest began, and when it ends by itself
+        self._since = self._until = 0.0  # the start of the pause, and its expiry
         self._not_before = 0.0
         self._over = threading.Event()
 
     def take(self) -> None:
-        """Have the nodes rest until `leave` is called, or for `LONGEST`.
+        """Pause the nodes until `release` is called, or for at most `MAX_PAUSE`.
 
-        Nothing happens while they rest, and just after: they work for a third of that.
+        This has no effect during a pause, or during the minimum running time after one.
         """
         now = self._clock()
         if now >= max(self._until, self._not_before):
@@ -42,7 +42,7 @@ class RightOfWay:
             self._not_before = self._until + LONGEST * WORK
 
     def leave(self) -> None:
-        """Let the nodes go on."""
+        """End the pause."""
         now = self._clock()
         if now < self._until:
             self._not_before = now + (now - self._since) * WORK
@@ -51,10 +51,10 @@ class RightOfWay:
 
     @property
     def left(self) -> float:
-        """Seconds for which the nodes have to rest from now on; 0 if nobody goes first."""
+        """The seconds left in the current pause; 0 if there is none."""
         return max(0.0, self._until - self._clock()) if self._until else 0.0
 
     def give(self) -> None:
-        """Rest, if somebody has the right of way."""
+        """Block the calling thread until the current pause, if any, ends."""
         if left := self.left:
             self._over.wait(left)

@@ -1,4 +1,4 @@
-"""The leaders that a person has declared gone for good, and who has to know of it."""
+"""Tracks the leaders that the user has written off as permanently lost."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from paxos_engine.roles.events import WrittenOff
 
 
 class WriteOffs:
-    """For whose snapshots nothing waits.
+    """The set of leaders whose snapshots compaction does not wait for.
 
     Args:
         leaders: all leaders.
-        gone: those that are written off from the start.
-        publish: how the trace is told.
-        tell: has every leader that is up wait for these no more.
+        initial: the leaders that are written off from the start.
+        publish: publishes each change to the trace.
+        notify_leaders: passes the new set to the running leaders.
     """
 
     def __init__(
@@ -30,7 +30,7 @@ class WriteOffs:
         self._tell = tell
 
     def begin(self) -> None:
-        """Tell the trace who is written off from the start."""
+        """Publish the initial set to the trace, unless it is empty."""
         if self.names:
             self._publish(WrittenOff(self.names, "from the start"))
 
@@ -52,12 +52,12 @@ class WriteOffs:
         self._change({*self.names, leader}, reason)
 
     def remove(self, leader: str, reason: str) -> None:
-        """Wait again for a leader's snapshots; nothing changes if they are waited for."""
+        """Cancel the write-off of `leader`, if there is one."""
         if leader in self.names:
             self._change({*self.names} - {leader}, reason)
 
     def _change(self, names: set[str], reason: str) -> None:
         self.names = tuple(sorted(names))
-        # In this order: who drops what on the strength of this comes behind it in the trace.
+        # Publish first, so that any compaction that this allows comes later in the trace.
         self._publish(WrittenOff(self.names, reason))
         self._tell(self.names)

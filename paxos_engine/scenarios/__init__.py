@@ -1,6 +1,6 @@
-"""Situations that show why each rule matters, and the wrong rules that they break under.
+"""Scripted scenarios that show why each protocol rule matters, by breaking it.
 
-This is its public face: reading scenarios and playing them, and the table of wrong rules.
+The public API: parsing and playing scenarios, and the table of deliberately wrong rules.
 """
 
 from paxos_engine.scenarios.expectations import Check

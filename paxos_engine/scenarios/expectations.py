@@ -1,4 +1,4 @@
-"""Compares what a scenario expects with what happened."""
+"""Checks the trace of a scenario against its expectations."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ from paxos_engine.scenarios.form import Expected
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """One thing that was expected.
+    """The result of checking one expectation.
 
     Args:
-        text: what.
-        met: whether it happened.
-        found: what happened instead; empty if it is met.
+        text: a description of the expectation.
+        met: whether it was met.
+        found: the actual outcome if it was not met; otherwise empty.
     """
 
     text: str
@@ -50,15 +50,15 @@ def check(
     agreement: AgreementChecker,
     violations: Sequence[Violation],
 ) -> Iterator[Check]:
-    """Yield each expectation, and whether it was met.
+    """Yield one `Check` per expectation.
 
     Args:
-        expected: of these rules.
-        entries: the whole trace.
-        played: the entries behind the start.
+        expected: the expectations for the rules that were used.
+        entries: the complete trace.
+        played: the entries after the setup.
         messages: every message, by id.
-        agreement: that has seen the whole trace.
-        violations: every breach of a rule in it.
+        agreement: an agreement checker that has observed the complete trace.
+        violations: all violations in the trace.
     """
     yield _safety(expected, violations)
     if expected.history is not None:
@@ -83,7 +83,7 @@ def check(
 
 
 def value_text(value: Value | None) -> str:
-    """Return a value as scenarios write it."""
+    """Format a value in the syntax of scenario files."""
     values = [str(command.value) for command in commands_of(value or NOOP)]
     return " + ".join(values) or "no-op"
 
@@ -109,7 +109,7 @@ def _safety(expected: Expected, violations: Sequence[Violation]) -> Check:
 
 
 def _answered(entries: Sequence[Entry]) -> set[str]:
-    """Return the values whose clients were told that they are chosen."""
+    """Return the submitted values that got a "chosen" reply."""
     values: dict[tuple[str, int], str] = {}
     answered = set()
     for entry in entries:
@@ -122,7 +122,7 @@ def _answered(entries: Sequence[Entry]) -> set[str]:
 
 
 def _history(wanted: tuple[str, ...], entries: Sequence[Entry]) -> Check:
-    """Compare what each leader that is up has applied; behind a snapshot, as far as it shows."""
+    """Compare each live leader's log with `wanted`; after a snapshot, only the suffix."""
     text = f"history: {', '.join(wanted) or 'nothing'}"
     for leader, rows, is_whole in _histories(entries):
         ours = wanted if is_whole else wanted[max(0, len(wanted) - len(rows)) :]
@@ -132,7 +132,7 @@ def _history(wanted: tuple[str, ...], entries: Sequence[Entry]) -> Check:
 
 
 def _histories(entries: Sequence[Entry]) -> Iterator[tuple[str, tuple[str, ...], bool]]:
-    """Yield each leader that is up, what it has applied, and whether that is all."""
+    """Yield (name, applied commands, whether these are complete) for each live leader."""
     header = entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
     rows: dict[str, dict[int, list[str]]] = {name: {} for name in header.leaders}

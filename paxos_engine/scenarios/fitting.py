@@ -1,11 +1,11 @@
-"""Which wrong rules show within one instance and no clients that retry, and what others need."""
+"""The wrong rules that the exhaustive search (one instance, no retries) misses by default."""
 
 from __future__ import annotations
 
 from typing import Final
 
 NEED_A_CRASH: Final = ("forget-promises", "forget-votes", "answer-first", "reuse-numbers")
-"""Rules that are wrong about what is on disk: nothing shows before a node crashes."""
+"""Wrong rules about durability, which show only after a crash."""
 
 BEYOND: Final = {
     "compacted-is-empty": "it needs a snapshot, and many instances before one",
@@ -20,4 +20,4 @@ BEYOND: Final = {
         "it only costs progress, and this search checks safety",
     ),
 }
-"""Name of a wrong rule that does not fit -> what it needs."""
+"""Maps each wrong rule that the exhaustive search cannot expose to the reason."""

@@ -1,4 +1,4 @@
-"""A scenario as data: the question, the start, the steps, and what is expected of both rules."""
+"""The data model of a scenario: setup, steps, narration and expectations."""
 
 from __future__ import annotations
 
@@ -10,53 +10,52 @@ from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
 from paxos_engine.scenarios.verbs import Action
 
 Under: TypeAlias = Literal["both", "right", "wrong"]
-"""Under which rules a step or a line of the narration belongs to the play."""
+"""Whether a step or aside applies under the right rules, the wrong rule, or both."""
 
 WITHIN: Final = 30.0
-"""Seconds of virtual time for which a step waits unless it says otherwise."""
+"""Default time that a step waits for its trigger, in virtual seconds."""
 
 
 @dataclass(frozen=True, slots=True)
 class Quiet:
-    """Waits until no message is on its way any more; those held do not count."""
+    """A trigger that fires when no message is in flight, not counting held messages."""
 
 
 @dataclass(frozen=True, slots=True)
 class Passed:
-    """Waits for this many seconds of virtual time."""
+    """A trigger that fires after `seconds` of virtual time."""
 
     seconds: float
 
 
 Trigger: TypeAlias = EventPattern | Quiet | Passed
-"""What a step waits for."""
+"""The condition that a step waits for."""
 
 
 @dataclass(frozen=True, slots=True)
 class Start:
-    """The cluster before the first step.
+    """The cluster's configuration before the first step: the `[start]` table.
 
     Args:
-        acceptors: how many.
-        leaders: how many.
-        clients: how many.
+        acceptors: the number of acceptors.
+        leaders: the number of leaders.
+        clients: the number of clients.
         mode: "multi" or "classic".
         election: "number" or "port".
-        seed: of every role's jitter.
-        phase1: acceptors that make a quorum of phase 1; 0 for a majority.
-        phase2: the same of phase 2.
-        primary: the leader that leads when the first step begins, every client's session being
-            open; empty where nobody leads.
-        timers: whether anything happens by itself after a while. Without timers nobody suspects,
-            beats, retransmits, retries, fills gaps or catches up unless a step says so.
-        pipeline: instances that a primary may have under way at once.
-        batch: commands that one instance may decide.
-        thrifty: an accept goes to a quorum of acceptors first, to the others if that is silent.
-        distinguished: acceptors tell of a vote only the leader that asked for it, which tells the
-            others what is chosen.
-        snapshot_every: instances between two snapshots.
-        latency: seconds that a message takes.
-        hold: messages that are held from the first step on.
+        seed: the seed for the roles' timer jitter.
+        phase1: the phase 1 quorum size; 0 for a majority.
+        phase2: the phase 2 quorum size; 0 for a majority.
+        primary: the leader that is elected, and opens all client sessions, before the first
+            step; empty for none.
+        timers: whether timers fire. Without them, elections, heartbeats, retransmissions,
+            retries, gap filling and catch-up happen only if a step triggers them.
+        pipeline: the maximum number of instances that a primary has in flight.
+        batch: the maximum number of commands per instance.
+        thrifty: send an accept to a quorum first, and to the others only after a timeout.
+        distinguished: acceptors send votes only to the proposer, which announces decisions.
+        snapshot_every: the number of instances between snapshots.
+        latency: the one-way message latency in seconds.
+        hold: the messages to hold from the first step on.
     """
 
     acceptors: int = 3
@@ -80,15 +79,15 @@ class Start:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One step: it waits for its trigger, is told, and does something.
+    """One step: wait for a trigger, show the narration, and run the actions.
 
     Args:
-        line: where it stands in the file.
-        when: what it waits for; None if it follows at once.
-        say: the narration; empty for none.
-        do: what is done, in order.
-        within: seconds of virtual time for which it waits.
-        under: under which rules it belongs to the play.
+        line: the line number in the file.
+        when: the trigger; None to run immediately.
+        say: the narration; may be empty.
+        do: the actions, in order.
+        within: the timeout for the trigger, in virtual seconds.
+        under: the rules under which the step applies.
     """
 
     line: int
@@ -101,7 +100,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Aside:
-    """Narration that belongs to an event, whenever it comes first; nothing waits for it."""
+    """Narration that is shown at the first matching event, without blocking any step."""
 
     line: int
     when: EventPattern
@@ -111,18 +110,18 @@ class Aside:
 
 @dataclass(frozen=True, slots=True)
 class Expected:
-    """What has to be true at the end.
+    """The assertions that are checked at the end of a scenario.
 
     Args:
-        line: where it stands in the file.
-        history: what the leaders that are up have applied, in order, without the openings of
-            sessions; None if nothing is said.
-        chosen: what the votes have decided, by instance.
-        answered: values whose client has been answered.
-        unanswered: values whose client has not.
-        violates: the safety rule that is broken; empty: none is.
-        see: events that have to happen.
-        never: events that must not.
+        line: the line number in the file.
+        history: the commands that every live leader has applied, in order, excluding session
+            openings; None to skip this check.
+        chosen: the chosen values, by instance.
+        answered: values that must have a reply.
+        unanswered: values that must have no reply.
+        violates: the invariant that must be violated; empty if the run must be safe.
+        see: events that must occur.
+        never: events that must not occur.
     """
 
     line: int
@@ -137,21 +136,20 @@ class Expected:
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """One scenario.
+    """A parsed scenario file.
 
     Args:
-        file: what it is played by: the path of its file, or the id of one that ships.
-        id: by which it is asked for: S04.
-        title: a few words.
-        question: that it answers.
-        answer: to that question, in one or two sentences.
-        wrong_rule: the name of the rule whose breaking makes the bad outcome possible; empty where
-            there is none.
-        start: the cluster before the first step.
-        steps: in order.
-        asides: narration that no step waits for.
-        right: what is expected under the right rules.
-        wrong: what is expected under the wrong rule; None where there is none.
+        file: the argument for `paxos-tui play`: a path, or the id of a built-in scenario.
+        id: the short identifier, such as S04.
+        title: a short title.
+        question: the question that the scenario answers.
+        answer: the answer, in one or two sentences.
+        wrong_rule: the name of the wrong rule that causes the bad outcome; empty for none.
+        start: the cluster's configuration before the first step.
+        steps: the steps, in order.
+        asides: narration that is triggered by events, independently of the steps.
+        right: the expectations under the right rules.
+        wrong: the expectations under the wrong rule, if there is one.
     """
 
     file: str

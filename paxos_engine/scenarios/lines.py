@@ -1,4 +1,4 @@
-"""Where the keys of a TOML file stand: the standard library's reader does not tell."""
+"""Finds the line numbers of keys in a TOML file, which `tomllib` does not report."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ _LONG: Final = ('"' * 3, "'" * 3)
 
 
 class LineIndex:
-    """Finds the line of a table, or of a key in one.
+    """Maps the tables and keys of a TOML file to line numbers.
 
-    It reads what scenario files are made of: headers, keys, strings over several lines. Of what it
-    does not understand it gives the line of the table around it.
+    Only the syntax that scenario files use is recognised: headers, keys and multi-line strings.
+    Anything else maps to the line of the enclosing table.
 
     Args:
-        text: the file.
+        text: the file's content.
     """
 
     def __init__(self, text: str) -> None:
@@ -29,7 +29,7 @@ class LineIndex:
         self._text = text.splitlines()
         counts: Counter[str] = Counter()
         table: Path = ()
-        ends = ""  # what ends the long string that we are in
+        ends = ""  # delimiter of the current multi-line string, if any
         for number, line in enumerate(self._text, 1):
             if ends:
                 ends = "" if ends in line else ends
@@ -47,11 +47,11 @@ class LineIndex:
                 self._lines.setdefault((*table, key[1] or key[2]), number)
 
     def line(self, path: Path, word: str = "") -> int:
-        """Return the line of a key, or of the innermost table around it that is known.
+        """Return the line number of a key, or of its innermost known enclosing table.
 
         Args:
             path: the key.
-            word: text inside its value: where that stands on a later line, this is the line.
+            fragment: text in the key's value; if found, its line is returned instead.
         """
         while path not in self._lines:
             path = path[:-1]

@@ -1,4 +1,4 @@
-"""Patterns: how a scenario names an event of the trace, or messages on their way.
+"""The pattern language with which scenarios match trace events and messages.
 
     A1 accepted instance 3 value X          an event: node, word, then fields and their values
     L2 delivered promise from A1            one about a message: its kind may follow the word
@@ -56,19 +56,19 @@ _OF_MESSAGES: Final = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed
 
 
 class PatternError(ValueError):
-    """A pattern, or another line of a scenario's language, that means nothing; says why."""
+    """A pattern or action is invalid; the message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class MessagePattern:
-    """Messages of a kind on some links.
+    """Matches messages by kind, sender, receiver and field values.
 
     Args:
-        text: as it was written.
-        kinds: the messages meant; empty for all of them.
-        senders: who may have sent it; empty for anybody.
-        receivers: to whom; empty for anybody.
-        wanted: fields that it must have.
+        text: the pattern's source text.
+        kinds: the message types; empty for any.
+        senders: the senders; empty for any.
+        receivers: the receivers; empty for any.
+        filters: the required field values.
     """
 
     text: str
@@ -78,7 +78,7 @@ class MessagePattern:
     wanted: Wanted
 
     def matches(self, envelope: Envelope) -> bool:
-        """Say whether a message is one of those meant."""
+        """Return whether `envelope` matches this pattern."""
         return (
             (not self.kinds or type(envelope.message) in self.kinds)
             and (not self.senders or envelope.sender in self.senders)
@@ -89,14 +89,14 @@ class MessagePattern:
 
 @dataclass(frozen=True, slots=True)
 class EventPattern:
-    """An event of the trace.
+    """Matches trace entries by node, event type and field values.
 
     Args:
-        text: as it was written.
-        nodes: where it may happen; empty for anywhere.
-        event: which event.
-        message: for events about a message: what its kind must be; None for any.
-        wanted: fields that the event, or its message, must have.
+        text: the pattern's source text.
+        nodes: the nodes; empty for any.
+        event: the event type.
+        message: the message type, for events about a message; None for any.
+        filters: the required field values, of the event or of its message.
     """
 
     text: str
@@ -106,10 +106,10 @@ class EventPattern:
     wanted: Wanted
 
     def matches(self, entry: ev.Entry, messages: Mapping[str, Message]) -> bool:
-        """Say whether an entry is the event meant.
+        """Return whether `entry` matches this pattern.
 
         Args:
-            entry: of the trace.
+            entry: a trace entry.
             messages: every message sent so far, by id.
         """
         if type(entry.event) is not self.event or (self.nodes and entry.node not in self.nodes):
@@ -121,10 +121,10 @@ class EventPattern:
 
 
 def event_pattern(text: str) -> EventPattern:
-    """Read the pattern of an event.
+    """Parse an event pattern.
 
     Raises:
-        PatternError: it names nothing that can happen.
+        PatternError: the pattern is invalid.
     """
     nodes, words = _take_list(split(text))
     if not words:
@@ -144,10 +144,10 @@ def event_pattern(text: str) -> EventPattern:
 
 
 def message_pattern(text: str) -> MessagePattern:
-    """Read the pattern of messages.
+    """Parse a message pattern.
 
     Raises:
-        PatternError: it names no messages.
+        PatternError: the pattern is invalid.
     """
     kind_list, words = _take_list(split(text))
     ends, words = _take_list(words)
@@ -167,10 +167,10 @@ def message_pattern(text: str) -> MessagePattern:
 
 
 def split(text: str) -> list[str]:
-    """Return the words of a line; quotes keep several together.
+    """Split a line into words, with shell quoting.
 
     Raises:
-        PatternError: a quotation does not end.
+        PatternError: a quote is not closed.
     """
     try:
         return shlex.split(text)
@@ -190,7 +190,7 @@ def _take_list(words: list[str]) -> tuple[str, list[str]]:
 
 
 def nearest(word: str, words: Iterable[str]) -> str:
-    """Return a hint at the known word that is most like `word`, or else at all of them."""
+    """Return a "did you mean" suffix for an error, or else a list of all `words`."""
     known = sorted(words)
     close = difflib.get_close_matches(word, known, 1, 0.6)
     return f": did you mean {close[0]!r}?" if close else f": choose from {', '.join(known)}"
@@ -240,11 +240,11 @@ def _field_value(name: str, text: str) -> str:
     return text
 
 
-# --- what a field holds ------------------------------------------------------------------
+# --- matching fields ------------------------------------------------------------------
 
 
 _IN_RANGE: Final = (Prepare, Promise, CatchUpRequest, Accepted, Accepts, Decision)
-"""Messages about ranges: they have an `instance` in the sense that it lies in one."""
+"""Messages about instance ranges; an `instance` filter matches if a range contains it."""
 
 
 def _names_of(kind: type[Any]) -> set[str]:
@@ -284,7 +284,7 @@ def _covers(
 
 
 def _is(actual: object, text: str) -> bool:
-    """Say whether a field holds what was written: a list does if one of its members is that."""
+    """Return whether a field value matches `text`; a tuple matches if any member does."""
     match actual:
         case Command(value=value):
             return value == text

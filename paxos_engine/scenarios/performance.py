@@ -1,4 +1,4 @@
-"""A scenario played to its end: the trace, the narration, and whether it went as expected.
+"""Runs a scenario, and collects its trace, its narration and its verdict.
 
 The roles are the real ones, on the simulator's virtual clock, so one scenario always gives the same
 trace, byte for byte.
@@ -28,21 +28,21 @@ from paxos_engine.simulation.trial import defect
 from paxos_engine.simulation.world import Sink
 
 SETTLING: Final = 10.0
-"""Seconds of virtual time that the last messages have to arrive."""
+"""Virtual seconds allowed after the last step for in-flight messages to arrive."""
 
 MOST_ENTRIES: Final = 100_000
-"""Entries of a trace after which a play is ended: nobody could follow it any more."""
+"""Trace length at which a scenario is aborted as too long to follow."""
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """A line of the narration, and the entry that it belongs to.
+    """One line of narration, and its position in the trace.
 
     Args:
-        seq: of the entry after which it is told.
+        seq: the entry after which the line is shown.
         text: the line.
-        step: the number of the step that it is of, from 1; 0 for an aside.
-        done: the `seq` of the last entry of what the step itself does; `seq` if it does nothing.
+        step: the step's number, from 1; 0 for an aside.
+        done: the `seq` of the last entry of the step's actions; equals `seq` without actions.
     """
 
     seq: int
@@ -56,16 +56,16 @@ class Performance:
     """The result of playing a scenario.
 
     Args:
-        scenario: what was played.
-        wrong: whether it was played under its wrong rule.
-        entries: the whole trace, its header first.
-        begins: the `seq` of the last entry of the start: what comes behind is the play.
-        narration: in the order in which it is told.
-        violations: every breach of a safety rule, in order.
-        explanation: of the breach that matters, line by line; empty if there was none.
-        stopped: why the steps could not be played to the end; empty if they were.
-        checks: what was expected, and whether it came so.
-        turns: tells what went into the nodes; a recording has it as its last entry.
+        scenario: the scenario.
+        wrong: whether it ran under its wrong rule.
+        entries: the complete trace, starting with the header.
+        begins: the `seq` of the last setup entry; the steps start after it.
+        narration: the lines of narration, in trace order.
+        violations: all safety violations, in order.
+        explanation: the lines that explain `violation`; empty if there is none.
+        stopped: why the scenario was aborted; empty if it ran to the end.
+        checks: the result of each expectation.
+        turns: the entry with all inputs of the nodes, which comes last in a recording.
     """
 
     scenario: Scenario
@@ -81,7 +81,7 @@ class Performance:
 
     @property
     def recording(self) -> tuple[Entry, ...]:
-        """The entries, and what it takes to play them again and to go on from any of them."""
+        """The entries plus the node inputs, which allow replaying and resuming at any point."""
         return self.entries if self.turns is None else (*self.entries, self.turns)
 
     @property
@@ -91,7 +91,7 @@ class Performance:
 
     @property
     def violation(self) -> Violation | None:
-        """The breach that was expected, or else the first one."""
+        """The expected violation if it occurred, otherwise the first one, if any."""
         return _that_matters(self.violations, _expected(self.scenario, self.wrong))
 
     @property
@@ -112,7 +112,7 @@ class Performance:
 
     @property
     def stuck(self) -> str:
-        """Which commands a wrong rule keeps from being answered, if any."""
+        """Text naming the commands that the wrong rule leaves unanswered; empty if none."""
         waiting = _expected(self.scenario, self.wrong).unanswered if self.wrong else ()
         if not waiting:
             return ""
@@ -122,15 +122,15 @@ class Performance:
 
 
 def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ()) -> Performance:
-    """Play a scenario.
+    """Play a scenario in the simulator.
 
     Args:
-        scenario: what is played.
-        wrong: under its wrong rule.
-        sinks: told every entry of the trace as it happens, the header first.
+        scenario: the scenario.
+        wrong: whether to use the scenario's wrong rule.
+        sinks: callbacks for each trace entry as it happens, starting with the header.
 
     Raises:
-        ValueError: it has no wrong rule.
+        ValueError: `wrong` is set, but the scenario has no wrong rule.
     """
     if wrong and not scenario.wrong_rule:
         raise ValueError(f"{scenario.id} has no wrong rule")
@@ -142,7 +142,7 @@ def _expected(scenario: Scenario, wrong: bool) -> Expected:
 
 
 def _that_matters(violations: Iterable[Violation], expected: Expected) -> Violation | None:
-    """Return the breach that was expected, or else the first one."""
+    """Return the expected violation if it occurred, otherwise the first one, if any."""
     found = list(violations)
     named = [violation for violation in found if violation.rule == expected.violates]
     return next(iter([*named, *found]), None)
@@ -160,7 +160,7 @@ class _Play:
         self._told: list[Told] = []
         self._asides: list[Aside] = []
         self._explanation: tuple[str, ...] = ()
-        self._cursor = 0  # the entries before it are behind the step that comes
+        self._cursor = 0  # index of the first entry that the next trigger may match
         rules = WRONG_RULES[scenario.wrong_rule].rules if wrong else RIGHT
         name = shlex.quote(scenario.file)
         command = f"paxos-tui play {name} --headless{' --wrong' * wrong}"
@@ -169,7 +169,7 @@ class _Play:
         self._stage = Stage(scenario.start, rules, watching, command, self._intake.write)
 
     def play(self) -> Performance:
-        """Play the start and all steps, and judge the end."""
+        """Run the setup and all steps, then check the expectations."""
         stopped = self._stage.begin(self._scenario.start)
         begins = self._entries[-1].seq
         self._cursor = len(self._entries)
@@ -201,7 +201,7 @@ class _Play:
         )
 
     def _play_steps(self) -> str:
-        """Play all steps, and let the last messages arrive; return what stopped it."""
+        """Run all steps and let the network settle; return an error message, or ""."""
         steps = enumerate(self._scenario.steps, 1)
         ours = [(n, step) for n, step in steps if step.under in ("both", self._under)]
         for number, step in ours:
@@ -217,7 +217,10 @@ class _Play:
 
     @property
     def _is_over(self) -> bool:
-        """Whether what was expected to break is broken, or anything where nothing was."""
+        """Whether to stop: the expected violation (or any, if none is expected) occurred.
+
+        A trace that is too long also stops the run.
+        """
         assert self._checker is not None, "a trace begins with its header"
         broken = [violation.rule for violation in self._checker.violations]
         expected = self._expected.violates
@@ -228,7 +231,7 @@ class _Play:
         return len(self._entries) > MOST_ENTRIES
 
     def _play_step(self, number: int, step: Step) -> str:
-        """Wait for the trigger, tell, and do; return why that did not come about."""
+        """Wait for a step's trigger and run its actions; return an error message, or ""."""
         seq = self._await(step)
         if seq is None:
             if self._is_over:
@@ -243,7 +246,7 @@ class _Play:
         return f"step {number} (line {step.line}) cannot be played: {refusal}" if refusal else ""
 
     def _await(self, step: Step) -> int | None:
-        """Let time pass until the trigger; return the `seq` of its entry, None if it never came."""
+        """Run until the step's trigger fires; return its entry's `seq`, or None on timeout."""
         match step.when:
             case None:
                 pass
@@ -263,7 +266,7 @@ class _Play:
         return self._entries[-1].seq
 
     def _run(self, within: float, trigger: EventPattern | Quiet | Passed) -> bool:
-        """Let time pass until the trigger, or the end of the play; return whether it came."""
+        """Run until the trigger, the timeout or `_is_over`; return whether it fired."""
         stage = self._stage
         match trigger:
             case Passed(seconds=seconds):
@@ -304,9 +307,10 @@ class _Play:
                 self._asides = [other for other in self._asides if other is not aside]
 
     def _violations(self, checker: SafetyChecker) -> tuple[tuple[Violation, ...], str]:
-        """Return what was found on the way, and what clients saw, which is judged as a whole.
+        """Return all violations, including linearizability, and an error message or "".
 
-        That can take too long where many commands have no answer: the text then says so.
+        The error is set if the linearizability search gives up, as it may with many unanswered
+        commands.
         """
         found = tuple(checker.violations)
         try:
@@ -316,14 +320,14 @@ class _Play:
         return (found if seen is None else (*found, seen)), ""
 
     def _afterwards(self, violations: tuple[Violation, ...]) -> tuple[str, ...]:
-        """Tell a breach that only the whole trace shows, or one that was not expected."""
+        """Explain a violation that was unexpected, or found only in the complete trace."""
         found = _that_matters(violations, self._expected)
         if found is None:
             return ()
         return tuple(explain_with_causes(found, self._entries))
 
     def _explain(self, checker: SafetyChecker, entry: Entry) -> None:
-        """Tell how the breach that matters came about, as soon as it is found."""
+        """Explain the main violation as soon as it is found, while its evidence is buffered."""
         wanted = self._expected.violates
         found = next((v for v in checker.violations if not wanted or v.rule == wanted), None)
         if found is not None:

@@ -1,4 +1,4 @@
-"""A scenario file read strictly: whatever is wrong with it is said with file, line and remedy."""
+"""A strict parser for scenario files; errors name the file, the line and the fix."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ class ScenarioError(ValueError):
 
 
 def read_scenario(path: Path) -> Scenario:
-    """Return the scenario of a file.
+    """Read and parse a scenario file.
 
     Raises:
         ScenarioError: the file cannot be read, or is no scenario.
@@ -83,20 +83,20 @@ def read_scenario(path: Path) -> Scenario:
 
 
 def parse_scenario(text: str, file: str) -> Scenario:
-    """Return the scenario that a text describes.
+    """Parse a scenario from TOML text.
 
     Args:
-        text: TOML.
-        file: its name, for messages.
+        text: the TOML source.
+        file: the file name, for error messages.
 
     Raises:
-        ScenarioError: it is no scenario.
+        ScenarioError: the text is not a valid scenario.
     """
     try:
         raw = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
         raise ScenarioError(_syntax(file, text, error)) from error
-    except (ValueError, RecursionError) as error:  # what the reader of the library did not foresee
+    except (ValueError, RecursionError) as error:  # errors that tomllib does not wrap
         raise ScenarioError(f"{file}: not valid TOML: too long a number, or too deep") from error
     return _scenario(Table(raw, (), LineIndex(text), file, ScenarioError))
 
@@ -181,7 +181,7 @@ def _start(table: Table) -> Start:
 
 
 def _read(table: Table, key: str, text: str, reader: Callable[[str], T]) -> T:
-    """Read one line of the scenario's language, and say where it stands if it means nothing."""
+    """Parse a pattern or action, adding the file and line to any error."""
     if len(text) > MAX_LINE_CHARACTERS:
         raise table.error(
             key, f"this has {len(text):,} characters; the limit is {MAX_LINE_CHARACTERS:,}", text
@@ -193,10 +193,10 @@ def _read(table: Table, key: str, text: str, reader: Callable[[str], T]) -> T:
 
 
 class _Reader:
-    """Reads what speaks of nodes, and knows which nodes there are.
+    """Parses steps, asides and expectations, checking that the nodes they name exist.
 
     Args:
-        start: the cluster.
+        start: the cluster's configuration.
     """
 
     def __init__(self, start: Start) -> None:
@@ -208,12 +208,12 @@ class _Reader:
         }
 
     def check_start(self, table: Table) -> None:
-        """Refuse held messages of nodes that are not there."""
+        """Reject `hold` patterns that name unknown nodes."""
         for pattern in self.start.hold:
             self._check_nodes(table, "hold", pattern.text, pattern)
 
     def step(self, table: Table) -> Step:
-        """Return a step."""
+        """Parse a `[[step]]` table."""
         table.only("when", "say", "do", "within", "under")
         do = tuple(self._language(table, "do", line, action) for line in table.texts("do"))
         when = table.text("when")
@@ -230,13 +230,13 @@ class _Reader:
         return found
 
     def aside(self, table: Table) -> Aside:
-        """Return a line of narration that no step waits for."""
+        """Parse an `[[aside]]` table."""
         table.only("when", "say", "under")
         when = self._language(table, "when", table.text("when", needed=True), event_pattern)
         return Aside(table.line(), when, table.text("say", needed=True), _under(table))
 
     def expected(self, table: Table) -> Expected:
-        """Return what is expected under one of the rules."""
+        """Parse an `[expect.right]` or `[expect.wrong]` table."""
         keys = [key for key in Expected.__slots__ if key != "line"]
         table.only(*keys)
         violates = table.text("violates")

@@ -12,7 +12,7 @@ SUFFIX: Final = ".toml"
 
 
 def shipped_scenarios() -> list[Scenario]:
-    """Return every scenario that ships, by name, those of the museum last."""
+    """Return all built-in scenarios, sorted by id, with the museum (M) scenarios last."""
     folder = resources.files("paxos_engine.scenarios") / "canon"
     files = [file for file in folder.iterdir() if file.name.endswith(SUFFIX)]
     texts = {file.name.removesuffix(SUFFIX): file.read_text(encoding="utf-8") for file in files}
@@ -24,5 +24,5 @@ def _order(name: str) -> tuple[bool, str]:
 
 
 def shipped_scenario(name: str) -> Scenario | None:
-    """Return the scenario whose id is `name`, in any case; None if there is none."""
+    """Return the built-in scenario with the id `name`, ignoring case, or None."""
     return next((s for s in shipped_scenarios() if s.id.lower() == name.lower()), None)

@@ -1,4 +1,4 @@
-"""The stage: a simulated world whose messages can be held, dropped, doubled and delivered again."""
+"""A simulated cluster in which a script can hold, drop, duplicate and redeliver messages."""
 
 from __future__ import annotations
 
@@ -27,20 +27,20 @@ from paxos_engine.simulation.plan import Act, Plan
 from paxos_engine.simulation.world import Sink, World
 
 NEVER: Final = 1e9
-"""Seconds, for a timer that is to stay silent: longer than anybody plays."""
+"""A timeout, in seconds, that is long enough to disable a timer."""
 
 NO_TIMERS: Final = Timing(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER)
 
 
 class Stage(World):
-    """The world of one scenario.
+    """The simulated cluster and network of one scenario.
 
     Args:
-        start: the cluster before the first step.
-        rules: which classes play the roles.
-        sinks: told every entry of the trace, in order.
-        command: the command line that plays it again, for the header.
-        write: told what goes into each node.
+        start: the cluster's configuration.
+        rules: the classes that implement the roles.
+        sinks: callbacks for each trace entry, in order.
+        command: the command line that reproduces the run, for the header.
+        write: a callback for each input to a node.
     """
 
     def __init__(
@@ -58,7 +58,7 @@ class Stage(World):
         super().__init__(Plan(start.seed, _shape(start, rules)), sinks, command, write=write)
 
     def begin(self, start: Start) -> str:
-        """Let the primary lead and every client open its session; return what went wrong."""
+        """Elect the primary and open all client sessions; return an error message, or ""."""
         if start.primary:
             self.do(Befall("suspect", (start.primary,)))
             self.settle()
@@ -76,20 +76,20 @@ class Stage(World):
 
     @property
     def is_quiet(self) -> bool:
-        """Whether no message is on its way, and none waits for a disk."""
+        """Whether no message is in flight or waiting for an fsync."""
         if any(kind == "arrive" for _, _, kind, _ in self._events):
             return False
         return not any(self.node(name).holds_back for name in self.cast.servers)
 
     def settle(self) -> None:
-        """Let time pass until no message is on its way, for ten seconds at the most."""
+        """Run until no message is in flight, for at most ten virtual seconds."""
         if not self.is_quiet:
             self.run(self.now + 10.0, lambda: self.is_quiet)
 
-    # --- what a step does ----------------------------------------------------------------
+    # --- actions -------------------------------------------------------------------------
 
     def do(self, action: Action) -> str:
-        """Carry out an action; return why it cannot be, empty if it was."""
+        """Execute an action; return an error message, or "" on success."""
         match action:
             case Submit():
                 return self._submit(action)
@@ -191,7 +191,7 @@ class Stage(World):
                 self._dispatch(sender, to, together)
 
     def _treatment(self, envelope: Envelope) -> Treat | None:
-        """Return what was said last about such messages, if anything was."""
+        """Return the most recent message rule that matches `envelope`, if any."""
         return next((t for t in self._treatments if t.which.matches(envelope)), None)
 
     def _dispatch(

@@ -1,4 +1,4 @@
-"""One table of a scenario file: its keys taken out by type, each mistake with its line."""
+"""Typed access to the TOML tables of a scenario file, with line numbers in errors."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from paxos_engine.scenarios.patterns import nearest
 
 
 class Table:
-    """A table, and where it stands.
+    """A parsed TOML table that knows its location in the file.
 
     Args:
-        raw: what the TOML reader made of it.
-        path: its keys from the top of the file.
-        lines: where everything stands.
-        file: the file's name.
-        error: the exception to raise.
+        raw: the table from `tomllib`.
+        path: the table's key path from the root.
+        lines: the file's line index.
+        file: the file name.
+        error: the exception class to raise.
     """
 
     def __init__(
@@ -39,34 +39,34 @@ class Table:
 
     @property
     def name(self) -> str:
-        """The table as a person names it."""
+        """The table's name, for error messages."""
         words = [str(key) for key in self._path if isinstance(key, str)]
         return f"[{'.'.join(words)}]" if words else "the scenario"
 
     def line(self) -> int:
-        """Return the line on which it begins."""
+        """Return the line number of the table's header."""
         return self._lines.line(self._path)
 
     def error(self, key: str, text: str, word: str = "") -> ValueError:
-        """Return the exception for a mistake.
+        """Build an exception whose message starts with the file and line.
 
         Args:
-            key: where it is; empty for the table itself.
-            text: what is wrong, and what was expected.
-            word: the part of the value that is wrong.
+            key: the invalid key; empty for the table itself.
+            text: the error message.
+            fragment: the invalid part of the value, used to find the exact line.
         """
         line = self._lines.line((*self._path, key) if key else self._path, word)
         where = f"{key}: " if key else ""
         return self._error(f"{self.file}:{line}: {where}{text}")
 
     def only(self, *keys: str) -> None:
-        """Refuse every key but these."""
+        """Raise an error if the table has a key that is not in `keys`."""
         for key in self._raw:
             if key not in keys:
                 raise self.error(key, f"{self.name} has no such key{nearest(key, keys)}")
 
     def text(self, key: str, *, needed: bool = False) -> str:
-        """Return a text; empty if it is not there."""
+        """Return a string with normalised whitespace, or "" if an optional key is absent."""
         if key not in self._raw:
             if needed:
                 raise self.error("", f'{self.name} needs {key} = "..."')
@@ -77,7 +77,7 @@ class Table:
         return " ".join(value.split())
 
     def texts(self, key: str) -> list[str]:
-        """Return a list of texts; a single text is a list of one."""
+        """Return a list of strings; a single string counts as a list of one."""
         value = self._raw.get(key, [])
         items = value if isinstance(value, list) else [value]
         for item in items:
@@ -86,7 +86,7 @@ class Table:
         return items
 
     def number(self, key: str, default: int, least: int, most: int) -> int:
-        """Return a whole number from `least` to `most`."""
+        """Return an integer between `minimum` and `maximum`, inclusive."""
         if key not in self._raw:
             return default
         value = self._raw[key]
@@ -95,28 +95,28 @@ class Table:
         return value
 
     def seconds(self, key: str, default: float, most: float) -> float:
-        """Return a number of seconds above 0, up to `most`."""
+        """Return a positive number of seconds, at most `maximum`."""
         value = self._raw.get(key, default)
         if type(value) not in (int, float) or not 0 < value <= most:
             raise self.error(key, f"write seconds above 0 and up to {most:g}, not {value!r}")
         return float(value)
 
     def flag(self, key: str) -> bool:
-        """Return true or false; false if it is not there."""
+        """Return a boolean, or False if the key is absent."""
         value = self._raw.get(key, False)
         if type(value) is not bool:
             raise self.error(key, f"write true or false, not {value!r}")
         return value
 
     def choice(self, key: str, default: str, choices: Iterable[str]) -> str:
-        """Return one of some words."""
+        """Return a string that must be one of `choices`."""
         value = self._raw.get(key, default)
         if value not in choices:
             raise self.error(key, f"write one of {', '.join(choices)}, not {value!r}")
         return str(value)
 
     def by_instance(self, key: str) -> dict[int, str]:
-        """Return texts by instance."""
+        """Return a table that maps instance numbers to strings."""
         value = self._raw.get(key, {})
         rows = value if isinstance(value, dict) else {"": value}
         for instance, text in rows.items():
@@ -126,14 +126,14 @@ class Table:
         return {int(instance): text for instance, text in rows.items()}
 
     def table(self, key: str) -> Table:
-        """Return a table inside this one; an empty one if it is not there."""
+        """Return a nested table, which is empty if the key is absent."""
         value = self._raw.get(key, {})
         if not isinstance(value, dict):
             raise self.error(key, f"write a table [{key}], not {value!r}")
         return self._inside(value, key)
 
     def tables(self, key: str) -> list[Table]:
-        """Return an array of tables; an empty one if it is not there."""
+        """Return an array of tables, which is empty if the key is absent."""
         value = self._raw.get(key, [])
         if not isinstance(value, list) or not all(isinstance(item, dict) for item in value):
             raise self.error(key, f"write tables: [[{key}]]")

@@ -1,4 +1,4 @@
-"""What a step of a scenario may do: each verb with its words, read before anything is played."""
+"""The actions of scenario steps, and their parser."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from paxos_engine.scenarios.patterns import (
 
 @dataclass(frozen=True, slots=True)
 class Submit:
-    """A client is given a value, and asks a certain leader first."""
+    """Submit `value` through `client`, which tries `leader` first."""
 
     value: str
     leader: str
@@ -32,7 +32,7 @@ class Submit:
 
 @dataclass(frozen=True, slots=True)
 class Befall:
-    """Something happens to nodes; `kind` as `simulation.cast.Cast.befall` knows it."""
+    """Inject a fault into nodes, or control them; for `kind` see `SimulatedNodes.inject`."""
 
     kind: str
     nodes: tuple[str, ...]
@@ -41,19 +41,19 @@ class Befall:
 
 @dataclass(frozen=True, slots=True)
 class Partition:
-    """The network falls apart into these groups; those that are not named make one more."""
+    """Partition the network into `groups`; all unlisted nodes form one more group."""
 
     groups: tuple[tuple[str, ...], ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Heal:
-    """Every partition and cut ends."""
+    """Remove all partitions and link cuts."""
 
 
 @dataclass(frozen=True, slots=True)
 class Cut:
-    """One direction of a link is cut."""
+    """Cut one direction of a link."""
 
     sender: str
     to: str
@@ -61,7 +61,7 @@ class Cut:
 
 @dataclass(frozen=True, slots=True)
 class SlowDisks:
-    """From now on every sync of these nodes, or of all, waits this many seconds."""
+    """Delay every later fsync by `seconds`, on `nodes` or, if empty, on all nodes."""
 
     seconds: float
     nodes: tuple[str, ...] = ()
@@ -69,14 +69,14 @@ class SlowDisks:
 
 @dataclass(frozen=True, slots=True)
 class GiveUp:
-    """A client stops asking: what has no answer yet has an unknown outcome."""
+    """Make a client stop retrying; its pending commands get an unknown outcome."""
 
     client: str
 
 
 @dataclass(frozen=True, slots=True)
 class Treat:
-    """What becomes of messages: one of `TREATMENTS`; `delay` has seconds."""
+    """Apply one of `MESSAGE_VERBS`, or a delay of `seconds`, to matching messages."""
 
     how: str
     which: MessagePattern
@@ -100,7 +100,7 @@ BEFALLS: Final = {
     "fill-gaps": "fill gaps",
     "clock": "clock",
 }
-"""Verbs about nodes, and the acts of the simulator that they stand for."""
+"""Maps each verb that acts on nodes to the simulator's action kind."""
 
 MAX_DELAY: Final = 60
 """Seconds by which a message or a sync can be delayed."""
@@ -110,10 +110,10 @@ TREATMENTS: Final = ("hold", "release", "deliver", "drop", "duplicate", "redeliv
 
 
 def action(text: str) -> Action:
-    """Read one action of a step.
+    """Parse one action of a step.
 
     Raises:
-        PatternError: it is none; the text says what was expected.
+        PatternError: the action is invalid; the message shows the expected syntax.
     """
     verb, rest = _split_verb(text)
     if verb in ("wait", "sleep"):
@@ -231,7 +231,7 @@ def _number(text: str) -> float | None:
 
 
 _WITH_AMOUNT: Final = {"tear": 1.0, "put-back": 1.0, "clock": 1000.0}
-"""Verbs that need a number above 0, and the most that it may be."""
+"""The verbs that take a positive number, and its maximum."""
 
 _OTHERS: Final[dict[str, Callable[[str], Action | None]]] = {
     "submit": _submit,
@@ -257,4 +257,4 @@ USAGES: Final = {
     "delay": "delay SECONDS KIND NODE->NODE [FIELD VALUE]...",
     **{verb: f"{verb} KIND NODE->NODE [FIELD VALUE]..." for verb in TREATMENTS},
 }
-"""How each verb is written."""
+"""The syntax of each verb, for error messages."""

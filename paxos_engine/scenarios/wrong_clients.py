@@ -1,6 +1,6 @@
-"""Wrong rules about clients: what they are answered, and what is done for them how often.
+"""Wrong rules about client reads and duplicate detection.
 
-Each is a tiny subclass that replaces one rule; the table is in `wrong_rules.py`.
+Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from paxos_engine.roles.values import Command
 
 
 class ReadsLocally(PaxosLeader):
-    """Whoever takes himself for the primary answers a read from what he has applied (S26, S28)."""
+    """A primary serves reads from its local state, bypassing the log (S26, S28)."""
 
     def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         text = command.value
@@ -30,8 +30,8 @@ class ReadsLocally(PaxosLeader):
 
 
 class KeepsTheHighestSequence(ReplicatedLog):
-    """A session remembers its highest sequence alone: what comes behind it counts as done (S29)."""
+    """A session treats every sequence number up to its highest as a duplicate (S29)."""
 
     def is_done(self, command: Command, session: Session) -> bool:
-        """Compare with the highest."""
+        """Compare with the highest sequence number only."""
         return command.sequence <= max(session.replies, default=0)

@@ -1,6 +1,6 @@
-"""Wrong rules that cost progress: nothing false is ever chosen, but commands wait for ever.
+"""Wrong rules that break liveness: they are safe, but commands may wait for ever.
 
-Each is a tiny subclass that replaces one rule; the table is in `wrong_rules.py`.
+Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`.
 """
 
 from __future__ import annotations
@@ -13,18 +13,18 @@ from paxos_engine.roles.values import ProposalNumber
 
 
 class BeatsWithoutAQuorum(PaxosLeader):
-    """A primary says that it leads whether or not anybody answers it (S15)."""
+    """A primary keeps sending heartbeats although no quorum answers it (S15)."""
 
     def may_say_that_it_leads(self, now: float) -> bool:
-        """Look at phase 1 alone."""
+        """Require only that phase 1 is complete."""
         return self._phase_one is None
 
 
 class NeverSendsAgain(PaxosLeader):
-    """A lost datagram is lost: no accept is sent a second time (S23, and the toy)."""
+    """A leader never retransmits an accept (S23, and Robinson's toy Paxos)."""
 
     def tick(self, now: float) -> Effects:
-        """Do what is due, but send no accept: the first sending is never a timer's."""
+        """Run the timers but drop their accepts, which are all retransmissions."""
         effects = super().tick(now)
         effects.messages = [o for o in effects.messages if not isinstance(o.message, Accept)]
         return effects
@@ -45,9 +45,9 @@ class WaitsForAQuorumOfNacks(PaxosLeader):
 
 
 class DiesOfADuplicate(PaxosAcceptorProtocol):
-    """An accept that comes twice is taken for impossible, and ends the node (S19)."""
+    """An acceptor crashes on a duplicate accept, assuming that it is impossible (S19)."""
 
     def may_accept(self, number: ProposalNumber) -> bool:
-        """Insist that every accept is news."""
+        """Assert that the accept is not a duplicate."""
         assert number != self.accepted_number, f"{number} was accepted in {self.instance} already"
         return super().may_accept(number)

@@ -1,4 +1,4 @@
-"""A wrong rule about quorums; the table is in `wrong_rules.py`."""
+"""A wrong rule about quorum sizes, listed in `WRONG_RULES`."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from paxos_engine.roles.quorum import Quorums
 
 
 class AnyQuorums(Quorums):
-    """Quorums that nobody has checked."""
+    """Quorums that are not required to intersect."""
 
     __slots__ = ()
 
     def __post_init__(self) -> None:
-        """Take whatever is given."""
+        """Skip validation."""
 
 
 class HalfIsEnough(PaxosLeader):
-    """Half of the acceptors make a quorum of either phase, and two halves need not meet (S17)."""
+    """Half of the acceptors form a quorum, so two quorums may be disjoint (S17)."""
 
     def __init__(
         self, name: str, leaders: Iterable[str], quorums: Quorums, *arguments: Any, **options: Any

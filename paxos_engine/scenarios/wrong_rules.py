@@ -1,7 +1,7 @@
-"""Wrong rules: each overrides one named method of a right one. Never used unless asked for.
+"""Deliberately wrong protocol rules, each overriding one method. Used only on request.
 
-The toy of 2009 had several of them ("Museum 2009"). The scenarios and the explorer run them on
-purpose, to show what the right rule prevents.
+Robinson's toy Paxos of 2009 had several of them ("Museum 2009"). Scenarios and the explorer run
+them to show the failure that the right rule prevents.
 """
 
 from __future__ import annotations
@@ -43,16 +43,16 @@ class LastReplyOnly(PaxosLeaderProtocol):
     """The value is taken from the promise that completes the quorum."""
 
     def value_to_propose(self, own: Value) -> Value:
-        """Look at the last promise alone."""
+        """Use only the last promise's report."""
         last = list(self.promises.values())[-1].report
         return own if last is None else last.value
 
 
 class MostCommonReport(PaxosLeaderProtocol):
-    """The value that most acceptors report, not that of the highest number."""
+    """A leader proposes the most often reported value, not the highest-numbered one."""
 
     def value_to_propose(self, own: Value) -> Value:
-        """Count the reports."""
+        """Return the most often reported value."""
         values = [p.report.value for p in self.promises.values() if p.report is not None]
         return max(values, key=values.count) if values else own
 
@@ -66,27 +66,27 @@ class CountsMessages(PaxosLeaderProtocol):
 
 
 class OnlyMajorityReports(PaxosLeaderProtocol):
-    """A value that only one acceptor reports is taken for free."""
+    """A leader ignores values that fewer than a quorum of acceptors report."""
 
     def value_to_propose(self, own: Value) -> Value:
-        """Adopt only what a quorum reports."""
+        """Adopt a value only if a quorum reports it."""
         values = [p.report.value for p in self.promises.values() if p.report is not None]
         many = [v for v in values if values.count(v) >= self.quorums.phase1]
         return many[0] if many else own
 
 
 class ReportsPromised(PaxosAcceptorProtocol):
-    """The report names the highest number promised, not the highest accepted, with no value."""
+    """An acceptor omits its vote from a promise for a higher number."""
 
     def report(self) -> AcceptedReport | None:
-        """Forget what was accepted as soon as something higher is promised."""
+        """Report no vote once a higher number is promised."""
         if self.accepted_number is not None and self.promised > self.accepted_number:
             return None
         return super().report()
 
 
 class AcceptsBelowPromise(PaxosAcceptorProtocol):
-    """A proposal once promised is accepted, whatever was promised since."""
+    """An acceptor accepts proposals numbered below its promise."""
 
     def may_accept(self, number: ProposalNumber) -> bool:
         """Accept everything."""
@@ -94,7 +94,7 @@ class AcceptsBelowPromise(PaxosAcceptorProtocol):
 
 
 class AcceptKeepsThePromise(PaxosAcceptorProtocol):
-    """Accepting under a number is not taken as a promise of it (S13)."""
+    """Accepting a proposal does not raise the promised number (S13)."""
 
     def transition(self, message: Prepare | Accept) -> bool:
         """Put the old promise back after an accept."""
@@ -106,10 +106,10 @@ class AcceptKeepsThePromise(PaxosAcceptorProtocol):
 
 
 class ComparesPortWithCount(PaxosAcceptorProtocol):
-    """A proposal's leader (the toy: its port) is compared with the round (the toy: its count)."""
+    """An acceptor compares a rank with a round (in Robinson's toy Paxos, port with count)."""
 
     def may_accept(self, number: ProposalNumber) -> bool:
-        """Compare what cannot be compared."""
+        """Compare the proposal's rank with the promised round."""
         return number.rank >= self.promised.round
 
 
@@ -117,15 +117,15 @@ class AlwaysOwnValue(PaxosLeaderProtocol):
     """A leader proposes its own value, whatever the promises report."""
 
     def value_to_propose(self, own: Value) -> Value:
-        """Look at no report."""
+        """Ignore all reports."""
         return own
 
 
 class FirstReport(PaxosLeaderProtocol):
-    """The value of the first report that arrives, not that of the highest number."""
+    """A leader proposes the first reported value, not the highest-numbered one."""
 
     def value_to_propose(self, own: Value) -> Value:
-        """Take the first."""
+        """Return the first reported value."""
         reports = [p.report for p in self.promises.values() if p.report is not None]
         return reports[0].value if reports else own
 
@@ -134,7 +134,7 @@ class SmallQuorum(PaxosLeaderProtocol):
     """One acceptor fewer than a quorum is enough, as if one that is down did not count."""
 
     def is_quorum(self, voters: Collection[str], size: int) -> bool:
-        """Be content with less."""
+        """Require one voter fewer than `size`."""
         return super().is_quorum(voters, max(1, size - 1))
 
 
@@ -142,7 +142,7 @@ class ForgetsPromises(PaxosAcceptor):
     """A promise is not on disk: a crash forgets it (S10b)."""
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Come back with the votes alone."""
+        """Recover votes but not promises."""
         super().restore([r for r in records if not isinstance(r, PromiseRecord)], mark)
 
 
@@ -150,34 +150,34 @@ class ForgetsVotes(PaxosAcceptor):
     """A vote is not on disk: a crash forgets it (S10a)."""
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Come back with the promises alone."""
+        """Recover promises but not votes."""
         super().restore([r for r in records if not isinstance(r, AcceptRecord)], mark)
 
 
 class AnswersBeforeTheDisk(PaxosAcceptor):
-    """Nothing is written before it is answered: a crash finds an empty disk."""
+    """An acceptor responds without writing to its WAL, so a crash loses all its state."""
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
-        """Answer at once, and write nothing down."""
+        """Handle the message, but discard its WAL records."""
         effects = super().receive(envelope, now)
         effects.records.clear()
         return effects
 
 
 class SaysNothingAccepted(PaxosAcceptor):
-    """What was compacted is answered as if nothing had been accepted there (S24)."""
+    """An acceptor reports compacted instances as having no votes (S24)."""
 
     @property
     def dropped_up_to(self) -> int:
-        """Speak of everything, known or not."""
+        """Always 0, as if nothing had been compacted."""
         return 0
 
 
 class BelievesAnyCopy(Recall):
-    """A log that is older than it was is taken for whole (S31)."""
+    """Recovery accepts a stale copy of the WAL as complete (S31)."""
 
     def is_whole(self, held: int, had: int | None) -> bool:
-        """Believe it."""
+        """Accept any log."""
         return True
 
 
@@ -185,7 +185,7 @@ class ReusesNumbers(PaxosLeader):
     """The round is not on disk: after a restart the same number is used again (S12)."""
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Come back without knowing which rounds were used."""
+        """Recover without the records of used rounds."""
         super().restore([r for r in records if not isinstance(r, RoundRecord)], mark)
 
 
@@ -201,10 +201,10 @@ class NoOpWithoutPhaseOne(PaxosLeader):
 
 
 class ClaimsAtOnce(Election):
-    """A leader that was outbid outbids at once: two of them go on for ever (S03)."""
+    """A preempted leader retries without backoff, so two leaders duel for ever (S03)."""
 
     def back_off(self, now: float) -> None:
-        """Do not wait."""
+        """Retry immediately."""
         self.primary = None
         self.suspect_at = now
 
@@ -213,12 +213,12 @@ class AppliesTwice(ReplicatedLog):
     """A command that was chosen twice has its effect twice (S09)."""
 
     def is_done(self, command: Command, session: Session) -> bool:
-        """Remember nothing."""
+        """Never detect a duplicate."""
         return False
 
 
 class AppliesPastGaps(ReplicatedLog):
-    """What is chosen beyond a gap is applied before the gap is decided (S08)."""
+    """Instances after a gap are applied before the gap is decided (S08)."""
 
     def _join(self) -> None:
         for instance in list(self.holes()):
@@ -228,15 +228,15 @@ class AppliesPastGaps(ReplicatedLog):
 
 @dataclass(frozen=True, slots=True)
 class WrongRule:
-    """A wrong rule as a person meets it.
+    """A wrong rule's implementation, and its description for the user.
 
     Args:
-        name: by which it is asked for.
-        wrong: the rule, in a few words.
-        right: the rule that it stands in for, with its source.
-        breaks: safety or liveness.
-        rules: the classes that play the roles under it.
-        museum: whether the toy of 2009 had it.
+        name: the name used on the command line and in scenario files.
+        wrong: a short description of the wrong rule.
+        right: the correct rule that it replaces, with its source.
+        breaks: "safety" or "liveness".
+        rules: the classes that implement the roles under this rule.
+        museum: whether Robinson's toy Paxos of 2009 had this bug.
     """
 
     name: str

@@ -1,6 +1,6 @@
-"""The deterministic driver: the same roles on a virtual clock, a seeded network and disk.
+"""Deterministic simulation: the real roles on a virtual clock, network and disk.
 
-This is its public face: campaigns over many seeds, and searches through every state.
+The public API: randomised campaigns over many seeds, shrinking, and exhaustive search.
 """
 
 from paxos_engine.simulation.campaign import (

@@ -1,8 +1,8 @@
-"""A campaign: the runs of many seeds, and their combined results.
+"""Campaigns: run many seeds in parallel and aggregate the results.
 
-The runs are played on an `Executor` of `concurrent.futures`: a pool of processes, or machines
-behind the same interface. Results are added up independently of their order, so the same seeds give
-the same tally, whoever plays them and in whatever portions.
+Runs execute on a `concurrent.futures.Executor`, such as a process pool or a Dask cluster.
+Aggregation is independent of order, so the same seeds give the same tally for any workers and batch
+sizes.
 """
 
 from __future__ import annotations
@@ -27,37 +27,36 @@ from paxos_engine.simulation.swarm import draw
 from paxos_engine.simulation.trial import Outcome, play
 
 PORTION: Final = 8
-"""Seeds that are played at one call: a fraction of a second, so that an end is never far."""
+"""Maximum seeds per executor task: under a second of work, so a campaign can stop promptly."""
 
 SEEDS_KEPT: Final = 10
-"""Seeds that are remembered of each failure: the smallest."""
+"""Number of seeds kept per kind of failure; the smallest win."""
 
 SHORTEST_KEPT: Final = 4
-"""Failing runs of each kind that are remembered as the shortest."""
+"""Number of shortest runs kept per kind of failure."""
 
 LOOK_AFTER: Final = 0.1
-"""Seconds after which `stop` is asked, whether or not anything has been played."""
+"""Maximum time between calls of `stop`, even if no task has finished."""
 
 LIVENESS: Final = "every command ends chosen, applied and answered"
-"""What calm demands; the name of the failure where it does not come."""
+"""The failure name for a run that does not complete after all faults are healed."""
 
 BREAKS_OFF: Final = "no run breaks off"
-"""The name of the failure where the program itself has a defect: in a role, or around them."""
+"""The failure name for an unexpected exception, in a role or in the simulator."""
 
 stopping = threading.Event()
-"""Set in a process that plays: it begins no further run."""
+"""Set in a worker process to keep it from starting another run."""
 
 
 @dataclass(slots=True)
 class Failures:
-    """All runs that failed in one way.
+    """A summary of all runs with one kind of failure.
 
     Args:
-        count: how many.
-        seeds: the smallest of them, ascending.
-        text: what happened with the first of these, in one line.
-        shortest: those that took the fewest steps, as (steps, seed): what is short already is made
-            small best.
+        count: the number of runs.
+        seeds: their smallest seeds, ascending.
+        text: a one-line description of the failure of the first seed.
+        shortest: the runs with the fewest steps, as (steps, seed); these shrink best.
     """
 
     count: int = 0
@@ -66,7 +65,7 @@ class Failures:
     shortest: list[tuple[int, int]] = field(default_factory=list)
 
     def add(self, other: Failures) -> None:
-        """Take those of other runs."""
+        """Merge `other` into this summary."""
         if other.seeds and (not self.seeds or other.seeds[0] < self.seeds[0]):
             self.text = other.text
         self.count += other.count
@@ -76,15 +75,14 @@ class Failures:
 
 @dataclass(slots=True)
 class Tally:
-    """The combined results of many runs.
+    """The aggregated results of many runs.
 
     Args:
-        runs: how many have been played.
-        events: how many they consist of.
-        milliseconds: of virtual time that they took; whole ones, since sums of fractions depend
-            on their order.
-        coverage: what they have seen.
-        failures: those that were not good, by what they broke.
+        runs: the number of runs.
+        events: their total number of trace events.
+        milliseconds: their total virtual time; an integer, as float sums depend on order.
+        coverage: their combined coverage.
+        failures: the failed runs, by the name of the violated property.
     """
 
     runs: int = 0
@@ -95,11 +93,11 @@ class Tally:
 
     @property
     def failed(self) -> int:
-        """How many runs were not good."""
+        """The number of failed runs."""
         return sum(failures.count for failures in self.failures.values())
 
     def take(self, outcome: Outcome) -> None:
-        """Take one run."""
+        """Add the result of one run."""
         self.runs += 1
         self.events += outcome.entries
         self.milliseconds += round(outcome.seconds * 1000)
@@ -112,7 +110,7 @@ class Tally:
             self._fail(broken, outcome.seed, outcome.stuck, steps)
 
     def broke(self, seed: int, error: Exception) -> None:
-        """Take a run that the program could not play to its end."""
+        """Add a run that was aborted by an exception."""
         self.runs += 1
         self._fail(BREAKS_OFF, seed, told(error), 0)
 
@@ -130,7 +128,7 @@ class Tally:
         return sorted(self.failures.items(), key=lambda item: (-item[1].count, item[0]))
 
     def as_data(self) -> dict[str, Any]:
-        """Return everything as what JSON can hold."""
+        """Return the tally as JSON-serialisable data."""
         return {
             "runs": self.runs,
             "events": self.events,
@@ -162,11 +160,11 @@ def told(error: BaseException) -> str:
 
 
 def play_seeds(seeds: range, rules: Rules = RIGHT) -> Tally:
-    """Play seeds one after the other; this is what executors are given.
+    """Simulate `seeds` one after another; this is the task that executors run.
 
     Args:
-        seeds: whose plans are drawn.
-        rules: which classes play the roles.
+        seeds: the seeds from which plans are generated.
+        rules: the classes that implement the roles.
     """
     tally = Tally()
     for seed in seeds:
@@ -174,7 +172,7 @@ def play_seeds(seeds: range, rules: Rules = RIGHT) -> Tally:
             break
         try:
             outcome = play(draw(seed, rules))
-        except Exception as error:  # a defect of ours is a finding too, and has a seed
+        except Exception as error:  # a bug in the simulator is a finding too
             tally.broke(seed, error)
         else:
             tally.take(outcome)
@@ -189,19 +187,19 @@ def play_campaign(
     watch: Callable[[Tally], None] = lambda tally: None,
     stop: Callable[[], bool] = lambda: False,
 ) -> Tally:
-    """Play seeds on an executor, and return the combined results.
+    """Simulate `seeds` on an executor, and return the aggregated results.
 
     Args:
-        seeds: in steps of one.
-        executor: plays them.
-        workers: how many portions it plays at once; twice as many are given to it at a time.
-        rules: which classes play the roles.
-        watch: told what there is so far, after each portion, and now and then without one.
-        stop: asked now and then; once it is true nothing more is begun, and the tally returned is
-            that of the runs which were played.
+        seeds: a range with step 1.
+        executor: runs the batches of seeds.
+        workers: the executor's parallelism; twice as many tasks are kept in flight.
+        rules: the classes that implement the roles.
+        watch: called with the tally so far, after each batch and periodically.
+        stop: polled periodically; once it returns True, no more tasks start and the tally of
+            the completed runs is returned.
 
     Raises:
-        CampaignBroken: the executor cannot go on.
+        CampaignBroken: the executor failed.
     """
     tally = Tally()
     waiting = portions(seeds)
@@ -214,13 +212,13 @@ def play_campaign(
             if not under_way:
                 break
             done, under_way = wait(under_way, timeout=LOOK_AFTER, return_when=FIRST_COMPLETED)
-            # What was played counts, also where another portion tells that it cannot be.
+            # Add the successful batches before a failed one raises.
             for future in sorted(done, key=_went_wrong):
                 tally.add(future.result())
             watch(tally)
     except (BrokenExecutor, CancelledError) as error:
         raise CampaignBroken("what plays the runs is gone", tally) from error
-    except Exception as error:  # a run that fails is in its tally: this is another matter
+    except Exception as error:  # an executor error: failed runs do not raise
         raise CampaignBroken(told(error), tally) from error
     for future in under_way:
         future.cancel()
@@ -232,7 +230,7 @@ def _went_wrong(future: Future[Tally]) -> bool:
 
 
 def portions(seeds: range) -> Iterator[range]:
-    """Yield a range in pieces; the last ones are short, so that nobody waits for one alone."""
+    """Split `seeds` into batches that shrink towards the end, to avoid stragglers."""
     while seeds:
         size = max(1, min(PORTION, len(seeds) // PORTION))
         yield seeds[:size]

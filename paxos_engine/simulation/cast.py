@@ -1,4 +1,4 @@
-"""The nodes of a simulated cluster, and what may be done to them; when is decided elsewhere."""
+"""The nodes of a simulated cluster, and fault injection; the caller decides the timing."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from paxos_engine.trace.decisions import Decisions
 from paxos_engine.wire.line import Carry, Line
 
 COSTLY: Final = ("wipe", "bit flip", "old copy", "disk failure", "deafen")
-"""What a node may not come back from."""
+"""The fault kinds from which a node may never recover."""
 
 
 @dataclass(slots=True)
@@ -36,30 +36,30 @@ class Clock:
     offset: float = 0.0
 
     def local(self, t: float) -> float:
-        """Return what it shows at true time `t`."""
+        """Convert the true time `t` to this clock's time."""
         return self.offset + self.rate * t
 
     def true(self, local: float) -> float:
-        """Return the true time at which it shows `local`."""
+        """Convert this clock's time `local` to true time."""
         return (local - self.offset) / self.rate
 
     def turn(self, rate: float, t: float) -> None:
-        """Run at another rate from true time `t` on, without going back."""
+        """Change the rate at the true time `t`, without a jump."""
         self.offset, self.rate = self.local(t) - rate * t, rate
 
     def jump(self, seconds: float) -> None:
-        """Show that much more from now on, or less, as a clock that somebody sets does."""
+        """Step the clock by `seconds`, which may be negative."""
         self.offset += seconds
 
 
 class Cast:
-    """All nodes of a simulated cluster.
+    """All nodes of a simulated cluster, with their disks and clocks.
 
     Args:
-        shape: the cluster.
-        publish: how the trace is told.
-        carry: takes what nodes send.
-        write: is told what goes into each node, if anybody is.
+        config: the protocol configuration.
+        publish: the trace's publish function.
+        carry: passes outgoing messages to the network.
+        write: an optional callback for each input to a node.
     """
 
     def __init__(
@@ -71,7 +71,7 @@ class Cast:
     ) -> None:
         self.shape = shape
         self.disk_delay = 0.0
-        self.slow_disks: dict[str, float] = {}  # those with a delay of their own
+        self.slow_disks: dict[str, float] = {}  # per-node overrides of `disk_delay`
         self._publish = publish
         self._write = write
         self._written_off: tuple[str, ...] = ()
@@ -81,10 +81,10 @@ class Cast:
             for name in (*self.servers, *shape.client_names)
         }
         self.clocks = {name: Clock() for name in self.disks}
-        self._snapshots: dict[str, int] = {}  # leader -> how far the longest it ever had reached
-        self._dropped = 0  # up to where acceptors may have dropped the history
-        self.deaf: list[str] = []  # who hears nothing any more, whatever is healed
-        self.defects: dict[str, str] = {}  # node -> what its role ended with
+        self._snapshots: dict[str, int] = {}  # leader -> highest instance ever in its snapshot
+        self._dropped = 0  # the highest instance that acceptors may have compacted
+        self.deaf: list[str] = []  # leaders whose inbound links are cut permanently
+        self.defects: dict[str, str] = {}  # node -> the exception that stopped its role
         self.nodes: dict[str, Node] = {}
         votes = Decisions(shape.quorums.phase2, publish)
         for name, disk in self.disks.items():
@@ -115,20 +115,20 @@ class Cast:
         return Entry(0, 0.0, "cluster", header)
 
     def submit(self, client: str, value: str, local: float) -> None:
-        """Give a client a value."""
+        """Submit `value` through `client`, at the client's time `local`."""
         check_value(value)
         self.call(client, Call("submit", (value,)), local)
 
     def call(self, name: str, call: Call, local: float) -> None:
-        """Ask a role for something, in a turn of its own."""
+        """Run `call` on the role of node `name`, in a turn of its own."""
         self.turn(name, [], [partial(self.nodes[name].call, call)], local)
 
     def turn(
         self, name: str, envelopes: list[Envelope], actions: Sequence[Action], local: float
     ) -> None:
-        """Give a node a turn at `local` on its own clock.
+        """Run one turn of a node, at the time `local` on its own clock.
 
-        A defect ends the node and not the run, as in the runtime; `defects` tells of it.
+        As in the runtime, an exception stops only the node. It is recorded in `defects`.
         """
         if self._write is not None:
             self.nodes[name].letters += letters(envelopes)
@@ -139,14 +139,14 @@ class Cast:
             self.nodes[name].break_down(self.defects[name])
 
     def lost_for_good(self) -> list[str]:
-        """Return the servers that nothing can bring back."""
+        """Return the leaders and acceptors that can never recover."""
         return [name for name in self.servers if self._is_lost(name)]
 
     def befall(self, act: Act, t: float) -> bool:
-        """Carry out an act on its first node; return False if it is impossible or not allowed.
+        """Inject `fault` into its first node; return False if impossible or not allowed.
 
-        Acts that destroy disks always leave a quorum of acceptors, and one leader that can receive
-        and serve the whole history, including what is dropped elsewhere. Otherwise nothing could be
+        A permanent fault must leave a quorum of acceptors, and one leader that can receive messages
+        and serve the complete log, including compacted instances. Otherwise liveness could not be
         required of the run.
         """
         name = act.nodes[0]
@@ -183,7 +183,7 @@ class Cast:
         return True
 
     def _befall_leader(self, act: Act, t: float) -> bool:
-        """Let happen what can only happen to a leader."""
+        """Inject a fault that applies only to leaders; return whether it applied."""
         name = act.nodes[0]
         role, up = self.nodes[name].role, self.nodes[name].standing == "up"
         if not isinstance(role, PaxosLeader):
@@ -207,7 +207,7 @@ class Cast:
         return lambda: self.shape.make(name, next(lives), self._written_off)
 
     def _crash(self, node: Node, kind: str) -> None:
-        """Crash a node; a leader that is wiped is gone for good, and the others do without it."""
+        """Crash a node; if it is a leader and its disk is wiped, also write it off."""
         node.crash(kind)
         if kind != "wipe" or node.name not in self.shape.leader_names:
             return
@@ -231,10 +231,11 @@ class Cast:
         return any(self._snapshot_of(leader) >= dropped for leader in leaders)
 
     def _dropped_without(self, lost: str) -> int:
-        """Return up to where acceptors may have dropped the history, or may once `lost` is lost.
+        """Return the highest instance that acceptors may compact, now or after losing `lost`.
 
-        They drop what a majority of the leaders has in snapshots, and the word of it may still be
-        on its way. Those that are written off do not count, so that the others may be a majority.
+        Acceptors compact the instances in the snapshots of a majority of leaders, and that
+        notification may still be in flight. Written-off leaders do not count, so a loss can turn
+        the remaining leaders into a majority.
         """
         for name in self.shape.leader_names:
             held = self._snapshot_of(name)
@@ -247,7 +248,7 @@ class Cast:
         return covered_by_majority(self._snapshots[name] for name in leaders)
 
     def _snapshot_of(self, leader: str) -> int:
-        """Return how far the snapshot on the disk of a leader reaches."""
+        """Return the last instance in a leader's durable snapshot, or 0."""
         records = self.disks[leader].durable
         held = (r.snapshot.applied for r in records if isinstance(r, SnapshotRecord))
         return max(held, default=0)

@@ -1,4 +1,4 @@
-"""What occurred in runs: events, patterns, faults by phase, and messages by fate.
+"""Coverage counters: events, patterns, faults by phase, and message faults by kind.
 
 The counts of many runs give the same sum in any order.
 """
@@ -23,16 +23,16 @@ _NEVER: Final = (
 )
 
 EVENTS: Final = tuple(event.name for event in ev.ALL_EVENTS if event not in _NEVER)
-"""What a good run may see: no simulated network makes nonsense up, and its trace skips nothing."""
+"""The events of a correct simulated run, which has no malformed messages or skipped entries."""
 
 FATES: Final = ("lost", "duplicated", "delayed")
-"""What a network may do to a message."""
+"""The network faults that can affect a message."""
 
 TOGETHER: Final = {"requests": "request", "replies": "reply", "accepts": "accept"}
-"""What is said of many at once counts as what each of them is."""
+"""Coalesced message kinds, and the single kind that each is counted as."""
 
 MESSAGES: Final = tuple(kind for kind in KINDS.values() if kind not in TOGETHER)
-"""Whom it may do it to."""
+"""The message kinds for which network faults are counted."""
 
 _FATED: Final = (ev.Lost, ev.Duplicated, ev.Delayed)
 
@@ -54,7 +54,7 @@ class Coverage:
         self.messages.update(other.messages)
 
     def unseen(self) -> dict[str, list[str]]:
-        """Return what was never seen, by sort, in the order of the glossary."""
+        """Return the coverage points that were never hit, by category, in glossary order."""
         pairs = [(fault, phase) for fault in FAULTS for phase in PHASES]
         messages = [(fate, kind) for fate in FATES for kind in MESSAGES]
         return {
@@ -65,7 +65,7 @@ class Coverage:
         }
 
     def as_data(self) -> dict[str, Any]:
-        """Return every count as what JSON can hold, zeros included, in the glossary's order."""
+        """Return all counts, including zeros, as JSON-serialisable data in glossary order."""
         return {
             "events": {name: self.events[name] for name in _all(EVENTS, self.events)},
             "patterns": {name: self.patterns[name] for name in PATTERNS},
@@ -76,7 +76,7 @@ class Coverage:
 
 
 class Lookout:
-    """Fills the coverage of one run, entry by entry."""
+    """Collects the coverage of one run from its trace."""
 
     def __init__(self) -> None:
         self.coverage = Coverage()
@@ -84,7 +84,7 @@ class Lookout:
         self._patterns = Patterns(self._situation)
 
     def observe(self, entry: ev.Entry) -> None:
-        """Take one entry."""
+        """Count one trace entry."""
         event = entry.event
         self.coverage.events[event.name] += 1
         self._situation.observe(entry)
@@ -95,7 +95,7 @@ class Lookout:
             self.coverage.messages[event.name, TOGETHER.get(kind, kind)] += 1
 
     def meet(self, act: Act) -> Callable[[], None]:
-        """Look at what an act is about to meet; return what counts it once it has happened."""
+        """Capture the current phase; return a callback that counts `fault` once injected."""
         return partial(self._count, act, self._situation.phase)
 
     def _count(self, act: Act, phase: str) -> None:
@@ -105,7 +105,7 @@ class Lookout:
 
 
 def _is_end(act: Act) -> bool:
-    """Say whether an act is the end of what it names: a right clock, disks that are fast again."""
+    """Return whether `fault` only restores a normal clock rate or disk speed."""
     return (act.kind, act.amount) in (("clock", 1.0), ("slow disks", 0.0))
 
 

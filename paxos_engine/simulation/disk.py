@@ -1,7 +1,7 @@
-"""A simulated disk: it knows what is synced, and can be torn, flipped, wiped or made to fail.
+"""A simulated disk with fsync semantics, torn writes, bit flips, wipes and I/O errors.
 
-Records are kept as they are; only where the medium is damaged is the real log file built, damaged
-and read back, so that the very code of `storage.logfile` decides what the damage means.
+Records are stored as objects. Only to inject corruption is a real WAL image built, damaged and
+parsed, so that the production recovery code decides the outcome.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ class SimulatedDisk:
     """The disk of one simulated node.
 
     Args:
-        node: whose it is.
-        recall: says whether an older copy of it may be believed.
+        node: the node's name.
+        recovery: the rule that decides whether a stale copy of the log is accepted.
     """
 
     kind = "simulated"
@@ -29,7 +29,7 @@ class SimulatedDisk:
     def __init__(self, node: str, recall: Recall | None = None) -> None:
         self.mark = 0
         self._recall = recall or Recall()
-        self._had = 0  # records that it once had, which is kept elsewhere
+        self._had = 0  # highest mark ever synced; survives a rollback
         self.wiped = False
         self.refusal = ""
         self._node = node
@@ -41,31 +41,31 @@ class SimulatedDisk:
 
     @property
     def pending(self) -> Sequence[Record]:
-        """What was appended and is not durable yet."""
+        """The records that are appended but not synced."""
         return self._pending
 
     @property
     def held(self) -> int:
-        """How many durable records it holds now."""
+        """The number of durable records on the disk."""
         return len(self._checkpoint) + sum(len(batch) for batch in self._batches)
 
     @property
     def durable(self) -> list[Record]:
-        """What is durable, oldest first, whether or not a restart could read it."""
+        """The synced records, oldest first, ignoring any corruption."""
         return [*self._checkpoint, *(record for batch in self._batches for record in batch)]
 
     @property
     def is_damaged(self) -> bool:
-        """Whether a restart may find more than a torn tail."""
+        """Whether the log is stale, or has corruption other than a torn tail."""
         is_rotten = self._damaged is not None and not self._torn
         return is_rotten or not self._recall.is_whole(self.mark, self._had)
 
     def append(self, records: Sequence[Record]) -> None:
-        """Add records behind those before; they are not durable yet."""
+        """Append records, which are not durable until `sync`."""
         self._pending.extend(records)
 
     def sync(self) -> int:
-        """Make everything appended durable; return how many bytes that would be, one a record.
+        """Make all appended records durable; return their number in place of a byte count.
 
         Raises:
             DiskFailure: `fail` was called.
@@ -81,7 +81,7 @@ class SimulatedDisk:
         return count
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Keep `records` in place of everything so far."""
+        """Replace the entire log with the checkpoint `records`."""
         self.sync()
         self._checkpoint, self._batches = list(records), []
 
@@ -101,51 +101,51 @@ class SimulatedDisk:
         return [unpack(body) for body in contents.bodies]
 
     def power_cut(self) -> None:
-        """Lose what was not synced."""
+        """Discard the unsynced records."""
         self._pending = []
 
     def wipe(self) -> None:
-        """Lose everything."""
+        """Erase the disk, and make it unusable until `renew`."""
         self._checkpoint, self._batches, self._pending = [], [], []
         self._had = 0
         self.wiped = True
         self.refusal = f"the disk of {self._node} was wiped"
 
     def renew(self) -> None:
-        """Begin anew, empty, after a wipe."""
+        """Make a wiped disk usable again, empty."""
         self.wiped, self.refusal = False, ""
 
     def close(self) -> None:
-        """Do nothing: it ends with the world."""
+        """Do nothing: there is no resource to release."""
 
-    # --- what only a simulated disk can suffer -------------------------------------------
+    # --- fault injection -----------------------------------------------------------------
 
     def tear(self, part: float) -> None:
-        """Write `part` (0 to 1) of the batch that waits, and no more: a power cut has to follow.
+        """Write only `fraction` (0 to 1) of the pending batch; a power cut must follow.
 
-        The last byte never gets to the disk, or it would have been no torn write.
+        The last byte is never written, so the write is always torn.
         """
         batch = pack_batch([pack(r) for r in self._pending], *self._position())
         self._damaged = self._image() + batch[: int(part * max(0, len(batch) - 1))]
         self._torn = True
 
     def flip(self, part: float, bit: int) -> None:
-        """Flip one bit at `part` (0 to 1) of what is durable, as rot does."""
+        """Flip one bit of the durable log, at `fraction` (0 to 1) of its length."""
         image = bytearray(self._image())
         image[min(len(image) - 1, int(part * len(image)))] ^= 1 << bit
         self._damaged, self._torn = bytes(image), False
 
     def put_back(self, part: float) -> None:
-        """Hold an older copy in place of what is durable: `part` (0 to 1) of the last batches.
+        """Restore a stale copy of the log, keeping `fraction` (0 to 1) of the batches.
 
-        What lies before the last checkpoint no copy has in this form.
+        The log cannot be rolled back past the last checkpoint.
         """
         kept = int(part * len(self._batches))
         self.mark -= sum(len(batch) for batch in self._batches[kept:])
         del self._batches[kept:]
 
     def fail(self) -> None:
-        """Let every write from now on fail."""
+        """Make every later sync fail with an I/O error."""
         self.refusal = f"write failed on the log of {self._node}: Input/output error"
 
     def _image(self) -> bytes:

@@ -1,8 +1,8 @@
-"""The search through every state that a small cluster can reach, breadth first.
+"""Model checking: a breadth-first search of all reachable states of a small cluster.
 
-Breadth first, the first state found in which two values can be learned is one of the nearest, and
-the way back from it is a shortest path. What a step is, and why the states that are left out need
-not be visited, is said in `moves.py`.
+Because the search is breadth-first, the first state in which two values can be learned gives a
+shortest counterexample. `moves.py` defines the transitions and justifies the state-space
+reductions.
 """
 
 from __future__ import annotations
@@ -19,26 +19,25 @@ MAX_STATES: Final = 3_000_000
 """About a gigabyte of memory."""
 
 TOLD_EVERY: Final = 256
-"""States between two words about the progress."""
+"""Number of states expanded between progress callbacks."""
 
 Told: TypeAlias = Callable[[int, int], None]
-"""Is told how many states were found so far, and after how many turns."""
+"""Called with the number of states found so far and the current depth in turns."""
 
 
 @dataclass(frozen=True, slots=True)
 class Searched:
-    """The result of a search.
+    """The result of an exhaustive search.
 
     Args:
-        bounds: what was searched.
-        states: different states that were found.
-        transitions: turns that were tried out.
-        depth: turns that it takes to the states farthest away.
-        role_steps: different steps that single roles took.
-        seconds: how long it took.
-        unfinished: why not every state was visited; empty if every one was, or if a violation ended
-            the search.
-        path: the way to a violation, if there is one.
+        bounds: the bounds of the search.
+        states: the number of distinct states found.
+        transitions: the number of turns explored.
+        depth: the distance of the farthest state, in turns.
+        role_steps: the number of distinct steps of single roles.
+        seconds: the wall-clock duration.
+        unfinished: why the search stopped early; empty if it completed or found a violation.
+        path: the counterexample, if there is one.
     """
 
     bounds: Bounds
@@ -52,19 +51,19 @@ class Searched:
 
     @property
     def verdict(self) -> str:
-        """What may be said: "safe", "violated" or "not whole"."""
+        """One of "safe", "violated" and "not whole" (the search is incomplete)."""
         if self.path is not None:
             return "violated"
         return "not whole" if self.unfinished else "safe"
 
 
 class Search:
-    """One search.
+    """An exhaustive search for a violation of agreement.
 
     Args:
-        bounds: how small the cluster is.
-        symmetric: whether states that differ in the names of acceptors only count as one.
-        max_states: states after which it gives up.
+        bounds: the cluster size and other limits.
+        symmetric: whether to merge states that differ only by a permutation of acceptors.
+        max_states: the number of states at which to give up.
     """
 
     def __init__(
@@ -78,10 +77,12 @@ class Search:
         self.depth = 0
 
     def run(self, told: Told = lambda states, depth: None) -> Searched:
-        """Search until everything is visited, a violation is found, or a bound is met.
+        """Search until all states are visited, a violation is found, or `max_states` is hit.
+
+        A KeyboardInterrupt ends the search with a partial result.
 
         Args:
-            told: told of the progress. A KeyboardInterrupt ends the search with what it has.
+            told: the progress callback.
         """
         began = time.monotonic()
         bad, unfinished = None, ""

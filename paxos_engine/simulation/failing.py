@@ -1,7 +1,7 @@
-"""Failing runs as traces: whole or made small, and what they break is the last entry.
+"""Records failing runs, complete or shrunk, with the violation as the last entry.
 
-A trace depends on nothing but its seed, the rules and the command line in its header: written
-again, in another process, it is the same to the byte.
+A trace depends only on its seed, the rules and the command line in its header, so any process
+reproduces it byte for byte.
 """
 
 from __future__ import annotations
@@ -22,20 +22,20 @@ from paxos_engine.simulation.trial import Outcome, play
 from paxos_engine.trace.recorder import CHUNK, TraceWriter
 
 JUDGE: Final = "checker"
-"""The node that a violation is of."""
+"""The node name of a `Violation` entry."""
 
 SMALL: Final = 15
-"""Deliveries of a run that is small enough for a person to follow."""
+"""Number of deliveries up to which a run is small enough for the user to follow."""
 
 
 def record_run(seed: int, path: Path, rules: Rules = RIGHT, command: str = "") -> Tally:
-    """Play the run of a seed, write its trace, and return its outcome.
+    """Simulate one seed, write its trace, and return its tally.
 
     Args:
-        seed: of the run.
-        path: the file; it is replaced. A name that ends in `.gz` or `.zst` compresses it.
-        rules: which classes play the roles.
-        command: the command line that plays it again, for the header.
+        seed: the run's seed.
+        path: the file, which is replaced. A suffix of `.gz` or `.zst` compresses it.
+        rules: the classes that implement the roles.
+        command: the command line that reproduces the run, for the header.
 
     Raises:
         OSError: the file cannot be written.
@@ -56,12 +56,12 @@ def record_run(seed: int, path: Path, rules: Rules = RIGHT, command: str = "") -
 
 
 def record_small(run: Shrunk, path: Path, command: str = "") -> Shrunk:
-    """Take the steps of a run that `shrunken` returned and write their trace; return the run.
+    """Replay a shrunk safety failure, write its trace, and return the replayed run.
 
     Args:
-        run: what is left of a failing run, and whose cluster it is.
-        path: as `record_run` has it.
-        command: the command line that does it again, for the header.
+        run: a shrunk run from `shrink_seed` or `smallest_of`.
+        path: see `record_run`.
+        command: the command line that reproduces the run, for the header.
 
     Raises:
         OSError: the file cannot be written.
@@ -74,10 +74,10 @@ def record_small(run: Shrunk, path: Path, command: str = "") -> Shrunk:
 
 
 def shrunken(seed: int, rules: Rules = RIGHT) -> Shrunk | None:
-    """Play the run of a seed and make it small.
+    """Simulate one seed and shrink its safety violation.
 
     Returns:
-        What is left of it; None if it breaks no rule that can be watched step by step.
+        The shrunk run, or None if no violation can be reproduced step by step.
     """
     plan = draw(seed, rules)
     outcome = play(plan)
@@ -89,18 +89,18 @@ def shrunken(seed: int, rules: Rules = RIGHT) -> Shrunk | None:
 def smallest_of(
     seeds: Iterable[int], rules: Rules = RIGHT, enough: int = SMALL
 ) -> tuple[int, Shrunk] | None:
-    """Make the runs of these seeds small, one after the other, and keep the smallest.
+    """Shrink the runs of several seeds, and return the smallest.
 
-    One that is small enough ends the search: most are at once, and a few get stuck where no single
-    part can go.
+    Stops at the first result that is small enough. Most are, but a few get stuck in a local
+    minimum.
 
     Args:
-        seeds: of runs that fail in the same way.
-        rules: which classes play the roles.
-        enough: deliveries of one that is small enough.
+        seeds: seeds whose runs fail in the same way.
+        rules: the classes that implement the roles.
+        enough: the number of deliveries that is small enough.
 
     Returns:
-        Which seed it is, and what is left of its run; None if no run breaks a rule.
+        The seed and its shrunk run, or None if no run violates an invariant.
     """
     best: tuple[int, Shrunk] | None = None
     for seed in seeds:
@@ -113,12 +113,12 @@ def smallest_of(
 
 
 def record_stuck(run: Stuck, path: Path, command: str = "") -> Stuck:
-    """Play a plan that `shrunken_plan` returned and write its trace; return the plan.
+    """Rerun a shrunk liveness failure, write its trace, and return `run`.
 
     Args:
-        run: what is left of a plan whose run does not end.
-        path: as `record_run` has it.
-        command: the command line that does it again, for the header.
+        run: the result of `shrunken_plan`.
+        path: see `record_run`.
+        command: the command line that reproduces the run, for the header.
 
     Raises:
         OSError: the file cannot be written.
@@ -131,24 +131,23 @@ def record_stuck(run: Stuck, path: Path, command: str = "") -> Stuck:
 
 
 def shrunken_plan(seed: int, rules: Rules = RIGHT) -> Stuck | None:
-    """Make the plan of a seed small.
+    """Shrink the plan of a seed whose run fails liveness.
 
     Returns:
-        What is left of it; None if its run is unsafe or ends as it should, or if the program cannot
-        play one of the plans to its end.
+        The shrunk plan; None if the run is unsafe or completes, or if the simulator raises.
     """
     try:
         return shrink_stuck(draw(seed, rules))
-    except Exception:  # the defect is told already, of the run that met it
+    except Exception:  # the original run has already reported the error
         return None
 
 
 class RunWriter:
-    """Writes the trace of one run, in blocks that depend on nothing but the run.
+    """Writes the trace of one run, with deterministic block boundaries.
 
     Args:
-        path: the file; it is replaced.
-        shape: the cluster that runs.
+        path: the file, which is replaced.
+        config: the protocol configuration.
 
     Raises:
         OSError: the file cannot be opened.
@@ -160,8 +159,8 @@ class RunWriter:
         self._writer = TraceWriter(path)
         self._block: list[Entry] = []
         self._seq, self._t = 0, 0.0
-        self._open: dict[tuple[str, int], int] = {}  # a command without an answer -> its entry
-        self._applied: dict[str, int] = {}  # leader -> the entry of what it applied last
+        self._open: dict[tuple[str, int], int] = {}  # unanswered command -> its `seq`
+        self._applied: dict[str, int] = {}  # leader -> `seq` of its last `Applied`
 
     def __enter__(self) -> Self:
         return self
@@ -182,7 +181,7 @@ class RunWriter:
 
     @property
     def unfinished(self) -> tuple[int, ...]:
-        """The commands that have no answer, as evidence; or else how far each leader got."""
+        """Evidence of a stall: the unanswered commands, or else each leader's last apply."""
         return tuple(sorted((self._open or self._applied).values()))
 
     def take(self, entry: Entry) -> None:
@@ -200,13 +199,13 @@ class RunWriter:
             self._flush()
 
     def end(self, violation: Violation | None) -> None:
-        """Write what went into the nodes, and what the run breaks as its last entry."""
+        """Write the node inputs, then `violation`, if any, as the last entry."""
         self.take(self.intake.entry(self._seq + 1, self._t, self._shape))
         if violation is not None:
             self.take(Entry(self._seq + 1, self._t, JUDGE, violation))
 
     def fail(self, outcome: Outcome) -> None:
-        """End with what was wrong with a run, if anything was."""
+        """End the trace, converting a stall or an exception in `outcome` to a violation."""
         violation = outcome.violation
         if violation is None and outcome.broke:
             violation = Violation(BREAKS_OFF, self.last, outcome.stuck)

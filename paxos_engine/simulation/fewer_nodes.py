@@ -1,4 +1,4 @@
-"""The same run with fewer nodes: a smaller cluster, and the steps of those that stay."""
+"""Shrinking candidates that remove nodes from a run."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from paxos_engine.simulation.schedule import Step
 
 
 def fewer_nodes(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Shape, list[Step]]]:
-    """Yield smaller clusters, each with the steps of the nodes that are left.
+    """Yield smaller configurations, each with the steps of the remaining nodes.
 
-    Two acceptors go together first: that makes a majority smaller by one. Where none can go, one
-    may do what all of them did.
+    Pairs of acceptors are tried first, because removing two lowers the majority by one. As a
+    fallback, a single acceptor takes over the steps of all.
     """
     leaders, acceptors, clients = shape.leader_names, shape.acceptor_names, shape.client_names
     for count in (2, 1):
@@ -41,7 +41,7 @@ def fewer_nodes(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Shape, li
 
 
 def _without(gone: Sequence[str], kind: Sequence[str], steps: Sequence[Step]) -> list[Step]:
-    """Leave out the steps and messages of some nodes of a kind; the others close their ranks."""
+    """Drop the steps and messages of the `removed` nodes, and renumber the rest of `group`."""
     left = []
     for step in steps:
         if step.node not in gone:
@@ -51,7 +51,7 @@ def _without(gone: Sequence[str], kind: Sequence[str], steps: Sequence[Step]) ->
 
 
 def renamed(steps: Sequence[Step], names: Mapping[str, str]) -> list[Step]:
-    """Return the steps with other names for their nodes."""
+    """Return the steps with node names replaced according to `names`."""
     return [
         step._replace(
             node=names.get(step.node, step.node),
@@ -62,12 +62,12 @@ def renamed(steps: Sequence[Step], names: Mapping[str, str]) -> list[Step]:
 
 
 def other_names(what: Any, names: Mapping[str, str], above: int = 0) -> Any:
-    """Return a message, or any part of one, with the new names in it.
+    """Recursively replace node names in a message or one of its fields.
 
     Args:
-        what: the message, or part of one.
-        names: what to say in place of which name.
-        above: proposal numbers keep their leader up to this round.
+        payload: the message or field.
+        names: maps old names to new names.
+        above: only proposal numbers above this round get a new leader.
     """
     match what:
         case str():

@@ -1,4 +1,4 @@
-"""What goes into the nodes of a simulated run, kept so that its recording can carry it."""
+"""Collects the node inputs of a simulated run, to be stored in its recording."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ class Intake:
         self._given: list[tuple[str, Input]] = []
 
     def write(self, node: str, what: Input) -> None:
-        """Take what goes into a node."""
+        """Append one input of `node`."""
         self._given.append((node, what))
 
     def entry(self, seq: int, t: float, shape: Shape) -> Entry:
-        """Return the entry that tells all of it, to stand at the end of the run.
+        """Return a `TurnsTaken` entry with all inputs, for the end of the trace.
 
         Args:
-            seq: its number.
-            t: when the run ended.
-            shape: the cluster that ran.
+            seq: the entry's sequence number.
+            t: the time at which the run ended.
+            config: the protocol configuration.
         """
         setting = Setting(shape, "simulated", None)
         places = {name: at for at, name in enumerate(setting.nodes)}

@@ -1,20 +1,25 @@
-"""What a whole cluster can do next, from the steps of its roles.
+"""The transition relation of the exhaustive search, with its state-space reductions.
 
-The network is a set that only grows. A message once sent may arrive at any later time, any number
-of times, or never, which is loss, duplication and reordering in one. Everything that makes the
-search small follows from that, and from the roles being deterministic:
+The network is a set that only grows. A sent message may arrive at any later time, any number of
+times, or never, which models loss, duplication and reordering. All reductions follow from this and
+from the roles being deterministic.
 
-* *Silent steps wait.* A step that sends nothing new is seen by nobody, and what arrived once can
-  arrive later as well. So a node takes its silent steps right before the first one that speaks,
-  and one *turn* of a node is: any number of silent steps, then one that sends something new.
-* *Echoes come at once.* A step that sends something new and leaves its node as it was (a refusal,
-  or a promise given again) takes nothing from anybody, so it is taken as soon as it can be.
-* *What nobody heeds is left out.* An answer for a number that its leader has gone beyond, or a
-  promise for a number that it has proposed under, changes nothing wherever it arrives.
-* *Votes are counted, not delivered.* A leader that learns the value stops proposing for the
-  instance; telling it can only take turns away. What it would learn is asked of the leaders' own
-  protocol in every state instead (`learnable`).
-* *Of two outcomes of a turn, one that leads to the other by silent steps is enough.*
+*Silent steps are deferred.* No other node can observe a step that sends nothing new, and its input
+stays available. So one *turn* of a node is any number of silent steps, followed by one step that
+sends a new message.
+
+*Echoes are eager.* An echo sends a new message without changing its node (a nack, or a repeated
+promise). It disables no other step, so it is taken as early as possible.
+
+*Obsolete messages are dropped.* A response for a number that its leader has abandoned, or a promise
+for a number that the leader has already proposed under, has no effect.
+
+*Votes are counted, not delivered.* A leader that learns the value stops proposing, so delivering
+votes only removes turns. Instead, `learnable` asks the leaders' own protocol in every state which
+values they would learn.
+
+*Subsumed outcomes are dropped.* If one outcome of a turn reaches another by silent steps, only the
+first is kept.
 """
 
 from __future__ import annotations
@@ -48,15 +53,15 @@ from paxos_engine.simulation.steps import (
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """The size of a cluster whose every state is visited, for one instance.
+    """The limits of an exhaustive search, which covers a single instance.
 
     Args:
-        acceptors: how many.
-        leaders: how many; each has a client whose command it would like to see chosen.
-        rounds: how many proposal numbers each leader may use.
+        acceptors: the number of acceptors.
+        leaders: the number of leaders; each proposes the command of its own client.
+        rounds: the number of proposal numbers that each leader may use.
         mode: "multi" or "classic".
-        rules: which classes play the roles.
-        crashes: whether any node may crash at any time and come back with its disk.
+        rules: the classes that implement the roles.
+        crashes: whether any node may crash at any time and recover from its disk.
     """
 
     acceptors: int = 3
@@ -68,7 +73,7 @@ class Bounds:
 
     @property
     def shape(self) -> Shape:
-        """The cluster."""
+        """The protocol configuration for these bounds."""
         return Shape(
             leaders=self.leaders,
             acceptors=self.acceptors,
@@ -79,32 +84,31 @@ class Bounds:
 
 
 class Spoken(NamedTuple):
-    """A node as the others can tell: the number of its role's state, and what it ever sent."""
+    """A node in the search: its role's state id, and a bitset of all messages it has sent."""
 
     state: int
     sent: int
 
 
 State: TypeAlias = tuple[int, ...]
-"""A state of the cluster: the number of what the leaders are, then that of each acceptor."""
+"""A cluster state: one id for all leaders together, then one id per acceptor."""
 
 Outcomes: TypeAlias = dict[Spoken, tuple[Input, ...]]
-"""What a turn can come to, and by which inputs."""
+"""Maps each possible result of a turn to the inputs that produce it."""
 
 
 class Moves:
-    """The turns that the nodes of a cluster can take, each worked out once.
+    """Computes and memoises the turns that the nodes of a cluster can take.
 
-    A state of the cluster is a tuple of small integers. Its acceptors are in the order of their
-    numbers if `symmetric`: they differ in nothing but their names, no state of a leader between two
-    turns holds the name of one (`RoleSteps.nameless` is asked each time), and what an acceptor sent
-    is kept with it. So a permutation of the acceptors is a renaming under which turns lead to
-    turns and verdicts stay, and one state of each orbit is enough (Clarke, Enders, Filkorn, Jha:
-    "Exploiting Symmetry in Temporal Logic Model Checking").
+    A cluster state is a tuple of interned ids. With `symmetric`, the acceptor ids are sorted. This
+    is sound because acceptors differ only in name, no leader state between turns names an acceptor
+    (asserted with `RoleSteps.is_symmetric`), and an acceptor's messages are part of its state.
+    Permuting acceptors thus preserves turns and verdicts, and one state per orbit suffices (Clarke,
+    Enders, Filkorn, Jha: "Exploiting Symmetry in Temporal Logic Model Checking").
 
     Args:
-        bounds: how small the cluster is.
-        symmetric: whether to merge states that differ in the names of acceptors only.
+        bounds: the cluster size and other limits.
+        symmetric: whether to merge states that differ only by a permutation of acceptors.
     """
 
     def __init__(self, bounds: Bounds, symmetric: bool = True) -> None:
@@ -115,9 +119,9 @@ class Moves:
         self.letters = Letters()
         self.leader_steps = [self._steps(name) for name in shape.leader_names]
         self.acceptor_steps = self._steps(shape.acceptor_names[0])
-        # Those of the leaders, since a wrong rule may make them others than the cluster's.
+        # Use the leaders' quorums, which a wrong rule may have changed.
         self._quorums = _leader(self.leader_steps[0], self.leader_steps[0].start).quorums
-        self._forgets = bounds.rules.leader is not PaxosLeader  # so that old answers may count
+        self._forgets = bounds.rules.leader is not PaxosLeader  # old replies may matter
         self._spoken = Numbers[Spoken]()
         self._leaders = Numbers[tuple[int, ...]]()
         self._acceptor_turns: dict[tuple[int, int], list[int]] = {}
@@ -134,13 +138,13 @@ class Moves:
 
     @property
     def start(self) -> State:
-        """Everybody is new."""
+        """The initial state, in which no message has been sent."""
         leaders = [self._spoken.of(Spoken(steps.start, 0)) for steps in self.leader_steps]
         acceptor = self._spoken.of(Spoken(self.acceptor_steps.start, 0))
         return (self._leaders.of(tuple(leaders)), *[acceptor] * len(self.shape.acceptor_names))
 
     def canonical(self, state: State) -> State:
-        """Return the state that stands for all that differ from this one by acceptors' names."""
+        """Return the representative of `state` under permutations of the acceptors."""
         return (state[0], *sorted(state[1:])) if self.symmetric else state
 
     def after(self, state: State) -> Iterator[State]:
@@ -160,7 +164,7 @@ class Moves:
         return self.canonical(new)
 
     def agrees(self, state: State) -> bool:
-        """Say whether at most one value can be learned, whatever votes arrive where."""
+        """Return whether at most one value can be learned from the votes in `state`."""
         key = (state[0], *sorted(self.votes(acceptor) for acceptor in state[1:]))
         known = self._verdicts.get(key)
         if known is None:
@@ -168,7 +172,7 @@ class Moves:
         return known
 
     def learnable(self, state: State) -> list[tuple[ProposalNumber, Value]]:
-        """Return every value that a leader can learn of votes, with the number that it is under."""
+        """Return every (number, value) that a leader could learn from the votes in `state`."""
         votes = self.votes_by_number(state)
         found = []
         for number, value in self.proposed(state[0]):
@@ -179,18 +183,18 @@ class Moves:
     def votes_to_learn(
         self, number: ProposalNumber, value: Value, voters: Iterable[str]
     ) -> list[str]:
-        """Return whose votes, in order, make a leader learn a value; empty if none of these do."""
+        """Return a sequence of `voters` whose votes make a leader learn `value`, or []."""
         proposal = self.bounds.rules.leader_protocol(1, number, self._quorums)
         proposal.transition(AcceptSeen(value))
         heard: list[str] = []
-        for voter in [*voters] * self._quorums.phase2:  # a vote may arrive again
+        for voter in [*voters] * self._quorums.phase2:  # votes may be duplicated
             heard.append(voter)
             if proposal.transition(AcceptedHeard(voter)) is ProposalState.CHOSEN:
                 return heard
         return []
 
     def proposed(self, leaders: int) -> list[tuple[ProposalNumber, Value]]:
-        """Return what the leaders have proposed."""
+        """Return every (number, value) that the leaders have proposed."""
         sent = [m for node in self.leaders(leaders) for _, m in self.letters.of(node.sent)]
         return list(dict.fromkeys((m.number, m.value) for m in sent if isinstance(m, Accept)))
 
@@ -203,20 +207,20 @@ class Moves:
                 found[message.number].append(name)
         return found
 
-    # --- what the numbers stand for --------------------------------------------------------
+    # --- looking up ids -------------------------------------------------------------------
 
     def leaders(self, number: int) -> list[Spoken]:
-        """Return what the leaders are."""
+        """Return the state of each leader, given their combined id."""
         return [self._spoken[each] for each in self._leaders[number]]
 
     def acceptor(self, number: int) -> Spoken:
-        """Return what an acceptor is."""
+        """Return the state of an acceptor, given its id."""
         return self._spoken[number]
 
     # --- the turns of acceptors --------------------------------------------------------------
 
     def acceptor_outcomes(self, acceptor: int, leaders: int) -> dict[int, tuple[Input, ...]]:
-        """Return what an acceptor can become in one turn, and by which inputs."""
+        """Map each state id that an acceptor can reach in one turn to that turn's inputs."""
         inputs: list[Input] = [*self.claims(leaders)]
         if self.bounds.crashes:
             inputs.append(Act.CRASH)
@@ -237,7 +241,7 @@ class Moves:
         return known
 
     def claims(self, leaders: int) -> list[Deliver]:
-        """Return what may arrive at an acceptor."""
+        """Return the prepares and accepts that can be delivered to an acceptor."""
         return [
             Deliver(name, letter.message)
             for name, node in zip(self.shape.leader_names, self.leaders(leaders), strict=True)
@@ -246,7 +250,7 @@ class Moves:
         ]
 
     def settle(self, acceptor: int, leaders: int) -> int:
-        """Return an acceptor that has sent its echoes, without what nobody heeds any more."""
+        """Return an acceptor's id after sending all echoes and dropping obsolete messages."""
         key = (acceptor, leaders)
         known = self._settled.get(key)
         if known is None:
@@ -278,12 +282,12 @@ class Moves:
     def leader_outcomes(
         self, which: int, leaders: int, answers: Iterable[int]
     ) -> dict[int, tuple[Input, ...]]:
-        """Return what the leaders can become by a turn of one of them, and by which inputs.
+        """Map each combined leader id reachable by one leader's turn to that turn's inputs.
 
         Args:
-            which: the position of the leader, from 0.
-            leaders: what the leaders are.
-            answers: what each acceptor has sent to it, in the order of their names.
+            leader_index: the leader that takes the turn, from 0.
+            leaders: the combined id of the leaders' states.
+            answers: per acceptor, in name order, the bitset of its messages to this leader.
         """
         steps, node = self.leader_steps[which], self.leaders(leaders)[which]
         inputs = self._inputs(which, leaders, answers)
@@ -321,7 +325,7 @@ class Moves:
     def _without_followers(
         self, steps: RoleSteps, outcomes: Outcomes, inputs: list[Input]
     ) -> list[Spoken]:
-        """Leave out each outcome that another one leads to by silent steps."""
+        """Drop each outcome that another outcome reaches by silent steps."""
         left = dict.fromkeys(outcomes)
         for one in outcomes:
             if one in left:
@@ -336,7 +340,7 @@ class Moves:
     def _turns(
         self, steps: RoleSteps, node: Spoken, inputs: Iterable[Input]
     ) -> tuple[Outcomes, set[int]]:
-        """Return what a turn can come to, and the states that silent steps lead to."""
+        """Return the outcomes of one turn, and the states reachable by silent steps alone."""
         inputs = [*inputs]
         silent = {node.state}
         todo: list[tuple[int, tuple[Input, ...]]] = [(node.state, ())]
@@ -354,7 +358,7 @@ class Moves:
         return outcomes, silent
 
     def _may(self, steps: RoleSteps, node: Spoken, what: Input) -> bool:
-        """Say whether an input is within the bounds: rounds, and one instance."""
+        """Return whether an input respects the limits on rounds and instances."""
         role = steps.role(node.state)
         if not isinstance(role, PaxosLeader):
             return True
@@ -366,12 +370,12 @@ class Moves:
         return True
 
     def _count_numbers(self, sent: int) -> int:
-        """Return how many proposal numbers a leader has used that has sent these."""
+        """Count the distinct proposal numbers of the prepares in the bitset `sent`."""
         messages = [letter.message for letter in self.letters.of(sent)]
         return len({m.number for m in messages if isinstance(m, Prepare)})
 
     def _to(self, receiver: str) -> Callable[[int], int]:
-        """Return what tells the part of what a node has sent that is for one receiver."""
+        """Return a function from a node's id to the bitset of its messages to `receiver`."""
 
         def part(node: int) -> int:
             letters = [x for x in self.letters.of(self._spoken[node].sent) if x.to == receiver]
@@ -387,9 +391,9 @@ def _leader(steps: RoleSteps, state: int) -> PaxosLeader:
 
 
 def _heeds(leader: PaxosLeader, letter: Letter) -> bool:
-    """Say whether a message can still change anything for a leader.
+    """Return whether a message can still change the state of `leader`.
 
-    Numbers never go back, since a leader writes its rounds down: one that it has left is over.
+    A leader persists its round, so it never returns to a number that it has abandoned.
     """
     match letter.message:
         case Promise(number=number, last=last) if number == leader.number:

@@ -1,4 +1,4 @@
-"""A way through the states of a small cluster, as turns of named nodes."""
+"""Counterexamples of the exhaustive search: reconstruction, description and replay."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from paxos_engine.simulation.steps import Act, Deliver, Input, Letter, RoleSteps
 
 
 class Turn(NamedTuple):
-    """What one node did: what arrived or befell it, in order, and what it sent then.
+    """One node's turn in a counterexample: its inputs in order, and the messages it sent.
 
-    An echo says something and leaves its node as it was.
+    An echo sends a message without changing the node's state.
     """
 
     node: str
@@ -27,13 +27,13 @@ class Turn(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Path:
-    """The turns from the start to a state in which two values can be learned.
+    """The turns from the initial state to a state in which two values can be learned.
 
     Args:
-        bounds: of the cluster.
-        turns: the way there, refusals that somebody hears of included.
-        learning: the votes arrive at two leaders, which learn different values.
-        length: how many turns the search needed; refusals and learning are not among them.
+        bounds: the bounds of the search.
+        turns: the turns, including echoes whose messages are delivered later.
+        learning: final turns in which two leaders receive votes and learn different values.
+        length: the search depth, which counts neither echoes nor `learning`.
     """
 
     bounds: Bounds
@@ -43,9 +43,9 @@ class Path:
 
 
 def path_through(moves: Moves, states: Sequence[State]) -> Path:
-    """Return the turns that lead through the states of a search.
+    """Reconstruct the turns that connect a sequence of canonical states.
 
-    The search knows acceptors by what they hold; here each has one name from the start to the end.
+    This undoes the symmetry reduction, so that each acceptor keeps one name throughout.
     """
     walk = _Walk(moves, states[0])
     for wanted in states[1:]:
@@ -54,11 +54,11 @@ def path_through(moves: Moves, states: Sequence[State]) -> Path:
 
 
 class _Walk:
-    """Takes the turns of a path, one by one.
+    """Rebuilds a counterexample turn by turn.
 
     Args:
-        moves: the turns that there are.
-        start: where it begins.
+        moves: the transition relation.
+        start: the initial state.
     """
 
     def __init__(self, moves: Moves, start: State) -> None:
@@ -68,7 +68,7 @@ class _Walk:
         self._said = dict.fromkeys(moves.shape.acceptor_names, 0)
 
     def go_to(self, wanted: State) -> None:
-        """Take the turn that leads to a state, acceptors' names aside."""
+        """Append the turn that reaches `target`, up to a permutation of the acceptors."""
         canonical = self._moves.canonical
         there, turn = next(x for x in self._possible() if canonical(x[0]) == wanted)
         self._here = there
@@ -78,7 +78,7 @@ class _Walk:
         self._turns += self._echoes()
 
     def needed(self) -> tuple[Turn, ...]:
-        """Return the turns so far, without the echoes that nobody hears."""
+        """Return the turns so far, without echoes whose messages are never delivered."""
         kept: list[Turn] = []
         heard: set[tuple[str, object]] = set()
         for turn in reversed(self._turns):
@@ -89,7 +89,7 @@ class _Walk:
         return tuple(kept[::-1])
 
     def learning(self) -> tuple[Turn, ...]:
-        """Return the turns in which two leaders learn different values of the votes."""
+        """Return two turns in which different leaders learn different values from votes."""
         for one, other in combinations(self._moves.learnable(self._here), 2):
             if one[1] != other[1]:
                 for learners in permutations(self._moves.shape.leader_names, 2):
@@ -99,7 +99,7 @@ class _Walk:
         return ()
 
     def _learns(self, leader: str, number: ProposalNumber, value: Value) -> Turn:
-        """Return how a leader learns a value; a turn without inputs if it cannot be told."""
+        """Return a turn in which `leader` learns `value`; it has no inputs if impossible."""
         accept = Accept(number, 1, value, 0)
         inputs: list[Input] = []
         if leader != number.leader:
@@ -112,7 +112,7 @@ class _Walk:
         return Turn(leader, (*inputs, *(Deliver(voter, vote) for voter in heard)))
 
     def _remembers(self, leader: str, accept: Accept) -> bool:
-        """Say whether a leader still knows what it has proposed under a number."""
+        """Return whether `leader` still holds `accept` as its proposal for that number."""
         for turn in reversed(self._turns):
             if turn.node == leader:
                 proposed = [m for _, m in turn.sent if isinstance(m, Accept)]
@@ -123,7 +123,7 @@ class _Walk:
         return False
 
     def _possible(self) -> Iterator[tuple[State, Turn]]:
-        """Yield every turn that is possible here, and where it leads to."""
+        """Yield (next state, turn) for every turn that is possible in the current state."""
         moves, here = self._moves, self._here
         leaders, *acceptors = here
         for position, name in enumerate(moves.shape.acceptor_names):
@@ -146,7 +146,7 @@ class _Walk:
         return Turn(name, tuple(how), tuple(self._moves.letters.of(sent)))
 
     def _echoes(self) -> list[Turn]:
-        """Return the turns in which acceptors answer anew, and stay as they are."""
+        """Return the acceptors' new echoes: responses that leave their state unchanged."""
         moves = self._moves
         found = []
         for name, acceptor in zip(moves.shape.acceptor_names, self._here[1:], strict=True):

@@ -1,7 +1,7 @@
-"""Situations of the field, as a fold over the trace recognises them.
+"""Detects well-known Paxos situations in a trace, as coverage points.
 
-Those with a number are the ingredients of the scenario of that number. What needs something else
-than the right rules, leases or another set of nodes shows in no run of right rules and is not here.
+A pattern with a scenario id is an ingredient of that scenario. Situations that need a wrong rule,
+leases or reconfiguration cannot occur in these runs and are not listed.
 """
 
 from __future__ import annotations
@@ -61,22 +61,22 @@ PATTERNS: Final[dict[str, str]] = {
     "a client is redirected": "",
     "a client retries": "",
 }
-"""Every pattern, in the order of the scenarios, with the one that it is an ingredient of."""
+"""Maps each pattern to the id of its scenario, if any, in scenario order."""
 
 DUEL: Final = 3
-"""Prepares without any value chosen that make a duel, if two leaders sent them."""
+"""Number of prepares, from at least two leaders and with nothing chosen, that make a duel."""
 
 
 class Patterns:
-    """Recognises the patterns of one run.
+    """Detects the `PATTERNS` in one run.
 
     Args:
-        situation: of the same run; it has taken an entry before it is given here.
+        tracker: the run's phase tracker, which must observe each entry first.
     """
 
     def __init__(self, situation: Situation) -> None:
         self._now = situation
-        self._prepares: list[str] = []  # who prepared since something was chosen
+        self._prepares: list[str] = []  # leaders that prepared since the last decision
         self._promised: dict[ProposalNumber, set[str]] = {}
         self._refused: dict[ProposalNumber, set[str]] = {}
         self._reborn: set[str] = set()  # leaders that restarted and have not prepared since
@@ -117,14 +117,14 @@ class Patterns:
         return find(entry.node, entry.event) if find is not None else ()
 
     def befell(self, kind: str, nodes: tuple[str, ...]) -> None:
-        """Take what befell the cluster and no event tells."""
+        """Record an injected fault that no trace event reveals."""
         if kind == "torn write":
             self._torn.add(nodes[0])
 
     # --- messages ------------------------------------------------------------------------
 
     def _sent(self, _: str, event: ev.Sent) -> Iterable[str]:
-        match event.body:  # a third of all events: no generator for these
+        match event.body:  # hot path, a third of all events: avoid a generator
             case Compacted():
                 return ("a compacted acceptor is asked",)
             case Promise(first=first, compacted=compacted) if compacted >= first:
@@ -168,7 +168,7 @@ class Patterns:
             yield from self._split(event.number)
 
     def _split(self, number: ProposalNumber) -> Iterator[str]:
-        """See whether all that are up have spoken, and neither side makes a quorum."""
+        """Detect that all live acceptors responded, with no quorum of promises or of nacks."""
         promised = self._promised.get(number, set())
         refused = self._refused.get(number, set())
         size = self._now.quorum[0]
@@ -184,7 +184,7 @@ class Patterns:
         yield from self._minority(node)
 
     def _minority(self, leader: str) -> Iterator[str]:
-        """See whether a partition leaves a primary too few acceptors for phase 2."""
+        """Detect a partition that leaves a primary without a phase 2 quorum."""
         if not self._side:
             return
         here = [a for a in self._now.acceptors if (a in self._side) == (leader in self._side)]
@@ -240,7 +240,7 @@ class Patterns:
             yield "a duplicate is suppressed"
         elif isinstance(event.command, Command):
             last, where, who = self._highest.get(event.command.client, (0, 0, ""))
-            # The first leader that gets there, with each command of the instance.
+            # Follow only the first leader that applies the instance, through its whole batch.
             if event.instance > where or (event.instance == where and node == who):
                 here = (event.command.sequence, event.instance, node)
                 self._highest[event.command.client] = here
@@ -301,6 +301,6 @@ def _report_of(promise: Promise, instance: int) -> AcceptedReport | None:
 
 
 def kind_of(situation: Situation, message: str) -> str:
-    """Return the word for a message that was sent; "message" if none of the trace sent it."""
+    """Return the kind of the message with this id, or "message" if the id is unknown."""
     kind = situation.kinds.get(message)
     return KINDS[kind] if kind is not None else "message"

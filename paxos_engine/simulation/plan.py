@@ -1,7 +1,7 @@
-"""A run as data: the cluster, what clients ask, and what goes wrong when.
+"""The plan of a simulated run: configuration, workload and fault schedule.
 
-A plan and nothing else decides a simulated run, to the byte: it can be written down, run again in
-another process, and made smaller.
+A plan alone determines a run, byte for byte, so it can be stored, rerun in another process, and
+shrunk.
 """
 
 from __future__ import annotations
@@ -13,21 +13,21 @@ from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.roles.assembly import Shape
 
 LATENCY: Final = (0.0002, 0.001)
-"""Seconds that a datagram takes in a room: drawn between the two, so that they overtake."""
+"""The range of one-way LAN latency in seconds; random latency reorders datagrams."""
 
 
 class Act(NamedTuple):
-    """Something that happens to the cluster.
+    """A scheduled fault, or the repair of one.
 
     Args:
-        t: when, in seconds of true time.
-        kind: what: fail, crash, partition, slow disks, clock and others, as `Cast.befall` and
-            `World` carry them out.
-        nodes: to whom: one node, the two ends of a link, or one side of a partition.
-        amount: how much: seconds of a delay or of a clock's jump, the part of a disk, the rate of
-            a clock.
-        after: the name of an event of the first node: it happens right after the first one
-            behind `t`, in place of at `t`.
+        t: the true time in seconds.
+        kind: fail, crash, partition, slow disks, clock and so on; see `SimulatedNodes.inject`
+            and `World`.
+        nodes: one node, the two ends of a link, or one side of a partition.
+        amount: by kind, the seconds of a delay or clock jump, a fraction of a log, or a
+            clock rate.
+        after: an event name. If set, the fault waits past `t` until the first node emits
+            this event.
     """
 
     t: float
@@ -38,7 +38,7 @@ class Act(NamedTuple):
 
 
 class Ask(NamedTuple):
-    """A client is given a value at `t`."""
+    """A value that `client` submits at the time `t`."""
 
     t: float
     client: str
@@ -47,18 +47,17 @@ class Ask(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """One run.
+    """The complete input of one simulated run.
 
     Args:
-        seed: of the network's own chance; each concern has a generator of its own.
-        shape: the cluster.
-        faults: what every link does to datagrams while the storm lasts.
-        acts: what goes wrong, in order of time.
-        asks: what clients want, in order of time.
-        storm: seconds after which everything that can heal is healed.
-        calm: seconds after that within which everything has to be answered.
-        latency: seconds that a datagram takes, between the least and the most; no fault, so that
-            it stays when everything is healed.
+        seed: seeds the network's random generators, one per concern.
+        shape: the protocol configuration.
+        faults: the faults of every link during the fault period.
+        acts: the scheduled faults, sorted by time.
+        asks: the client commands, sorted by time.
+        storm: the length of the fault period in seconds; then all recoverable faults heal.
+        calm: the seconds allowed after healing for all commands to be answered.
+        latency: the minimum and maximum one-way latency in seconds; unaffected by healing.
     """
 
     seed: int
@@ -72,7 +71,7 @@ class Plan:
 
     @property
     def size(self) -> str:
-        """How large it is, in words."""
+        """A short description of the plan's size."""
         shape = self.shape
         parts = [so_many(shape.leaders, "leader"), so_many(shape.acceptors, "acceptor")]
         parts += [so_many(len(self.asks), "command"), so_many(len(self.acts), "act")]
@@ -81,5 +80,5 @@ class Plan:
 
 
 def so_many(count: int, one: str, several: str = "") -> str:
-    """Return a number of things in words: "1 act", "2 acts"."""
+    """Format a count with a singular or plural noun: "1 act", "2 acts"."""
     return f"{count} {one if count == 1 else several or f'{one}s'}"

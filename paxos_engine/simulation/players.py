@@ -1,6 +1,6 @@
-"""Where the runs of a campaign are played: on the processors of this machine, or a Dask cluster.
+"""Executors for campaigns: inline, a local process pool, or a Dask cluster.
 
-Both are an `Executor` of `concurrent.futures`, and a campaign does not know which it uses.
+All are a `concurrent.futures.Executor`, so a campaign treats them alike.
 """
 
 from __future__ import annotations
@@ -16,17 +16,17 @@ from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 from paxos_engine.simulation.pool import PlayingPool
 
 PATIENCE: Final = 10.0
-"""Seconds in which a scheduler has to answer and to have a worker."""
+"""Seconds to wait for a Dask scheduler, and for its first worker."""
 
 TRIES: Final = 3
-"""How often Dask may fail to begin."""
+"""Number of attempts to start the Dask client."""
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
 
 class Players(NamedTuple):
-    """An executor, how many runs it plays at once, and both in words."""
+    """An executor, its parallelism, and a description for the user."""
 
     executor: Executor
     workers: int
@@ -45,7 +45,7 @@ def processors() -> int:
 
 
 class _Here(Executor):
-    """Does at once, in the calling thread, whatever it is given."""
+    """An executor that runs each task immediately, in the calling thread."""
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         future: Future[T] = Future()
@@ -58,17 +58,17 @@ class _Here(Executor):
 
 @contextlib.contextmanager
 def player_here() -> Iterator[Players]:
-    """Play in this very thread: a single run needs nothing else."""
+    """Provide an executor that uses the calling thread, which is enough for one run."""
     yield Players(_Here(), 1, "this process")
 
 
 @contextlib.contextmanager
 def local_players(jobs: int, first: Callable[[], None] | None = None) -> Iterator[Players]:
-    """Play on `jobs` processes of this machine; all of them end with the block.
+    """Provide a pool of local worker processes, which end with the `with` block.
 
     Args:
-        jobs: how many.
-        first: what each process is set to before it plays; a function of a module.
+        jobs: the number of processes.
+        first: a module-level function that initialises each worker.
     """
     with PlayingPool(jobs, first) as pool:
         yield Players(pool, jobs, f"{jobs} process{'' if jobs == 1 else 'es'}")
@@ -76,22 +76,22 @@ def local_players(jobs: int, first: Callable[[], None] | None = None) -> Iterato
 
 @contextlib.contextmanager
 def dask_players(scheduler: str, patience: float = PATIENCE) -> Iterator[Players]:
-    """Play on a running Dask cluster, which keeps running when the block ends.
+    """Provide an executor on a running Dask cluster, which outlives the `with` block.
 
     Args:
-        scheduler: its address, such as `tcp://host:8786`.
+        scheduler: the scheduler's address, such as `tcp://host:8786`.
         patience: seconds to wait for the scheduler, and for its first worker.
 
     Raises:
-        SchedulerError: there is none, it has no workers, or they cannot play.
+        SchedulerError: Dask, the scheduler or its workers are missing, or lack this package.
     """
     try:
-        from distributed import Client  # noqa: PLC0415 - only for those who have it and ask for it
+        from distributed import Client  # noqa: PLC0415 - optional dependency
     except ImportError:
         raise SchedulerError(
             "a scheduler needs Dask: install it with pip install 'paxos-tui[dask]'"
         ) from None
-    for logger in ("distributed", "distributed.client"):  # what they tell, we say in one line
+    for logger in ("distributed", "distributed.client"):  # we report errors in one line
         logging.getLogger(logger).setLevel(logging.CRITICAL + 1)
     try:
         client = _patiently(partial(Client, scheduler, timeout=patience, set_as_default=False))
@@ -109,10 +109,12 @@ def dask_players(scheduler: str, patience: float = PATIENCE) -> Iterator[Players
 
 
 def _patiently(connect: Callable[[], T]) -> T:
-    """Connect. Dask asserts that its thread begins within ten seconds, which a busy machine breaks.
+    """Call `connect`, retrying if Dask's start-up assertion fails.
+
+    Dask asserts that its thread starts within ten seconds, which can fail on a busy machine.
 
     Raises:
-        OSError: there is nobody, or the thread does not begin at all.
+        OSError: the scheduler is unreachable, or the thread never starts.
     """
     for _ in range(TRIES):
         with contextlib.suppress(AssertionError):
@@ -121,10 +123,10 @@ def _patiently(connect: Callable[[], T]) -> T:
 
 
 def _threads(client: Any, scheduler: str, patience: float) -> dict[str, int]:
-    """Return the workers and how many threads each has; all of them can play.
+    """Return each worker's thread count, after checking that it can import this package.
 
     Raises:
-        SchedulerError: there are none, or one cannot.
+        SchedulerError: there are no workers, or one fails the check.
     """
     try:
         client.wait_for_workers(1, timeout=patience)
@@ -133,7 +135,7 @@ def _threads(client: Any, scheduler: str, patience: float) -> dict[str, int]:
             f"the scheduler {scheduler} has no workers: start some with dask worker {scheduler}"
         ) from None
     try:
-        client.run(processors)  # they find it where they find everything else of ours
+        client.run(processors)  # fails unless the workers can import this package
     except Exception as error:
         raise SchedulerError(
             f"the workers of {scheduler} cannot play: {_short(error)};"

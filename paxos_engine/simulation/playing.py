@@ -1,4 +1,4 @@
-"""A path played by a real cluster: nodes with disks and clients, its trace and what checks say."""
+"""Replays a counterexample on full simulated nodes, and checks the resulting trace."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ from paxos_engine.simulation.schedule import Rehearsal, Step
 from paxos_engine.simulation.steps import Act, Input
 
 PATIENCE: Final = 10.0
-"""Seconds after which a client has surely turned to the next leader."""
+"""Time after which a client is certain to have retried with the next leader."""
 
 STEP: Final = 1e-6
-"""Seconds between two steps of a path: no timer runs out on the way."""
+"""Time between replayed steps, short enough that no timer fires."""
 
 
 class Played(NamedTuple):
-    """What a cluster made of a path.
+    """The result of replaying a counterexample.
 
     Args:
-        entries: its trace, with the header first.
-        broken: the names of the rules that it breaks, each once, in the order of the trace.
+        entries: the trace, starting with the header.
+        broken: the distinct names of the violated invariants, in trace order.
     """
 
     entries: list[Entry]
@@ -34,10 +34,10 @@ class Played(NamedTuple):
 
 
 def play_path(path: Path, command: str = "") -> Played:
-    """Take the turns of a path with the nodes of a simulated cluster, and check its trace.
+    """Replay a counterexample on a simulated cluster, and check its trace.
 
     Args:
-        path: what happens.
+        path: the counterexample.
         command: the command line that found it, for the header.
     """
     entries: list[Entry] = []
@@ -58,8 +58,8 @@ def _steps(path: Path) -> Iterator[Step]:
     shape = path.bounds.shape
     begins = 0.0
     for position, client in enumerate(shape.client_names, 1):
-        # A client asks the last leader first, then the others in their order, until each has its
-        # request of its own client.
+        # A client tries the last leader first, then the others in order. Let each client time out
+        # until it has sent its request to its own leader.
         yield Step("ask", 0.0, 0.0, client, (f"of {client}",))
         for turns in range(1, position % len(shape.leader_names) + 1):
             begins = max(begins, turns * PATIENCE)

@@ -1,8 +1,4 @@
-"""A pool of processes that ends when it is told to, or when the process that made it is gone.
-
-A key pressed in a terminal reaches every process of the program. Those that play leave it to the
-one that shows: it decides when they end.
-"""
+"""A process pool whose workers exit on request, or when their parent dies."""
 
 from __future__ import annotations
 
@@ -19,40 +15,43 @@ from typing import Any, Final, ParamSpec, TypeVar
 from paxos_engine.simulation.campaign import stopping
 
 GRACE: Final = 1.0
-"""Seconds within which a process ends by itself once it should."""
+"""Time that a worker gets to finish its run before it exits anyway."""
 
 LEFT_ALONE: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-"""Signals that are the business of the process that shows."""
+"""Signals that workers block.
+
+Ctrl-C reaches the whole process group, but only the parent decides when workers stop.
+"""
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
 
 class PlayingPool(ProcessPoolExecutor):
-    """Processes that play, each on a leash: once it is let go, they end.
+    """A process pool whose workers exit when the parent closes their pipe, or dies.
 
     Args:
-        workers: how many.
-        first: what each does before it plays; a function of a module, since it has to travel there.
+        workers: the number of processes.
+        initializer: run first in each worker; must be module-level, so that it can be pickled.
     """
 
     def __init__(self, workers: int, first: Callable[[], None] | None = None) -> None:
-        # A fresh interpreter each: a fork would bring along threads and handlers that it must not.
+        # Spawn, because a fork would inherit the parent's thread state and signal handlers.
         context = multiprocessing.get_context("spawn")
         far_end, self._leash = context.Pipe(duplex=False)
         super().__init__(workers, context, _on_a_leash, (far_end, first))
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        """Give the pool something to do; a process that has to be started for it is."""
-        with _held_back(LEFT_ALONE):  # a process that begins inherits that
+        """Submit a task, which may start a new worker."""
+        with _held_back(LEFT_ALONE):  # a new worker inherits the mask
             return super().submit(fn, *args, **kwargs)
 
     def let_go(self) -> None:
-        """Have every process end: at once between two runs, after `GRACE` in any case."""
+        """Stop the workers after their current run, or after `GRACE_SECONDS` at the latest."""
         self._leash.close()
 
     def __exit__(self, *_: Any) -> None:
-        """End, however the block was left; nothing of the pool remains."""
+        """Stop all workers and wait for them, however the block was left."""
         self.let_go()
         self.shutdown(wait=True, cancel_futures=True)
 
@@ -73,9 +72,9 @@ def _on_a_leash(far_end: Connection, first: Callable[[], None] | None) -> None:
 
 
 def _end_with(far_end: Connection) -> None:
-    """Wait until nobody holds the other end: it was closed, or whoever held it is gone."""
+    """Exit this worker once the parent closes its end of the pipe, or dies."""
     with contextlib.suppress(EOFError, OSError):
         far_end.recv_bytes()
     stopping.set()
     threading.Event().wait(GRACE)
-    os._exit(0)  # what is left is arithmetic that nobody waits for
+    os._exit(0)  # safe: the worker only computes a result that is no longer needed

@@ -1,7 +1,8 @@
-"""The same run told differently: not smaller in itself, but it may be made smaller than before.
+"""Rewrites of a failing run that are no smaller, but may allow further shrinking.
 
-Who claims late needs a high number, and has to be told first how high the others are; where ranks
-follow the order of the claims, and each claim is made by a leader of its own, nobody has to.
+A leader that starts phase 1 late needs a high number, so it must first receive messages that reveal
+the others' numbers. Those messages become unnecessary if each phase 1 has its own leader, ranked in
+that order.
 """
 
 from __future__ import annotations
@@ -26,16 +27,16 @@ from paxos_engine.simulation.fewer_nodes import other_names, renamed
 from paxos_engine.simulation.schedule import Step
 
 PATIENCE: Final = 2.0
-"""Seconds after which a client surely asks another leader."""
+"""Time after which a client is certain to retry with another leader."""
 
 TELLING: Final = (Accept, Accepts, Decision, Heartbeat, HeartbeatReply, Nack)
-"""The messages by which a leader hears of higher numbers."""
+"""The messages from which a leader learns of higher proposal numbers."""
 
 CLAIM: Final = ("suspect", 0.0)
 
 
 def rearranged(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Shape, list[Step]]]:
-    """Yield other ways of telling a run, each with its cluster."""
+    """Yield variants of a run, each as a configuration and its steps."""
     tellings = [(shape, list(steps))]
     for at, step in enumerate(steps):
         if step.what == CLAIM and any(s.node == step.node for s in steps[:at]):
@@ -50,7 +51,7 @@ def rearranged(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Shape, lis
 
 
 def _by_another_client(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Shape, list[Step]]]:
-    """Let a client of its own ask for what comes after an answer: it need not wait for that."""
+    """Move a follow-up request to a new client, which need not wait for an earlier reply."""
     more = replace(shape, clients=shape.clients + 1)
     other = more.client_names[-1]
     opening = Request(Command(other, 0, "open session"))
@@ -65,7 +66,7 @@ def _by_another_client(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Sh
 
 
 def _asked_for_something(shape: Shape, steps: Sequence[Step]) -> Iterator[tuple[Shape, list[Step]]]:
-    """Let a client of its own ask the last leader that claims: it need not fill a gap then."""
+    """Send a new client's request to the last candidate, so that it needs no gap to fill."""
     claims = [at for at, step in enumerate(steps) if step.what == CLAIM]
     if not claims:
         return
@@ -95,7 +96,7 @@ def _is_later_request(item: Any) -> bool:
 
 
 def _untold(shape: Shape, steps: Sequence[Step]) -> list[Step]:
-    """Leave out what tells leaders how high the numbers of others are."""
+    """Remove the messages that reveal other leaders' proposal numbers to a leader."""
     return [
         step._replace(what=tuple(item for item in step.what if not _tells(item)))
         if step.node in shape.leader_names
@@ -109,7 +110,7 @@ def _tells(item: object) -> bool:
 
 
 def _in_order_of_claims(shape: Shape, steps: Sequence[Step]) -> list[Step]:
-    """Rank the leaders by their last claims, and let the clients ask all of them."""
+    """Rank the leaders in the order of their last phase 1, and let clients try them all."""
     last = {step.node: at for at, step in enumerate(steps) if step.what == CLAIM}
     order = sorted(shape.leader_names, key=lambda leader: last.get(leader, -1))
     ranked = renamed(steps, dict(zip(order, shape.leader_names, strict=True)))
@@ -124,7 +125,7 @@ def _in_order_of_claims(shape: Shape, steps: Sequence[Step]) -> list[Step]:
 
 
 def _by_another(other: str, at: int, steps: Sequence[Step]) -> list[Step]:
-    """Let another leader make the claim at a step, and all that follows from it."""
+    """Reassign the phase 1 at step `index`, and its leader's later steps, to `other`."""
     leader = steps[at].node
     names = {leader: other}
     used = [n.round for n in map(_number, _messages(steps[:at])) if n and n.leader == leader]

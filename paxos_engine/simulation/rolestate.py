@@ -1,9 +1,8 @@
-"""What of a role matters for what it will do: its state as a value that can be compared and hashed.
+"""Reduces a role to a hashable state that determines its future behaviour.
 
-Two roles with equal states do the same from then on. Times, jitter, counters of records and the
-ids of messages decide only when a leader acts and what the trace calls it, and a search tries every
-order of events anyway. Whatever is not named here as one of these counts, so that a role that
-learns to remember something new is told apart by it without a word being said.
+Timers, jitter, record counters and message ids are ignored. They affect only timing and trace
+labels, and the search tries every order of events anyway. Every attribute that is not listed here
+is included, so new role state is covered by default.
 """
 
 from __future__ import annotations
@@ -39,13 +38,13 @@ TIMES: Final = {
     "_inquiry",
     "_turn",
 }
-"""When something is due: the search lets every timer run out at any time."""
+"""Timer state, ignored because the search lets any timer fire at any time."""
 
 CONSTANT: Final = {"rng", "_rng", "timing", "_timing", "quorums", "_quorums", "peers", "leaders"}
-"""The same in every state, or chance that only times come from."""
+"""Constants, and random generators that only affect timing."""
 
 TOLD: Final = {"_mark", "_bound", "_round_mark", "_round_used", "_filling", "messages", "message"}
-"""What only the trace or the disk are told; the search keeps the disk beside."""
+"""State that only reaches the trace or the disk; the search tracks the disk separately."""
 
 BELIEF: Final = {
     "primary",
@@ -56,16 +55,16 @@ BELIEF: Final = {
     "_target",
     "_asked_from",
 }
-"""Whom to ask, and what is too absurd to be believed: nothing is absurd within small bounds."""
+"""Routing hints and plausibility limits; the limits are never reached within small bounds."""
 
 DERIVED: Final = {"_of_the_rest", "_history", "_proposer"}
-"""What follows from the rest of a state, or is a part of it in another place."""
+"""State that is derived from, or an alias of, other state."""
 
 LEFT_OUT: Final = TIMES | CONSTANT | TOLD | BELIEF | DERIVED
 
 
 def frozen(thing: Any) -> Hashable:
-    """Return an object as a value: everything in it, but for what is `LEFT_OUT`."""
+    """Recursively convert an object to a hashable value, without the ignored fields."""
     match thing:
         case None | bool() | int() | float() | str() | bytes() | Enum() | type():
             return thing
@@ -88,7 +87,7 @@ def _attributes(thing: object) -> list[tuple[str, Any]]:
 
 
 def renamed(state: Hashable, names: Mapping[str, str]) -> Hashable:
-    """Return a frozen state in which other names stand for the nodes."""
+    """Return a frozen state with node names replaced according to `names`."""
     match state:
         case str():
             return names.get(state, state)
@@ -101,10 +100,11 @@ def renamed(state: Hashable, names: Mapping[str, str]) -> Hashable:
 
 
 def tidy(role: Role) -> None:
-    """Put away what a leader still holds and will never look at again.
+    """Normalise a role in place, so that equivalent states compare equal.
 
-    That holds as long as there is one instance, and no leader is told of votes. What an acceptor
-    has promised for that instance is written down, by whatever range, so that it has one form.
+    A leader drops state that it will never read again, assuming a single instance and no delivered
+    votes. An acceptor stores its promise for that instance explicitly, whichever range it came
+    from.
     """
     match role:
         case PaxosAcceptor():
@@ -120,7 +120,7 @@ def _tidy_leader(leader: PaxosLeader) -> None:
         leader.number = ZERO
         leader._next_instance = 1
     if leader.standing is not Standing.PRIMARY or leader._next_instance > 1:
-        leader._promises = nothing  # instance 1 is proposed already, or will need others
+        leader._promises = nothing  # instance 1 is proposed, or needs new ones
     elif leader._phase_one is None and not leader._promises.highest_reported:
         leader._promises = _as_if_first(leader._promises)
     leader._recover_next, leader._recover_last = 1, 0
@@ -136,7 +136,7 @@ def _tidy_leader(leader: PaxosLeader) -> None:
 
 
 def _as_if_first(phase: PhaseOne) -> PhaseOne:
-    """Return promises as empty as these, but of the first acceptors: who they were is no matter."""
+    """Return as many empty promises, from the first acceptors; the senders do not matter."""
     same = PhaseOne(phase.number, phase.first, phase._quorums, "")
     for acceptor in phase._quorums.acceptors[: len(phase.promised_by)]:
         empty = Promise(phase.number, phase.first, None, phase.first, None, True, 0, ())
@@ -145,7 +145,7 @@ def _as_if_first(phase: PhaseOne) -> PhaseOne:
 
 
 def without_empty_promises(role: Role) -> Hashable:
-    """Return the state of a tidy role without the acceptors that `_as_if_first` put in."""
+    """Freeze a normalised role, omitting the placeholders from `_canonical_promises`."""
     form = frozen(role)
     if isinstance(role, PaxosLeader) and not role._promises.highest_reported:
         assert isinstance(form, tuple)
@@ -154,16 +154,16 @@ def without_empty_promises(role: Role) -> Hashable:
 
 
 def hears_promises(leader: PaxosLeader) -> bool:
-    """Say whether promises for a range of instances can still change anything for a leader."""
+    """Return whether `leader` is still collecting promises for a range of instances."""
     return leader._phase_one is not None
 
 
 def has_proposed(leader: PaxosLeader) -> bool:
-    """Say whether a leader has proposed for instance 1 under its present number."""
+    """Return whether `leader` has proposed for instance 1 under its current number."""
     proposal = leader._proposals.under_way.get(1)
     return proposal is not None and proposal.state is not ProposalState.PREPARING
 
 
 def needs_command(leader: PaxosLeader) -> bool:
-    """Say whether a leader would take a client's command into instance 1."""
+    """Return whether `leader` would propose a client's command in instance 1."""
     return leader.standing is Standing.PRIMARY and leader._next_instance == 1

@@ -1,7 +1,7 @@
-"""A run as a list of steps: which node had a turn, with which messages, and what befell it.
+"""Schedules: a run as a list of node turns, submissions and faults.
 
-A world writes down every step it takes. The same steps, or fewer of them, can be taken again
-without its clock and network: that is how a failing run is made small enough to be understood.
+`World` logs every step. Any subset of the steps can be replayed without the virtual clock and
+network, which is the basis for shrinking.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from paxos_engine.simulation.plan import Act, Plan
 
 
 class Step(NamedTuple):
-    """One step.
+    """One step of a schedule.
 
     Args:
-        kind: turn, ask, act or disks.
-        t: true time, in seconds.
+        kind: "turn", "ask" (a submission), "act" (a fault) or "disks" (a new fsync delay).
+        t: the true time in seconds.
         local: the time on the node's own clock.
-        node: whose step it is.
-        what: the messages, the value asked for, the act and its amount, or the disks' delay.
+        node: the node's name.
+        payload: by kind, the messages, the value, the fault's kind and amount, or the delay.
     """
 
     kind: str
@@ -38,17 +38,17 @@ class Step(NamedTuple):
 
 
 class Rehearsal:
-    """Takes steps, one by one; only what a step names is delivered.
+    """Replays a schedule, delivering only the messages that its steps list.
 
-    Every message that was ever sent can be delivered at any step, as often as steps name it: a
-    network may do all that. Where earlier steps are left out, rounds and instances come out lower
-    than they were: the message that is most like the one named takes its place.
+    Any sent message may be delivered at any later step, repeatedly, as on a real network. Removing
+    steps lowers later rounds and instances, so the most similar sent message is substituted for the
+    listed one.
 
     Args:
-        plan: whose cluster it is.
-        sinks: told every entry of the trace, in order.
-        command: for the header.
-        write: told what goes into each node.
+        plan: supplies the configuration and the seed.
+        sinks: callbacks for each trace entry, in order.
+        command: the command line for the header.
+        write: a callback for each input to a node.
     """
 
     def __init__(
@@ -70,10 +70,10 @@ class Rehearsal:
         self._emit(self.cast.header(plan.seed, {}, command))
 
     def take(self, steps: Iterable[Step], stop: Callable[[], bool]) -> bool:
-        """Take steps until `stop` is true; return whether it was.
+        """Run `steps` until `stop` returns True; return whether it did.
 
-        `taken` has them as they were: with the very messages that were delivered, and an act for
-        each time that a leader suspected the primary by itself, so that no timing matters.
+        `executed` logs the steps with the messages actually delivered. Each election timeout
+        becomes an explicit "suspect" step, so that the log does not depend on timing.
         """
         for step in steps:
             self._suspects = False
@@ -108,7 +108,7 @@ class Rehearsal:
             self._sent.setdefault((sender, to, type(envelope.message)), []).append(envelope)
 
     def _most_like(self, to: str, wanted: Envelope) -> Envelope | None:
-        """Return the last message sent that is the one wanted, or else is most like it."""
+        """Return the sent message most similar to `wanted`, preferring the latest, or None."""
         sent = self._sent.get((wanted.sender, to, type(wanted.message)), [])
         best, score = None, (-1, False)
         for envelope in reversed(sent):
@@ -136,5 +136,5 @@ def _suspicion(step: Step) -> Step:
 
 
 def _alike(one: Message, other: Message) -> int:
-    """Count the fields in which two messages of a kind agree; all of them count most."""
+    """Count the equal fields of two messages of the same type."""
     return sum(map(eq, astuple(one), astuple(other)))

@@ -1,7 +1,7 @@
-"""Making a failing run small: fewer nodes, fewer turns, fewer messages, the same violation.
+"""Shrinks a run with a safety violation to fewer nodes, turns and messages.
 
-Delta debugging (Zeller and Hildebrandt, 2002) over the steps that a run took: parts are left out
-for as long as some rule is still broken.
+This is delta debugging (Zeller and Hildebrandt, 2002) on the run's schedule: parts are removed as
+long as an invariant is still violated.
 """
 
 from __future__ import annotations
@@ -21,22 +21,22 @@ from paxos_engine.simulation.schedule import Rehearsal, Step
 from paxos_engine.simulation.trial import Referee
 
 PAIRS_UP_TO: Final = 60
-"""Steps of a run up to which leaving out any two of them is tried."""
+"""Longest schedule for which removing every pair of steps is tried."""
 
 
 SMALL_ENOUGH: Final = 16
-"""Deliveries that a person can follow: beyond that, a second way of shrinking is tried."""
+"""Number of deliveries that the user can follow; above it, a second strategy is tried."""
 
 
 class Shrunk(NamedTuple):
-    """A small run that breaks a rule.
+    """A shrunk run that violates an invariant.
 
     Args:
-        steps: what it does, with the very messages that it delivers.
-        deliveries: how many messages that are.
-        violation: the rule that it breaks.
-        plan: whose cluster it is: smaller than that of the run it was made from.
-        of_clients: how many of the deliveries are from a client, or to one.
+        steps: the schedule, with the messages actually delivered.
+        deliveries: the number of delivered messages.
+        violation: the violation.
+        plan: holds the configuration, which may have fewer nodes than the original.
+        of_clients: the number of deliveries from or to a client.
     """
 
     steps: list[Step]
@@ -52,7 +52,7 @@ class Shrunk(NamedTuple):
 
     @property
     def size(self) -> str:
-        """How large it is, in words."""
+        """A short description of the run's size."""
         deliveries = so_many(self.deliveries, "delivery", "deliveries")
         return f"{deliveries}, {self.between_servers} of them between servers"
 
@@ -64,7 +64,7 @@ def rehearse(
     command: str = "",
     write: Callable[[str, Input], None] | None = None,
 ) -> Shrunk | None:
-    """Take the steps; return them, up to the violation, if they break a rule."""
+    """Replay `steps`; return the run up to its first violation, or None if it is safe."""
     referee = Referee()
     rehearsal = Rehearsal(plan, (referee.observe, *sinks), command, write)
     rehearsal.take(steps, lambda: referee.violation is not None)
@@ -77,21 +77,22 @@ def rehearse(
 
 
 def shrink(plan: Plan, steps: Sequence[Step], rule: str = "") -> Shrunk | None:
-    """Return the smallest run found that breaks a rule as `steps` do; None if they break none.
+    """Return the smallest failing run found, or None if `steps` do not violate `rule`.
 
     Args:
-        plan: whose cluster it is.
-        steps: what a failing world did.
-        rule: the rule that has to be broken; any if empty.
+        plan: supplies the configuration.
+        steps: the schedule of a failing run.
+        rule: the invariant that must stay violated; empty for any.
     """
-    # What a world did is all in its steps.
+    # The schedule already contains all faults and commands.
     plan = replace(plan, faults=PERFECT, acts=(), asks=())
     found = rehearse(plan, steps)
     if found is None or rule not in ("", found.violation.rule):
         return None
     best = _smallest(found, rule)
     if best.deliveries > SMALL_ENOUGH and not rule:
-        # On the way another rule may have been broken early, in a way that leads no further.
+        # Shrinking may have drifted to another invariant and a local minimum. Retry with the
+        # original invariant.
         best = min(best, _smallest(found, found.violation.rule), key=_size)
     return best
 
@@ -109,20 +110,20 @@ def _smallest(found: Shrunk, rule: str) -> Shrunk:
 
 
 class _Shrinker:
-    """Holds the smallest failing run so far, and tries smaller ones.
+    """Holds the smallest failing run so far, and tries smaller candidates.
 
     Args:
-        best: a run that fails.
-        rule: the rule that has to be broken; any if empty.
+        best: the initial failing run.
+        rule: the invariant that must stay violated; empty for any.
     """
 
     def __init__(self, best: Shrunk, rule: str) -> None:
         self.best = best
         self._rule = rule
-        self._tried: set[int] = set()  # hashes of what broke nothing, or was no smaller
+        self._tried: set[int] = set()  # hashes of the candidates already replayed
 
     def leave_out(self) -> None:
-        """Leave out nodes, steps and messages, until no single one can go any more."""
+        """Remove nodes, steps and messages until no single removal preserves the failure."""
         self._fewer_nodes()
         while True:
             size = _size(self.best)
@@ -134,7 +135,7 @@ class _Shrinker:
                 return
 
     def tell_better(self) -> bool:
-        """Tell the run differently, if that lets more of it go; return whether it does."""
+        """Adopt a rearranged run if it shrinks further; return whether one did."""
         before = self.best
         for shape, steps in rearranged(before.plan.shape, before.steps):
             found = self._rehearsed(steps, shape)
@@ -147,12 +148,12 @@ class _Shrinker:
         return False
 
     def leave_out_two(self) -> None:
-        """Leave out what goes only together with something else."""
+        """Merge pairs of turns, and remove steps that can only be removed in pairs."""
         self._fewer_turns()
         self._without_pairs()
 
     def _fails(self, steps: Sequence[Step], shape: Shape | None = None) -> bool:
-        """Take some steps; keep them as the best run if they fail and make it no larger."""
+        """Adopt a candidate if it still fails and is an improvement; return whether it was."""
         found = self._rehearsed(steps, shape or self.best.plan.shape)
         if found is None:
             return False
@@ -162,7 +163,7 @@ class _Shrinker:
         return True
 
     def _rehearsed(self, steps: Sequence[Step], shape: Shape) -> Shrunk | None:
-        """Take some steps, unless they were tried before; return them if they fail."""
+        """Replay a candidate; return None if it passes or was tried before."""
         key = hash((shape, tuple(steps)))
         if key in self._tried:
             return None
@@ -171,14 +172,14 @@ class _Shrinker:
         return found if found and self._rule in ("", found.violation.rule) else None
 
     def _fewer_nodes(self) -> None:
-        """Leave out whole nodes, with all that they did."""
+        """Remove nodes, with all their steps."""
         smaller = True
         while smaller:
             candidates = fewer_nodes(self.best.plan.shape, self.best.steps)
             smaller = any(self._fails(steps, shape) for shape, steps in candidates)
 
     def _simpler_shape(self) -> None:
-        """Take snapshots more often, so that less has to happen before one; and so on."""
+        """Try to disable optional features, and to snapshot sooner so fewer steps are needed."""
         shape = self.best.plan.shape
         if shape.batch > 1:
             self._fails(self.best.steps, replace(shape, batch=1))
@@ -198,7 +199,7 @@ class _Shrinker:
             self._fails(self.best.steps, replace(self.best.plan.shape, mode="multi"))
 
     def _fewer_steps(self) -> None:
-        """Leave out ever smaller runs of steps."""
+        """Remove contiguous chunks of steps, halving the chunk size on each pass."""
         length = max(1, len(self.best.steps) // 2)
         while length:
             position = 0
@@ -209,7 +210,7 @@ class _Shrinker:
             length //= 2
 
     def _fewer_messages(self) -> None:
-        """Leave out single messages of the turns that are left."""
+        """Remove single messages from the remaining turns."""
         position = 0
         while position < len(self.best.steps):
             step = self.best.steps[position]
@@ -223,7 +224,7 @@ class _Shrinker:
             position += 1
 
     def _fewer_turns(self) -> None:
-        """Let a node do in one turn what it did in two, and say in one message what it did."""
+        """Merge consecutive turns of a node, so that their outgoing messages can coalesce."""
         first = 0
         while first < len(self.best.steps):
             one = self.best.steps[first]
@@ -240,7 +241,7 @@ class _Shrinker:
         return self._fails([*steps[:first], *steps[first + 1 :]])
 
     def _without_pairs(self) -> None:
-        """Leave out two steps at once: a message and what it answers go only together."""
+        """Remove two steps at once, such as a request and its response."""
         first = 0
         while first < len(self.best.steps) <= PAIRS_UP_TO:
             for second in range(first + 1, len(self.best.steps)):

@@ -1,7 +1,6 @@
-"""What a cluster is in the middle of: a fold over the trace that says in which phase a fault falls.
+"""Tracks the phase of a cluster from its trace, so that coverage can count faults by phase.
 
-It knows more than any node does: which value is chosen is counted from the votes themselves, those
-included that are not on disk yet.
+The tracker has a global view: it derives chosen values from the votes, including unsynced ones.
 """
 
 from __future__ import annotations
@@ -24,20 +23,20 @@ PHASES: Final = (
     "waiting",
     "all quiet",
 )
-"""What a cluster may be in the middle of. The first that holds is the one that counts.
+"""The phases of a cluster, in order of priority: the first that applies is reported.
 
-two lead: two leaders take themselves for the primary. phase 1: a leader collects promises.
-known to none: a value is chosen, and no leader has learned it. voting: a value is proposed and not
-chosen. gap open: a leader knows of an instance that is open below others. none leads. waiting: a
-command has no answer. all quiet: none of these.
+"two lead": two leaders consider themselves primary. "phase 1": a leader is collecting promises.
+"known to none": a value is chosen but no leader has learned it. "voting": a value is proposed but
+not chosen. "gap open": a leader has found a gap. "none leads": there is no primary. "waiting": a
+command is unanswered. "all quiet": none of these.
 """
 
 
 class Situation:
-    """The state of one run, as its trace tells it; entries are given to `observe` in order.
+    """The global state of one run, updated by passing each trace entry to `observe`.
 
-    `news` is what the last entry brought about: a value was "chosen", so few acceptors are left
-    that a quorum is "lost", or enough are "back".
+    `last_change` is the effect of the last entry: "chosen" (a decision), "lost" (too few live
+    acceptors for a quorum), "back" (a quorum is live again), or empty.
     """
 
     def __init__(self) -> None:
@@ -45,16 +44,17 @@ class Situation:
         self.quorum = (0, 0)
         self.news = ""
         self.leading: dict[str, str] = {}  # leader -> "preparing" or "primary"
-        self.standing_still: dict[str, str] = {}  # what a paused leader will take itself for
+        self.standing_still: dict[str, str] = {}  # the `leading` values of paused leaders
         self.down: set[str] = set()
         self.kinds: dict[str, type[Message]] = {}  # message -> its kind
         self.promises: dict[str, Promise] = {}
-        self.hands: dict[str, type[Message] | None] = {}  # node -> what it was handed last
-        self.votes: dict[int, dict[str, tuple[ProposalNumber, Value]]] = {}  # the last of each
+        self.hands: dict[str, type[Message] | None] = {}  # node -> message type
+        # latest vote per node
+        self.votes: dict[int, dict[str, tuple[ProposalNumber, Value]]] = {}
         self.chosen: dict[int, Value] = {}
         self.proposers: dict[tuple[int, ProposalNumber], str] = {}
-        self.unknown: dict[int, str] = {}  # chosen and not learned -> who proposed it
-        self.proposed: set[int] = set()  # and not chosen
+        self.unknown: dict[int, str] = {}  # chosen instance -> its proposer
+        self.proposed: set[int] = set()  # proposed but not chosen
         self.gaps: set[int] = set()
         self.unanswered = 0
         self._follow: dict[type[ev.Event], Callable[[str, Any], None]] = {
@@ -80,7 +80,7 @@ class Situation:
         }
 
     def observe(self, entry: Entry) -> None:
-        """Take one entry."""
+        """Update the state with one trace entry."""
         self.news = ""
         follow = self._follow.get(type(entry.event))
         if follow is not None:
@@ -88,12 +88,12 @@ class Situation:
 
     @property
     def primaries(self) -> list[str]:
-        """The leaders that take themselves for the primary, and are up."""
+        """The live leaders that consider themselves primary."""
         return [leader for leader, role in self.leading.items() if role == "primary"]
 
     @property
     def phase(self) -> str:
-        """What the cluster is in the middle of: one of `PHASES`."""
+        """The current phase: one of `PHASES`."""
         primaries = len(self.primaries)
         holds = (
             primaries > 1,

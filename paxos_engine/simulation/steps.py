@@ -1,8 +1,7 @@
-"""The steps of single roles, each taken once and remembered.
+"""Memoised steps of single roles, for the exhaustive search.
 
-A role is pure and deterministic: the same state and the same input give the same state and the
-same messages, every time. So a search over a whole cluster needs each step of a role only once,
-and can go on over small integers: the number of a state, and a set of messages as bits.
+Roles are pure: the same state and input always give the same new state and messages. Each step is
+therefore computed once, and the search works on integers: state ids, and message sets as bitsets.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ from paxos_engine.roles.values import Command
 from paxos_engine.simulation.rolestate import frozen, renamed, tidy, without_empty_promises
 
 NOW: Final = 0.0
-"""The time of every step: only order matters, and timers run out when the search says so."""
+"""The time of every step: only order matters, and the search fires timers explicitly."""
 
 ACCEPTORS: Final = "acceptors"
 LEADERS: Final = "leaders"
@@ -40,21 +39,21 @@ T = TypeVar("T")
 
 
 class Letter(NamedTuple):
-    """A message as it lies in the network: to all acceptors, to all leaders, or to one of them."""
+    """A sent message, addressed to all acceptors, all leaders, or one leader."""
 
     to: str
     message: Message
 
 
 class Deliver(NamedTuple):
-    """A message arrives."""
+    """An input that delivers `message` from `sender`."""
 
     sender: str
     message: Message
 
 
 class Act(Enum):
-    """What may happen to a node besides a message."""
+    """An input other than a message: an election timeout or a crash."""
 
     SUSPECT = "a leader hears nothing for too long, and claims the primacy"
     CRASH = "a node crashes, and comes back with what its disk holds"
@@ -64,12 +63,12 @@ Input: TypeAlias = Deliver | Act
 
 
 def command_of(leader: str) -> Command:
-    """Return what the client of a leader asks for first: a session, with a command of its own."""
+    """Return the first command of a leader's client, which opens a session."""
     return Command(f"C{leader[1:]}", 0, "open session")
 
 
 def instance_about(message: Message) -> int | None:
-    """Return the instance that a message of the search is about, None for any other message."""
+    """Return the first instance of a phase 1 or phase 2 message, or None for others."""
     match message:
         case Prepare(first=first) | Promise(first=first):
             return first
@@ -82,7 +81,7 @@ def instance_about(message: Message) -> int | None:
 
 
 class Numbers(Generic[T]):
-    """Small integers in place of things: equal things have the same one."""
+    """Assigns consecutive integer ids to objects; equal objects share an id."""
 
     def __init__(self) -> None:
         self._all: list[T] = []
@@ -95,7 +94,7 @@ class Numbers(Generic[T]):
         return self._all[number]
 
     def of(self, thing: T, key: Hashable = None) -> int:
-        """Return the number of a thing; `key` is what has to be equal, the thing itself if None."""
+        """Return the id of `item`, comparing by `key` if one is given."""
         number = self._number.setdefault(thing if key is None else key, len(self._all))
         if number == len(self._all):
             self._all.append(thing)
@@ -103,18 +102,18 @@ class Numbers(Generic[T]):
 
 
 class Letters:
-    """Every message that was ever sent, numbered: a set of them is an integer with bits."""
+    """Interns sent messages, so that a set of them can be an integer bitset."""
 
     def __init__(self) -> None:
         self._numbers = Numbers[Letter]()
         self._sets: dict[int, tuple[Letter, ...]] = {}
 
     def bit(self, letter: Letter) -> int:
-        """Return the set that holds just this message."""
+        """Return the bitset that contains only `packet`."""
         return 1 << self._numbers.of(letter)
 
     def of(self, bits: int) -> tuple[Letter, ...]:
-        """Return the messages of a set."""
+        """Return the messages in the bitset `bits`."""
         known = self._sets.get(bits)
         if known is None:
             which = [number for number in range(bits.bit_length()) if bits >> number & 1]
@@ -123,21 +122,21 @@ class Letters:
 
 
 class _State(NamedTuple):
-    """A role in one of its states, and what it has written on its disk."""
+    """A role object, and the records on its disk."""
 
     role: Role
     disk: tuple[Record, ...]
 
 
 class RoleSteps:
-    """All states of one role that were met, and the steps between them.
+    """The interned states of one role, and the memoised steps between them.
 
     Args:
-        shape: the cluster.
-        name: the node that the role is of; any acceptor stands for all of them.
-        letters: numbers the messages.
-        crashes: whether the node may crash, so that what is on its disk is part of its state.
-        counts_votes: whether leaders are told of votes, so that nothing of them can be put away.
+        config: the protocol configuration.
+        name: the node's name; one acceptor represents all of them.
+        packets: the shared table of messages.
+        crashes: whether the node may crash, which makes its disk part of its state.
+        counts_votes: whether votes are delivered to leaders, which disables normalisation.
     """
 
     def __init__(
@@ -160,22 +159,22 @@ class RoleSteps:
 
     @property
     def taken(self) -> int:
-        """How many different steps were taken."""
+        """The number of distinct steps computed."""
         return len(self._steps)
 
     def role(self, state: int) -> Role:
-        """Return the role in a state; it must not be changed."""
+        """Return the role object for a state id; the caller must not modify it."""
         return self._states[state].role
 
     def step(self, state: int, what: Input) -> tuple[int, int]:
-        """Return the state after an input, and the messages that were sent."""
+        """Return the state id after an input, and the bitset of the messages sent."""
         known = self._steps.get((state, what))
         if known is None:
             known = self._steps[state, what] = self._take(state, what)
         return known
 
     def nameless(self, state: int) -> bool:
-        """Say whether no acceptor is told from another in a state."""
+        """Return whether `state` is unchanged by every permutation of the acceptors."""
         known = self._nameless.get(state)
         if known is None:
             known = self._nameless[state] = self._names_nobody(state)
@@ -214,7 +213,7 @@ class RoleSteps:
                 return role.tick(NOW)
 
     def _letter(self, to: str, message: Message) -> Letter | None:
-        """Return what a message is in the network; None where it is outside the bounds."""
+        """Convert an outgoing message to a `Packet`, or None if the search ignores it."""
         to_acceptor = to in self._shape.acceptor_names
         match message:
             case Heartbeat():
@@ -245,12 +244,12 @@ class RoleSteps:
 
 
 def _copied(role: Role) -> Role:
-    """Return a copy that shares what is constant, and the jitter, which decides nothing here."""
+    """Clone a role, sharing its constants and its random generator, which is irrelevant here."""
     shared = [getattr(role, name) for name in ("_rng", "quorums", "timing") if hasattr(role, name)]
     return twin(role, shared)
 
 
 def request_of(leader: str) -> Deliver:
-    """Return the arrival of what a leader's client asks for."""
+    """Return the input that delivers the request of a leader's client."""
     command = command_of(leader)
     return Deliver(command.client, Request(command))

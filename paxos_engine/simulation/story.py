@@ -1,4 +1,4 @@
-"""A path in words: one line for each turn."""
+"""Describes a counterexample, one line per turn."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from paxos_engine.simulation.steps import Act, Deliver, Input
 
 
 def tell_path(path: Path) -> list[str]:
-    """Return a path in words, a line for each turn."""
+    """Describe a counterexample, one line per turn."""
     return [*map(_told, path.turns), *map(_learned, path.learning)]
 
 
 def named(value: Value) -> str:
-    """Return what a value is called: whose it is."""
+    """Describe a value by the clients that submitted it."""
     owners = dict.fromkeys(f"{command.client}'s command" for command in commands_of(value))
     return " and ".join(owners) or "the no-op"
 
@@ -35,7 +35,7 @@ def _told(turn: Turn) -> str:
 
 
 def _heard(what: Input, node: str) -> str:
-    """Say what a node took in; empty where what it says then tells as much."""
+    """Describe an input; return "" if the node's output already implies it."""
     match what:
         case Act.CRASH:
             return "crashes and comes back"

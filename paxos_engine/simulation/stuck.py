@@ -1,7 +1,7 @@
-"""Makes a run small that never finishes: fewer nodes, faults, acts and commands.
+"""Shrinks a run with a liveness failure to fewer nodes, faults and commands.
 
-A command without an answer has no last step that breaks a rule, and depends on time and chance. So
-the plan is made smaller, and the whole run is repeated (Zeller and Hildebrandt, 2002).
+An unanswered command has no violating step, and depends on timing and randomness. So the plan is
+shrunk instead of the schedule, and each candidate is run in full (Zeller and Hildebrandt, 2002).
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from paxos_engine.simulation.plan import Plan
 from paxos_engine.simulation.trial import play
 
 PLAYS_AT_MOST: Final = 100
-"""Plans that are played; one that is stuck to the end takes up to a second."""
+"""Maximum number of candidate plans to run; a stuck one takes up to a second."""
 
 
 class Stuck(NamedTuple):
-    """A small plan whose run is safe and does not finish.
+    """A shrunk plan whose run is safe but does not complete.
 
     Args:
-        plan: what happens.
-        stuck: what is left undone, in one line.
-        broke: whether that is by a defect of a role, which ends the run before its time.
+        plan: the plan.
+        stuck: a one-line description of the unfinished work.
+        broke: whether an exception in a role ended the run early.
     """
 
     plan: Plan
@@ -33,16 +33,16 @@ class Stuck(NamedTuple):
 
     @property
     def size(self) -> str:
-        """How large it is, in words."""
+        """A short description of the plan's size."""
         return self.plan.size
 
 
 def shrink_stuck(plan: Plan, plays: int = PLAYS_AT_MOST) -> Stuck | None:
-    """Return the smallest plan found that is stuck as `plan` is; None if it is not.
+    """Return the smallest plan found that also gets stuck, or None if `plan` does not.
 
     Args:
-        plan: a plan whose run was safe, and did not end in its calm.
-        plays: how many plans are played at the most.
+        plan: a plan whose run is safe, but does not complete after healing.
+        max_runs: the maximum number of plans to run.
     """
     search = _Search(plan, plays)
     if not search.try_plan(plan):
@@ -65,7 +65,7 @@ class _Search:
         self._tried: set[int] = set()
 
     def try_plan(self, plan: Plan) -> bool:
-        """Play a plan; keep it if it is stuck."""
+        """Run `plan` and adopt it if it gets stuck; return whether it was adopted."""
         if self._left <= 0 or hash(plan) in self._tried:
             return False
         self._left -= 1
@@ -74,12 +74,12 @@ class _Search:
         if outcome.violation is not None or not outcome.stuck:
             return False
         if outcome.broke != self.best.broke and self.best.stuck:
-            return False  # that is another matter
+            return False  # a different kind of failure
         self.best = Stuck(plan, outcome.stuck, outcome.broke)
         return True
 
     def fewer_nodes(self) -> None:
-        """Make the cluster as small as it can be, one kind of node after the other."""
+        """Minimise the number of leaders, then of acceptors, then of clients."""
         for kind in ("leaders", "acceptors", "clients"):
             most = getattr(self.best.plan.shape, kind)
             for count in range(1, most):
@@ -87,7 +87,7 @@ class _Search:
                     break
 
     def fewer(self, what: str) -> None:
-        """Leave out ever smaller runs of acts, or of commands."""
+        """Remove ever smaller chunks from the plan's `field`: "acts" or "asks"."""
         length = len(getattr(self.best.plan, what))
         while length:
             position = 0
@@ -103,7 +103,7 @@ class _Search:
 
 
 def _with_nodes(plan: Plan, counts: dict[str, int]) -> Plan:
-    """Change how many nodes of a kind there are; what was for others goes, or to the first one."""
+    """Resize the cluster; drop faults of removed nodes, and move their commands to C1."""
     changes: dict[str, Any] = dict(counts)
     shape = replace(plan.shape, **changes)
     names = {*shape.leader_names, *shape.acceptor_names, *shape.client_names}

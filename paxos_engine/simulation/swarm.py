@@ -1,7 +1,7 @@
-"""Plans drawn from seeds: each run has its own mixture, with some kinds of fault switched off.
+"""Generates a random plan from a seed, each with its own subset of fault kinds.
 
-("Swarm Testing", Groce and others, 2012: runs that leave some features out find more than runs
-that use all of them.) Some runs aim at situations that chance alone meets rarely.
+("Swarm Testing", Groce and others, 2012: runs that omit some features find more bugs than runs that
+use all of them.) Most runs also target a situation that rarely arises by chance.
 """
 
 from __future__ import annotations
@@ -19,47 +19,49 @@ MIXED: Final = (
     *("fail", "pause", "crash", "power cut", "torn write", "bit flip", "wipe", "disk failure"),
     *("partition", "cut", "slow link", "slow disks", "clock", "suspect", "fill gaps"),
 )
-"""Kinds of fault that a run draws its mixture from."""
+"""The fault kinds from which each run draws its subset."""
 
 KINDS: Final = (*MIXED, "clock jump", "deafen", "old copy")
 """Every kind of fault."""
 
 JUMPS: Final = (-30.0, -1.0, -0.1, 0.1, 1.0, 30.0)
-"""Seconds by which a clock is set wrong: less, about as much, and more than leaders are patient."""
+"""Clock steps in seconds: below, near and above the election timeout."""
 
 DEAF: Final = 0.3
-"""The part of the runs without an aim in which a leader hears nothing from some moment on."""
+"""Fraction of untargeted runs in which a leader's inbound links are cut permanently."""
 
 OLD: Final = 0.3
-"""The part of the runs without an aim in which a log is put back from an older copy."""
+"""Fraction of untargeted runs in which a log is replaced by a stale copy."""
 
 RIVAL: Final = 0.1
-"""The part of the runs without an aim in which one of these happens to the second of two primaries:
-chance alone meets that in fewer than one of ten thousand runs."""
+"""Fraction of untargeted runs in which a second primary goes deaf or gets a stale log.
+
+By chance alone, this happens in fewer than one run in 10,000.
+"""
 
 JUMPY: Final = 0.5
-"""The part of the runs without an aim in which clocks jump."""
+"""Fraction of untargeted runs with clock jumps."""
 
 AIMS: Final = ("duel", "overlap in one", "around a sync", "late accepts", "takeover at once")
-"""Situations that a run may aim at; one run in six aims at none."""
+"""The situations that a run may target; one run in six has no target."""
 
 FAR: Final = (0.2, 0.3)
-"""Seconds that a datagram takes in a slow network: a claim takes about an election time-out."""
+"""Latency range of a slow network, in seconds: a takeover lasts about one election timeout."""
 
 FROM_BEHIND: Final = 0.3
-"""The part of the takeovers that are by a leader without a history that the others have dropped."""
+"""Fraction of takeovers by a leader that lacks instances that the others have compacted."""
 
 SLOW_DUELS: Final = 0.3
-"""The part of the duels that are fought over such a network."""
+"""Fraction of duels that run with `SLOW_LATENCY`."""
 
 DISTINGUISHED: Final = 0.2
-"""The part of the runs in which the leader that proposes is the distinguished learner."""
+"""Fraction of runs in which the proposer is the distinguished learner."""
 
 VALUES: Final = ("set {k} {n}", "get {k}", "del {k}", "incr {k}", "cas {k} {n} {m}", "value {n}")
 
 
 def draw(seed: int, rules: Rules = RIGHT) -> Plan:
-    """Return the plan of a seed."""
+    """Generate the plan for `seed`, deterministically."""
     rng = random.Random(f"{seed}/swarm")
     aim = rng.choice((*AIMS, ""))
     if aim == "takeover at once" and random.Random(f"{seed}/behind").random() < FROM_BEHIND:
@@ -67,7 +69,7 @@ def draw(seed: int, rules: Rules = RIGHT) -> Plan:
     shape = _shape(rng, seed, rules, aim)
     storm = rng.uniform(2.0, 6.0)
     acts = _acts(rng, shape, storm, aim)
-    if not aim:  # what is aimed at is not disturbed
+    if not aim:  # these faults would disturb a targeted situation
         acts += _jumps(seed, shape, storm) + _deafened(seed, shape, storm)
         acts += _put_back(seed, shape, storm) + _to_a_rival(seed, shape, storm)
     return Plan(
@@ -82,23 +84,22 @@ def draw(seed: int, rules: Rules = RIGHT) -> Plan:
 
 
 def _latency(seed: int, aim: str) -> tuple[float, float]:
-    """Let some duels be fought over a network that is nearly as slow as leaders are patient.
+    """Choose the latency range; some duels get an RTT close to the election timeout.
 
-    Nobody hears of a claim before the next one is under way: only leaders that wait, each for a
-    while of its own, come apart there.
+    Competing prepares then overlap in flight, and only randomised backoff ends the duel.
     """
     slow = aim == "duel" and random.Random(f"{seed}/latency").random() < SLOW_DUELS
     return FAR if slow else LATENCY
 
 
 def _shape(rng: random.Random, seed: int, rules: Rules, aim: str) -> Shape:
-    few = aim != ""  # what is aimed at happens between few nodes
+    few = aim != ""  # targeted situations need only a small cluster
     shape = Shape(
         leaders=rng.choice((2, 3)) if few else rng.choice((1, 2, 2, 3, 4)),
         acceptors=rng.choice((3, 3, 5)) if few else rng.choice((1, 2, 3, 3, 4, 5, 5, 6, 7)),
         clients=rng.choice((1, 1, 2, 3)),
         mode=rng.choice(("multi", "multi", "classic")),
-        election="number",  # the seed's rule may block for ever (S15): no liveness to demand
+        election="number",  # "port", from Robinson's toy Paxos, may block for ever (S15)
         seed=seed,
         timing=Timing(
             heartbeat_every=rng.choice((0.2, 0.4)),
@@ -111,7 +112,7 @@ def _shape(rng: random.Random, seed: int, rules: Rules, aim: str) -> Shape:
         snapshot_every=rng.choice((2, 5, 10_000, 10_000)),
         rules=rules,
     )
-    # A majority of the leaders has to have what is dropped, and one of them must not.
+    # Three leaders: a majority whose snapshots allow compaction, and one that lags.
     return replace(shape, leaders=3, snapshot_every=1) if aim == "takeover from behind" else shape
 
 
@@ -145,7 +146,7 @@ def _acts(rng: random.Random, shape: Shape, storm: float, aim: str) -> list[Act]
 
 
 def _act(rng: random.Random, shape: Shape, kind: str, t: float) -> list[Act]:
-    """Return something of a kind that begins at `t`, with its end."""
+    """Return a fault of `kind` at the time `t`, followed by its repair if it has one."""
     servers = (*shape.leader_names, *shape.acceptor_names)
     name = rng.choice(servers)
     end = t + rng.choice((0.05, 0.5, 2.0))
@@ -168,7 +169,7 @@ def _act(rng: random.Random, shape: Shape, kind: str, t: float) -> list[Act]:
 
 
 def _jumps(seed: int, shape: Shape, storm: float) -> list[Act]:
-    """Let clocks jump in some runs; by chance of its own, so that it joins every mixture."""
+    """Add clock jumps to some runs, using a generator independent of the fault subset."""
     rng = random.Random(f"{seed}/jumps")
     if rng.random() >= JUMPY:
         return []
@@ -180,9 +181,9 @@ def _jumps(seed: int, shape: Shape, storm: float) -> list[Act]:
 
 
 def _deafened(seed: int, shape: Shape, storm: float) -> list[Act]:
-    """Let a leader become deaf for good in some runs, where others are left to lead.
+    """Cut one leader's inbound links for good, in some runs with several leaders.
 
-    It still speaks: only one that falls silent lets the others take over (S15).
+    The leader can still send, so the others take over only if it stops its heartbeats (S15).
     """
     rng = random.Random(f"{seed}/hearing")
     if shape.leaders < 2 or rng.random() >= DEAF:
@@ -191,7 +192,7 @@ def _deafened(seed: int, shape: Shape, storm: float) -> list[Act]:
 
 
 def _put_back(seed: int, shape: Shape, storm: float) -> list[Act]:
-    """Let a node come back with an older copy of its log in some runs."""
+    """Restart a node from a stale copy of its log, in some runs."""
     rng = random.Random(f"{seed}/copies")
     if rng.random() >= OLD:
         return []
@@ -203,7 +204,7 @@ def _put_back(seed: int, shape: Shape, storm: float) -> list[Act]:
 
 
 def _to_a_rival(seed: int, shape: Shape, storm: float) -> list[Act]:
-    """Cut a leader and the acceptors off from the others, and strike it once it leads, too."""
+    """Partition off a leader with the acceptors, and inject a fault once it is primary."""
     rng = random.Random(f"{seed}/rival")
     if shape.leaders < 2 or rng.random() >= RIVAL:
         return []
@@ -217,7 +218,7 @@ def _to_a_rival(seed: int, shape: Shape, storm: float) -> list[Act]:
     ]
 
 
-# --- situations that a run aims at -----------------------------------------------------------
+# --- targeted situations --------------------------------------------------------------
 
 
 def _aimed(rng: random.Random, shape: Shape, storm: float, aim: str) -> list[Act]:
@@ -238,7 +239,7 @@ def _aimed(rng: random.Random, shape: Shape, storm: float, aim: str) -> list[Act
 
 
 def _duel(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
-    """Let the leaders claim the primacy in turn."""
+    """Make random leaders start phase 1 in quick succession."""
     t, acts = rng.uniform(0.2, 1.0), []
     while t < storm:
         acts.append(Act(t, "suspect", (rng.choice(shape.leader_names),)))
@@ -249,7 +250,7 @@ def _duel(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
 
 
 def _overlap(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
-    """Let one leader after the other reach a bare quorum; the quorums share one acceptor."""
+    """Give successive leaders minimal quorums that overlap in a single acceptor."""
     names = list(shape.acceptor_names)
     rng.shuffle(names)
     size, acts = shape.quorums.phase1, []
@@ -280,7 +281,7 @@ def _around_a_sync(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
 
 
 def _late_accepts(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
-    """Let what a primary sends arrive only after another leader's phase 1."""
+    """Delay a primary's messages until after another leader's phase 1."""
     acts = []
     for t in _times(rng, storm, 3):
         slow, fast = rng.sample(shape.leader_names, 2)
@@ -293,7 +294,7 @@ def _late_accepts(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
 
 
 def _takeover_at_once(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
-    """Lose the primary right after it proposed, or at the first vote, and let another take over."""
+    """Stop a leader just after it is elected, proposes or learns, and elect another."""
     acts = []
     for t in _times(rng, storm, 3):
         old, new = rng.sample(shape.leader_names, 2)
@@ -307,7 +308,7 @@ def _takeover_at_once(rng: random.Random, shape: Shape, storm: float) -> list[Ac
 
 
 def _takeover_from_behind(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
-    """Let a leader take over that was cut off while the others dropped what it never had (S24)."""
+    """Elect a leader that was partitioned while the others compacted their logs (S24)."""
     behind = rng.choice(shape.leader_names)
     t = rng.uniform(storm / 2, storm)
     return [

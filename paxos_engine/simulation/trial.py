@@ -1,7 +1,7 @@
-"""One plan, played to its end.
+"""Runs one plan and checks safety and liveness.
 
-First the storm, in which safety is watched; then the calm, in which everything that was asked has
-to be answered.
+Faults are injected during the first period (`storm`), then healed. In the second period (`calm`),
+every command must be answered. Safety is checked throughout.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ from paxos_engine.simulation.world import Sink, World
 
 @dataclass(slots=True)
 class Outcome:
-    """What a run came to.
+    """The result of one simulated run.
 
-    `stuck` says, in one line, what calm could not bring to its end; empty if everything ended.
-    `broke` is whether that is a defect of a role, which ended the run before its time.
+    `stuck` describes the work left unfinished at the end, and is empty if the run completed.
+    `broke` means that an exception in a role was the cause.
     """
 
     seed: int
@@ -40,12 +40,12 @@ class Outcome:
 
     @property
     def good(self) -> bool:
-        """Whether it was safe, and everything was answered."""
+        """Whether the run was safe and completed."""
         return self.violation is None and not self.stuck
 
     @property
     def verdict(self) -> str:
-        """What was wrong, in one line; "good" if nothing was."""
+        """A one-line description of the failure, or "good"."""
         if self.violation is not None:
             return f"{self.violation.rule}: {self.violation.text}"
         return self.stuck or "good"
@@ -57,13 +57,13 @@ def play(
     command: str = "",
     write: Callable[[str, Input], None] | None = None,
 ) -> Outcome:
-    """Play a plan.
+    """Simulate a plan to its end, and check safety and liveness.
 
     Args:
-        plan: what happens.
-        sinks: told every entry.
-        command: for the header.
-        write: told what goes into each node.
+        plan: the plan.
+        sinks: callbacks for each trace entry.
+        command: the command line for the header.
+        write: a callback for each input to a node.
     """
     referee = Referee()
     lookout = Lookout()
@@ -95,7 +95,7 @@ def play(
 
 
 class Referee:
-    """Watches every safety rule over one run, and what its clients saw."""
+    """Checks all safety invariants during a run, and linearizability at its end."""
 
     def __init__(self) -> None:
         self._checker: SafetyChecker | None = None
@@ -103,7 +103,7 @@ class Referee:
         self.violation: Violation | None = None
 
     def observe(self, entry: Entry) -> None:
-        """Take one entry."""
+        """Check one trace entry, unless a violation was already found."""
         if self._checker is None:
             assert isinstance(entry.event, Header), "a trace begins with its header"
             self._checker = SafetyChecker.of(entry.event)
@@ -112,24 +112,24 @@ class Referee:
             self.violation = self._checker.observe(entry)
 
     def conclude(self) -> None:
-        """Judge, at the end, what clients saw."""
+        """Check the client history for linearizability, at the end of the run."""
         if self.violation is None:
             self.violation = self._clients.judge()
 
 
 def set_back(plan: Plan) -> float:
-    """Return by how many seconds clocks are set back: so much longer their nodes may wait."""
+    """Return the sum of all backward clock jumps, by which timers may fire late."""
     jumps = [act.amount for act in plan.acts if act.kind == "clock jump"]
     return -sum(amount for amount in jumps if amount < 0)
 
 
 def defect(world: World) -> str:
-    """Say which node ended by a defect of its role; empty if none did."""
+    """Describe the nodes whose roles raised an exception; return "" if there are none."""
     return "; ".join(f"{name} broke: {why}" for name, why in world.cast.defects.items())
 
 
 def unfinished(world: World) -> str:
-    """Say what has not come to its end yet; empty if everything has."""
+    """Describe why the run is not complete yet; return "" if it is."""
     for name in world.plan.shape.client_names:
         client = world.node(name).role
         assert isinstance(client, PaxosClient)

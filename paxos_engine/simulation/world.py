@@ -1,7 +1,7 @@
-"""The world: virtual time, a seeded network that asks the fault plan, and acts that befall it.
+"""The discrete-event simulator: virtual time, a seeded network, and fault injection.
 
-One plan gives one history, byte for byte: time is a number, chance comes from one generator per
-concern, and nothing looks at a clock, a hash or the order of a set.
+A plan always gives the same trace, byte for byte. Randomness comes from one seeded generator per
+concern, and nothing depends on the wall clock, on hashes or on set order.
 """
 
 from __future__ import annotations
@@ -31,22 +31,24 @@ from paxos_engine.simulation.schedule import Step
 Sink = Callable[[Entry], None]
 
 Meet = Callable[[Act], Callable[[], None]]
-"""Told of an act right before it, when what it meets can still be seen; returns what is called
-once it has happened, for not every act is possible."""
+"""A hook that is called just before a fault, while the prior state is visible.
+
+It returns a callback that runs only if the fault could be injected.
+"""
 
 TURNS_AT_ONE_TIME: Final = 10_000
-"""Wake-ups of one node without any time passing that are taken for a defect of ours."""
+"""Number of wake-ups without time advancing that is treated as a livelock bug."""
 
 
 class World:
-    """One run of a plan.
+    """The event loop and network of one simulated run.
 
     Args:
-        plan: what happens.
-        sinks: told every entry of the trace, in order.
+        plan: the plan to run.
+        sinks: callbacks for each trace entry, in order.
         command: the command line that reproduces the run, for the header.
-        meet: told of every act.
-        write: told what goes into each node.
+        before_fault: a hook that is called before each fault.
+        write: a callback for each input to a node.
     """
 
     def __init__(
@@ -68,10 +70,10 @@ class World:
         self._network = random.Random(f"{plan.seed}/network")
         self._triggers: list[Act] = []
         self._due: list[Act] = []
-        self._waiting: dict[str, list[Envelope]] = {}  # for nodes that stand still
+        self._waiting: dict[str, list[Envelope]] = {}  # delivered on resume
         self._wakes: dict[str, tuple[float, float]] = {}  # node -> (true time, its own time)
         self._stuck = (0.0, 0)
-        self._usual = plan.faults  # what links do while nothing more befalls them
+        self._usual = plan.faults  # restored when a slow link ends
         self.faults = FaultPlan(plan.seed)
         self.cast = Cast(plan.shape, self._publish, self._carry, write)
         self._emit(self.cast.header(plan.seed, self.faults.to_dict(), command))
@@ -85,14 +87,14 @@ class World:
         for name in self.cast.nodes:
             self._turn(name, [], 0.0)
 
-    # --- running it ----------------------------------------------------------------------
+    # --- the event loop ------------------------------------------------------------------
 
     def run(self, until: float, stop: Callable[[], bool] = lambda: False) -> bool:
-        """Let time pass; return whether `stop` came true before `until` seconds.
+        """Process events up to the time `until`; return whether `stop` returned True.
 
         Args:
-            until: true time.
-            stop: asked after everything that happens.
+            until: the true time in seconds.
+            stop: evaluated after each event; ends the loop early.
         """
         while self._events and self._events[0][0] <= until:
             t, _, kind, what = heapq.heappop(self._events)
@@ -114,9 +116,9 @@ class World:
         return stop()
 
     def heal(self) -> None:
-        """End every fault, and bring back every node that can, but for those deaf for good."""
+        """End all faults and recover all nodes that can; deaf leaders stay cut off."""
         self._triggers.clear()
-        self._usual = PERFECT  # or an act that was due to undo another one would bring it back
+        self._usual = PERFECT  # or a pending link repair would restore the faults
         self.faults.clear()
         self._cut_the_deaf()
         self._slow_disks(0.0)
@@ -124,10 +126,10 @@ class World:
             self.perform(Act(self.now, "recover", (name,)))
             self.perform(Act(self.now, "clock", (name,), 1.0))
 
-    # --- what happens --------------------------------------------------------------------
+    # --- commands, faults and turns ------------------------------------------------------
 
     def ask(self, client: str, value: str) -> None:
-        """Give a client a value, now."""
+        """Submit `value` through `client` at the current time."""
         local = self.cast.clocks[client].local(self.now)
         self.steps.append(Step("ask", self.now, local, client, (value,)))
         self.cast.submit(client, value, local)
@@ -140,7 +142,7 @@ class World:
             self.perform(act)
 
     def perform(self, act: Act) -> None:
-        """Let an act happen now, whatever its time says."""
+        """Inject `fault` now, ignoring its scheduled time."""
         happened = self._meet(act)
         if self._carry_out(act):
             happened()
@@ -204,11 +206,11 @@ class World:
     def _wake(self, name: str, t: float) -> None:
         planned = self._wakes.get(name)
         if planned is None or planned[0] != t:
-            return  # planned anew since
+            return  # stale: the wake-up was rescheduled
         del self._wakes[name]
         self._stuck = (t, self._stuck[1] + 1 if self._stuck[0] == t else 0)
         assert self._stuck[1] < TURNS_AT_ONE_TIME, f"{name} wakes without end at {t}"
-        # What it planned for its own time must not be missed by a rounding of the true time.
+        # Rounding between true and local time must not wake the node before its deadline.
         self._turn(name, [], max(planned[1], self.cast.clocks[name].local(t)))
 
     def _turn(self, name: str, envelopes: list[Envelope], local: float) -> None:
@@ -217,7 +219,7 @@ class World:
         self._look_ahead(name)
 
     def _look_ahead(self, name: str) -> None:
-        """Plan the node's next wake-up."""
+        """Schedule the node's next wake-up, at its timer deadline."""
         deadline = self.cast.nodes[name].deadline
         if deadline is None:
             self._wakes.pop(name, None)
@@ -269,5 +271,5 @@ class World:
         heapq.heappush(self._events, (t, self._ticket, kind, what))
 
     def node(self, name: str) -> Node:
-        """Return a node."""
+        """Return the node called `name`."""
         return self.cast.nodes[name]

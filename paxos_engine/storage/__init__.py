@@ -1,1 +1,1 @@
-"""Storage: where a node keeps what it must not forget."""
+"""Stable storage: each node's write-ahead log (WAL), on disk or in memory."""

@@ -1,4 +1,4 @@
-"""A disk that cannot be used: it stands in the place of one, and says why."""
+"""A placeholder for an unusable disk, whose reads and writes raise an error."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from paxos_engine.storage.disk import DiskFailure, StorageError
 
 
 class BrokenDisk:
-    """What a node gets whose directory is damaged, missing, foreign or wiped: it stays down.
+    """The disk of a node whose directory is damaged, missing, foreign or wiped; it stays down.
 
     Args:
-        reason: why, in one line.
+        reason: the one-line error message.
     """
 
     kind = "disk"
@@ -25,34 +25,34 @@ class BrokenDisk:
 
     @property
     def pending(self) -> Sequence[Record]:
-        """Nothing: it takes no records."""
+        """Always empty, because `append` fails."""
         return ()
 
     def append(self, records: Sequence[Record]) -> None:
-        """Refuse. Raises DiskFailure."""
+        """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 
     def sync(self) -> int:
-        """Refuse. Raises DiskFailure."""
+        """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Refuse. Raises DiskFailure."""
+        """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 
     def records(self) -> list[Record]:
-        """Refuse: what it holds cannot be known. Raises StorageError."""
+        """Raise StorageError: the contents are unknown."""
         raise StorageError(self.refusal)
 
     def power_cut(self) -> None:
         """Do nothing: nothing is pending."""
 
     def wipe(self) -> None:
-        """Refuse. Raises DiskFailure."""
+        """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 
     def renew(self) -> None:
-        """Refuse. Raises DiskFailure."""
+        """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 
     def close(self) -> None:

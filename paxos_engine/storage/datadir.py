@@ -35,22 +35,22 @@ from paxos_engine.storage.reached import Reached, too_old
 
 
 class DataDir:
-    """The disks of one cluster.
+    """Opens, or creates, the WALs of all nodes of one cluster.
 
-    A node whose directory cannot be used gets a disk that says so, and the others go on, as long
-    as a leader and a quorum of acceptors are left; `broken` says why, by node.
+    A node whose directory is unusable gets a `BrokenDisk`, and `broken` maps it to the reason. The
+    cluster still starts if a leader and a quorum of acceptors remain.
 
     Args:
-        path: the directory; made if it is missing.
+        path: the directory; created if it is missing.
         leaders: the names of the leaders.
         acceptors: the names of the acceptors.
         allow_empty: let a node vote although its disk is empty. Unsafe: it may have voted before.
         accept_damaged_tail: see `read_log`.
         quorum: how many acceptors the cluster needs; a majority by default.
-        device: how the disks are written, if not by the system's own calls.
+        device: replaces the system calls, for fault injection.
 
     Raises:
-        StorageError: it cannot be used, in one line.
+        StorageError: the directory cannot be used.
     """
 
     def __init__(
@@ -72,7 +72,7 @@ class DataDir:
         self._quorum = majority(len(self._acceptors)) if quorum is None else quorum
         self._accept = accept_damaged_tail
         self._device = device or SystemDevice()
-        self._given = device  # else each disk has its own, so that one can fail alone
+        self._given = device  # if None, each disk has its own and can fail alone
         self._lock = -1
         self._reached: Reached | None = None
         try:
@@ -93,12 +93,12 @@ class DataDir:
             raise
 
     def note(self, node: str) -> str:
-        """Say what was unusual about a node's disk when it was opened; empty if nothing was."""
+        """Return any anomaly found when the node's disk was opened, or ""."""
         return self._notes.get(node, "")
 
     def close(self) -> None:
-        """Close every disk; again is harmless."""
-        with contextlib.ExitStack() as steps:  # what one disk suffers keeps no other from closing
+        """Close every disk and unlock the directory; idempotent."""
+        with contextlib.ExitStack() as steps:  # one failing close must not skip the others
             steps.callback(self._unlock)
             if self._reached is not None:
                 steps.callback(self._reached.close)
@@ -117,7 +117,7 @@ class DataDir:
     # --- a new cluster -------------------------------------------------------------------
 
     def _create(self) -> None:
-        """Make the disks; nothing but what an earlier attempt left behind is removed."""
+        """Create the WALs, removing only the leftovers of an interrupted creation."""
         self._refuse_foreign()
         # No node answers before the state is "ready", so no vote is lost if this stops half-way.
         self._write("creating")
@@ -146,10 +146,10 @@ class DataDir:
         manifest = Manifest(self.cluster, state, self._leaders, self._acceptors)
         write_manifest(self.path, manifest, self._device)
 
-    # --- a known cluster -----------------------------------------------------------------
+    # --- an existing cluster -------------------------------------------------------------
 
     def _read(self) -> Manifest | None:
-        """Return what cluster.json says; None if no cluster was completed here."""
+        """Return the validated manifest, or None if no cluster was fully created here."""
         path = self.path / NAME
         found = read_manifest(self.path)
         if found is None:
@@ -172,7 +172,7 @@ class DataDir:
         return found
 
     def _refuse_spoken(self) -> None:
-        """Refuse to make anew what holds records: a cluster that was being made has none."""
+        """Refuse to recreate WALs that contain records: a half-created cluster has none."""
         for directory in self.path.iterdir():
             for file in log_files(directory) if directory.is_dir() else ():
                 # An attempt that failed may have left seals, which are no records.
@@ -217,10 +217,10 @@ class DataDir:
         return disk
 
     def _compare(self, node: str, disk: DurableDisk) -> None:
-        """Refuse a log that ends before it once did.
+        """Refuse a WAL that ends below its high-water mark.
 
         Raises:
-            DamagedLog: it does, and nobody has accepted that loss.
+            DamagedLog: records are missing, and the user has not accepted the loss.
         """
         assert self._reached is not None
         had = self._reached.of(node)

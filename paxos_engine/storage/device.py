@@ -1,4 +1,4 @@
-"""The calls to the operating system on which durability rests, behind one protocol.
+"""The system calls that durability depends on (write, fsync, rename), behind one protocol.
 
 Every change of a file or of a name goes through a `Device`, so that a test can stop after each of
 them, or let any of them fail.
@@ -15,23 +15,23 @@ from typing import Final, Protocol
 from paxos_engine.storage.disk import InUse, StorageError
 
 UNSUPPORTED: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL})
-"""How a file system says that it has no full sync."""
+"""The errno values of a file system that does not support `F_FULLFSYNC`."""
 
 
 class Device(Protocol):
-    """The calls that can fail, each as OSError; tests hand in one that does."""
+    """File operations that may raise OSError; tests inject failing implementations."""
 
     def write(self, descriptor: int, data: bytes, offset: int) -> None:
         """Write all of `data` at `offset`."""
 
     def truncate(self, descriptor: int, size: int) -> None:
-        """Cut a file to `size` bytes."""
+        """Truncate a file to `size` bytes."""
 
     def sync(self, descriptor: int) -> None:
-        """Return once everything written is on the device."""
+        """Flush the file's data to the device (fsync)."""
 
     def rename(self, old: Path, new: Path) -> None:
-        """Give a file another name in its directory, in place of what had that name."""
+        """Rename a file within its directory, replacing any existing `new`."""
 
     def unlink(self, path: Path) -> None:
         """Remove a file."""
@@ -40,11 +40,11 @@ class Device(Protocol):
         """Make a directory."""
 
     def sync_directory(self, path: Path) -> None:
-        """Make the names in a directory durable: a file without its name is lost in a crash."""
+        """Fsync a directory; otherwise a crash can lose a newly created or renamed file."""
 
 
 class SystemDevice:
-    """The operating system's own calls."""
+    """The `Device` that makes real system calls."""
 
     def write(self, descriptor: int, data: bytes, offset: int) -> None:
         """Write all of `data` at `offset`."""
@@ -55,12 +55,12 @@ class SystemDevice:
             left = left[written:]
 
     def truncate(self, descriptor: int, size: int) -> None:
-        """Cut a file to `size` bytes."""
+        """Truncate a file to `size` bytes."""
         os.ftruncate(descriptor, size)
 
     def sync(self, descriptor: int) -> None:
-        """Return once everything written is on the device."""
-        if hasattr(fcntl, "F_FULLFSYNC"):  # macOS: fsync ends in the memory of the device
+        """Flush the file's data to the device (fdatasync, or `F_FULLFSYNC` on macOS)."""
+        if hasattr(fcntl, "F_FULLFSYNC"):  # macOS: fsync does not flush the drive's cache
             try:
                 fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
             except OSError as error:
@@ -71,7 +71,7 @@ class SystemDevice:
             getattr(os, "fdatasync", os.fsync)(descriptor)
 
     def rename(self, old: Path, new: Path) -> None:
-        """Give a file another name in its directory, in place of what had that name."""
+        """Rename a file within its directory, replacing any existing `new`."""
         old.rename(new)
 
     def unlink(self, path: Path) -> None:
@@ -83,7 +83,7 @@ class SystemDevice:
         path.mkdir()
 
     def sync_directory(self, path: Path) -> None:
-        """Make the names in a directory durable: a file without its name is lost in a crash."""
+        """Fsync a directory; otherwise a crash can lose a newly created or renamed file."""
         descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
         try:
             os.fsync(descriptor)
@@ -92,7 +92,7 @@ class SystemDevice:
 
 
 def make_directory(path: Path, device: Device) -> None:
-    """Make a directory and those above it where they are missing, each durable by its name."""
+    """Create a directory and its missing parents, with an fsync for each new entry."""
     if path.is_dir():
         return
     make_directory(path.parent, device)
@@ -129,6 +129,6 @@ def lock_directory(directory: Path, node: str) -> int:
 
 
 def unlock_directory(descriptor: int) -> None:
-    """Free a directory, also where a fork of this process has the descriptor as well."""
+    """Release the directory lock, even if a forked process shares the descriptor."""
     fcntl.flock(descriptor, fcntl.LOCK_UN)
     os.close(descriptor)

@@ -1,4 +1,4 @@
-"""What the cluster needs of storage, whatever it is made of, and how storage fails."""
+"""The `Disk` interface to a node's write-ahead log (WAL), and the storage errors."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ from typing import Final, Protocol
 from paxos_engine.roles.effects import Record
 
 EMPTY_NOTE: Final = "UNSAFE: an empty disk under a known id, by --allow-empty-disk"
-"""What the trace says of a node that may have voted before and has forgotten it."""
+"""The trace warning for a node that restarts empty and may have forgotten its votes."""
 
 
 class StorageError(Exception):
-    """A disk that cannot be used; its text is one line: what is wrong, where, and what to do."""
+    """Storage is unusable; the one-line message gives the problem, its location and a remedy."""
 
 
 class InUse(StorageError):
-    """Another cluster works on the same directory."""
+    """Another cluster holds the lock on the directory."""
 
 
 class DamagedLog(StorageError):
@@ -24,19 +24,19 @@ class DamagedLog(StorageError):
 
 
 class DiskFailure(StorageError):
-    """A write or a sync failed; this log is never written again by this process.
+    """A write or fsync failed; this process never writes to that WAL again.
 
-    After a failed sync nobody knows what reached the device, and a second one that succeeds would
-    vouch for pages that the system has thrown away.
+    After a failed fsync it is unknown what reached the device, and a retry could report success for
+    pages that the kernel has discarded.
     """
 
 
 class Disk(Protocol):
-    """Where one node keeps its records.
+    """The write-ahead log (WAL) of one node.
 
-    `append` takes records in order, `sync` makes all of them durable, `records` returns what is
-    durable, as a restart reads it. `mark` counts the durable records that the node ever wrote.
-    `wiped` says that everything was lost, `refusal` why this disk takes nothing more.
+    `append` buffers records, `sync` makes them durable, and `records` reads the durable ones back
+    for a restart. `mark` counts all durable records that the node has ever written. `wiped` is set
+    if the contents were erased. `refusal` is the reason why writes are refused, or empty.
     """
 
     kind: str
@@ -46,35 +46,35 @@ class Disk(Protocol):
 
     @property
     def pending(self) -> Sequence[Record]:
-        """What was appended and is not durable yet."""
+        """The records appended since the last sync."""
 
     @property
     def held(self) -> int:
-        """How many durable records it holds now."""
+        """The number of durable records currently stored."""
 
     def append(self, records: Sequence[Record]) -> None:
-        """Add records behind those before; they are not durable yet."""
+        """Buffer records at the end of the log; they are not durable until `sync`."""
 
     def sync(self) -> int:
         """Make everything appended durable; return the bytes written. Raises DiskFailure."""
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Keep `records` in place of everything so far: they restore the same state."""
+        """Compact the log: replace its contents with the checkpoint `records`."""
 
     def records(self) -> list[Record]:
         """Return the durable records, oldest first."""
 
     def power_cut(self) -> None:
-        """Lose what was not synced."""
+        """Simulate a power cut: discard the unsynced records."""
 
     def wipe(self) -> None:
-        """Lose everything. Raises DiskFailure if it cannot be removed."""
+        """Erase the log. Raises DiskFailure if it cannot be removed."""
 
     def renew(self) -> None:
-        """Begin anew, empty, after a wipe: unsafe, since what was told is forgotten.
+        """Start an empty log after a wipe; unsafe, as earlier promises and votes are gone.
 
         Raises DiskFailure.
         """
 
     def close(self) -> None:
-        """Leave it in order: sealed, and free for another process."""
+        """Seal the log and release it for other processes."""

@@ -1,4 +1,4 @@
-"""A disk that is a disk: one node's append log, synced before anything that rests on it leaves."""
+"""A node's write-ahead log (WAL) in a file: append, fsync, compaction and crash recovery."""
 
 from __future__ import annotations
 
@@ -16,40 +16,40 @@ from paxos_engine.storage.logfile import ADVICE, FileHeader, LogContents, pack_b
 from paxos_engine.storage.recordform import pack, unpack
 
 RESERVE: Final = 1 << 20
-"""Bytes by which the file grows ahead: a sync need not write a new length each time."""
+"""Bytes preallocated at a time, so that most fsyncs need not update the file size."""
 
 SEAL: Final = b"sealed"
-"""The body of the frame that a clean stop leaves behind."""
+"""The body of the frame that marks a clean shutdown."""
 
 _LOG: Final = re.compile(r"log-\d{8}")
 _ASIDE: Final = re.compile(r"log-\d{8}\.new")
 
 
 def log_files(directory: Path) -> list[Path]:
-    """Return the log files of a node's directory, oldest first; a copy by another name is none."""
+    """Return a node's WAL files, oldest first; copies under other names are ignored."""
     return sorted(path for path in directory.glob("log-*") if _LOG.fullmatch(path.name))
 
 
 def half_made(directory: Path) -> list[Path]:
-    """Return the files that were being written aside when the program stopped."""
+    """Return the temporary files left by an interrupted WAL creation or compaction."""
     return [path for path in directory.glob("log-*.new") if _ASIDE.fullmatch(path.name)]
 
 
 class DurableDisk:
-    """The log of one node in a directory of its own.
+    """The WAL of one node, in its own locked directory.
 
     Args:
-        directory: the node's directory; it exists.
+        directory: the node's directory, which must exist.
         cluster: the id of the cluster.
         node: the id of the node.
-        create: begin a new log where there is none; else an empty directory is an error.
+        create: create a WAL if there is none; otherwise an empty directory is an error.
         accept_damaged_tail: see `read_log`.
-        device: how it is written.
-        reached: told how many records are durable, after each sync.
+        device: replaces the system calls, for fault injection.
+        on_synced: called with the new mark after each sync.
 
     Raises:
-        StorageError: it is in use, foreign, of a later version, or empty.
-        DamagedLog: it is damaged; the text names file and offset.
+        StorageError: the WAL is in use, foreign, of a later version, or missing.
+        DamagedLog: the WAL is corrupt; the message names the file and offset.
     """
 
     kind = "disk"
@@ -70,8 +70,8 @@ class DurableDisk:
         self.bytes = 0
         self.wiped = False
         self.refusal = ""
-        self.notice = ""  # what was dropped when it was opened, in one line
-        self.accepts_loss = False  # whether a person has accepted that records are missing
+        self.notice = ""  # describes the tail that recovery dropped, if any
+        self.accepts_loss = False  # whether the user has accepted the loss of records
         self.directory = directory
         self._cluster = cluster
         self._node = node
@@ -99,18 +99,18 @@ class DurableDisk:
 
     @property
     def pending(self) -> Sequence[Record]:
-        """What was appended and is not durable yet."""
+        """The records appended since the last sync."""
         return self._pending
 
     def append(self, records: Sequence[Record]) -> None:
-        """Add records behind those before; they are not durable yet."""
+        """Buffer records at the end of the log; they are not durable until `sync`."""
         self._pending.extend(records)
 
     def sync(self) -> int:
-        """Write what was appended as one batch and sync it; return the bytes written.
+        """Write the pending records as one batch and fsync; return the bytes written.
 
         Raises:
-            DiskFailure: the system failed to, now or before.
+            DiskFailure: this or an earlier write or fsync failed.
         """
         if not self._pending:
             return 0
@@ -119,14 +119,14 @@ class DurableDisk:
         self._pending.clear()
         self.mark += count
         self.held += count
-        # Only after the sync: a log that is shorter than what was noted is refused.
+        # Only after the fsync: a WAL that ends below its high-water mark is refused.
         self._reached(self.mark)
         return written
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Begin a new file that holds `records` in place of everything so far.
+        """Compact the WAL: switch to a new file that holds only the checkpoint `records`.
 
-        The old file goes only when the new one and its name are durable.
+        The old file is removed only when the new file and its directory entry are durable.
         """
         self.sync()
         assert not self._pending, "the new file stands for every record, so none may be left"
@@ -157,11 +157,11 @@ class DurableDisk:
             raise StorageError(f"{path}: {error}; use the program that wrote it") from error
 
     def power_cut(self) -> None:
-        """Lose what was not synced."""
+        """Simulate a power cut: discard the unsynced records."""
         self._pending.clear()
 
     def wipe(self) -> None:
-        """Remove the log; the directory stays, and says by its emptiness what happened.
+        """Delete the WAL, but keep the directory: an empty directory indicates the wipe.
 
         Raises:
             DiskFailure: it cannot be removed.
@@ -179,10 +179,10 @@ class DurableDisk:
             raise DiskFailure(self.refusal) from error
 
     def renew(self) -> None:
-        """Begin a new, empty log after a wipe; its mark goes on, as no record has the same twice.
+        """Start an empty WAL after a wipe; the mark continues, so that marks stay unique.
 
         Raises:
-            DiskFailure: the system failed to.
+            DiskFailure: the file could not be created.
         """
         self.refusal = ""
         with self._failing("renewal"):
@@ -190,10 +190,9 @@ class DurableDisk:
         self.wiped = False
 
     def close(self) -> None:
-        """Seal the log and free the directory for others; again is harmless.
+        """Seal the WAL and unlock the directory; idempotent.
 
-        A log that cannot be sealed any more stays as it is: its end is then judged as after a
-        crash.
+        If sealing fails, the next start treats the tail of the WAL as after a crash.
         """
         try:
             if self._file >= 0 and not self.refusal:
@@ -214,7 +213,7 @@ class DurableDisk:
     def _close_file(self) -> None:
         descriptor, self._file = self._file, -1
         if descriptor >= 0:
-            with contextlib.suppress(OSError):  # what matters was synced, and that said so
+            with contextlib.suppress(OSError):  # fsync has already reported any data loss
                 os.close(descriptor)
 
     # --- the file ------------------------------------------------------------------------
@@ -223,7 +222,7 @@ class DurableDisk:
         return self.directory / f"log-{number:08}"
 
     def _open(self, path: Path, accept_damaged_tail: bool) -> None:
-        """Take up the newest log, and remove what a replacement that was cut short left behind."""
+        """Recover from the newest WAL file, and remove leftovers of an interrupted compaction."""
         contents = read_log(path.read_bytes(), str(path), accept_damaged_tail=accept_damaged_tail)
         header = contents.header
         if (header.cluster, header.node) != (self._cluster, self._node):
@@ -235,16 +234,16 @@ class DurableDisk:
         self.notice, self.accepts_loss = contents.notice(str(path)), contents.rotten
         if contents.bodies[-1:] == [SEAL] or not contents.bodies:
             self._file = os.open(path, os.O_RDWR | os.O_CLOEXEC)
-            # What follows must not look like a later batch.
+            # Leftover bytes after the end must not look like a later batch.
             self._device.truncate(self._file, contents.end)
             self._device.sync(self._file)
             self._take(contents)
         else:
-            # After a sync that failed the system shows what never reached the device, and calls it
-            # clean: only a new file holds for certain what was read.
+            # After a failed fsync the page cache can hold pages marked clean that never reached the
+            # device. Only rewriting them to a new file makes them durable for certain.
             self._take(contents)
             self._begin([body for body in contents.bodies if body != SEAL], self.mark)
-        # The name of the newest may not be durable yet: its predecessor has to outlive it.
+        # Make the newest file's directory entry durable before removing its predecessor.
         self._device.sync_directory(self.directory)
         for old in [*log_files(self.directory)[:-1], *half_made(self.directory)]:
             self._device.unlink(old)
@@ -258,7 +257,7 @@ class DurableDisk:
         self.bytes = contents.end
 
     def _compare(self, path: Path, contents: LogContents) -> None:
-        """Refuse a file that another hand has changed since we wrote it."""
+        """Raise DamagedLog if the file was modified externally since we wrote it."""
         # A batch whose sync failed may be there as well: it is not durable, and not returned.
         more = contents.frames > self._frames and not self.refusal
         if contents.frames < self._frames or more:
@@ -269,7 +268,7 @@ class DurableDisk:
             )
 
     def _begin(self, bodies: Sequence[bytes], mark: int) -> None:
-        """Write a new file aside, sync it, and give it its name, so that no half of it is seen."""
+        """Create the next WAL file atomically: write a temporary file, fsync, and rename."""
         # With a lower mark, a restart would take the log for an older copy.
         assert mark >= self.mark, f"the mark of {self._node} fell from {self.mark} to {mark}"
         number = self._number + 1
@@ -302,14 +301,14 @@ class DurableDisk:
     def _reserve(self, end: int) -> None:
         if end <= self._reserved or not hasattr(os, "posix_fallocate"):
             return
-        # A disk without room for what is only reserved may still have room for what is written.
+        # Preallocation may fail on a nearly full disk that still has space for the write.
         with contextlib.suppress(OSError):
             os.posix_fallocate(self._file, self._reserved, end + RESERVE - self._reserved)
             self._reserved = end + RESERVE
 
     @contextlib.contextmanager
     def _failing(self, what: str) -> Iterator[None]:
-        """Turn a failure of the system into `DiskFailure`, now and for ever after."""
+        """Convert an OSError to `DiskFailure`, and refuse all later writes."""
         if self.refusal:
             raise DiskFailure(self.refusal)
         try:

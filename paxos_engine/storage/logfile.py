@@ -1,22 +1,23 @@
-"""The format of a log file: how records become frames, and what a damaged file means.
+"""The WAL file format: checksummed frames, and how to tell a torn write from corruption.
 
     file  = header, batch, batch, ...        batch = frame, frame, ... written and synced together
     frame = magic, length, number, batch, left, body CRC, header CRC | body | end mark
 
-`number` counts the frames of the file and `batch` its batches, both from 1; `left` is how many
-frames of the same batch follow. Batch n+1 is written only after the sync of n has returned, so:
+`number` counts the frames of the file and `batch` its batches, both from 1; `left` is the number of
+frames that follow in the same batch. Batch n+1 is written only after the fsync of batch n has
+returned, so:
 
-- a bad frame that any frame of a later batch follows is rot, for certain: what it held had been
-  vouched for, and a vote that vanishes would break agreement;
-- a last batch that ends early is a torn write: no answer that rests on it has left, so it is
-  dropped, and said;
-- a last batch that is all there and does not match its checksums can be either, and is refused
-  unless the person accepts its loss;
-- a file that begins with a checkpoint was synced before it got its name: one whose first batch is
-  not whole is rot too, wherever it ends, and no flag accepts it.
+- A bad frame followed by a frame of a later batch is certainly corruption. It had been reported as
+  durable, and losing a vote would break agreement.
+- An incomplete last batch is a torn write. No message that depends on it was sent, so it is dropped
+  and reported.
+- A complete last batch with a bad checksum can be either. It is refused unless the user accepts its
+  loss.
+- A checkpoint at the start of a file was fsynced before the file was renamed into place. An
+  incomplete one is corruption, wherever the file ends, and no flag accepts it.
 
-The header has a checksum of its own, so that a damaged length is not taken for a torn tail. What
-no log can tell by itself is that it was cut exactly between two batches.
+Each frame header has its own checksum, so that a corrupt length is not mistaken for a torn tail.
+Truncation exactly between two batches cannot be detected from the file alone; see `high_water.py`.
 """
 
 from __future__ import annotations
@@ -33,12 +34,12 @@ from paxos_engine.storage.disk import DamagedLog, StorageError
 FORMAT_VERSION: Final = 1
 
 ADVICE: Final = "leave it down and go on with the others: an older copy lacks what it voted on"
-"""What to do about a node whose log is damaged."""
+"""The remedy quoted in error messages about a damaged WAL."""
 
 FILE_MAGIC: Final = b"PAXOSLOG"
 FRAME_MAGIC: Final = b"\xa5PXR"
 END_MARK: Final = b"\xe5"
-"""The last byte of a frame: never zero, so that space reserved but not written is told apart."""
+"""The last byte of a frame: nonzero, to distinguish it from preallocated space."""
 
 _FILE: Final = struct.Struct("<8sHII")  # magic, version, length of the header's JSON, its CRC
 _FRAME: Final = struct.Struct("<4sIQQII")  # magic, length, number, batch, left, CRC of the body
@@ -48,13 +49,13 @@ _HEAD: Final = _FRAME.size + _CRC.size
 
 @dataclass(frozen=True, slots=True)
 class FileHeader:
-    """Whose log this is, and what came before it.
+    """The header of a WAL file: its owner and its position in the node's log.
 
     Args:
         cluster: the cluster's id.
         node: the node's id.
-        mark: how many records the node had written before this file.
-        checkpoint: how many records at its start stand for everything before.
+        mark: the number of records that the node had written before this file.
+        checkpoint: the number of leading records that replace those earlier records.
     """
 
     cluster: str
@@ -79,18 +80,18 @@ class _Frame(NamedTuple):
     batch: int
     left: int
     body: bytes
-    end: int  # offset of the byte behind it
+    end: int  # offset of the first byte after the frame
     whole: bool  # written to its last byte
     good: bool  # and its body matches the checksum
 
 
 @dataclass(slots=True)
 class LogContents:
-    """What a log file holds.
+    """The parsed contents of a WAL file.
 
-    `end` is the offset behind the last good batch, where the next one goes; `frames` and
-    `batches` count what is before it. `dropped` counts frames of a last batch that is not good;
-    it was `torn`, or it is `rotten`: complete, and dropped since the person accepted that.
+    `end` is the offset after the last valid batch, where the next batch goes; `frames` and
+    `batches` count up to there. `dropped` counts the frames of an invalid last batch. That batch is
+    either `torn` (incomplete) or `corrupt` (complete, and dropped with the user's consent).
     """
 
     header: FileHeader
@@ -103,7 +104,7 @@ class LogContents:
     rotten: bool = False
 
     def notice(self, path: str) -> str:
-        """Say in one line what was dropped; nothing if nothing was."""
+        """Return a one-line description of the dropped tail, or "" if none was dropped."""
         if self.rotten:
             return (
                 f"UNSAFE: {path}: a complete last batch at offset {self.end} did not match its"
@@ -116,12 +117,12 @@ class LogContents:
 
 
 def pack_batch(bodies: Sequence[bytes], frames: int, batch: int) -> bytes:
-    """Return one batch as bytes.
+    """Encode one batch of frames.
 
     Args:
-        bodies: what its frames hold.
-        frames: how many frames the file has before it.
-        batch: its number.
+        bodies: the body of each frame.
+        frames: the number of frames already in the file.
+        batch: the batch number.
     """
     parts = []
     for position, body in enumerate(bodies):
@@ -133,7 +134,7 @@ def pack_batch(bodies: Sequence[bytes], frames: int, batch: int) -> bytes:
 
 
 def read_header(data: bytes, path: str) -> tuple[FileHeader, int]:
-    """Return the header of a log file, and the offset behind it.
+    """Return the header of a WAL file, and the offset after it.
 
     Raises:
         StorageError: it is no log file, or of a later version.
@@ -158,7 +159,7 @@ def read_header(data: bytes, path: str) -> tuple[FileHeader, int]:
 
 
 def read_log(data: bytes, path: str, *, accept_damaged_tail: bool = False) -> LogContents:
-    """Return what a log file holds, every frame checked.
+    """Parse a WAL file and verify every frame.
 
     Args:
         data: the whole file.
@@ -196,7 +197,7 @@ def read_log(data: bytes, path: str, *, accept_damaged_tail: bool = False) -> Lo
 
 
 def _judge(data: bytes, at: int, path: str, contents: LogContents, good: int, accept: bool) -> None:
-    """Say what the first thing that is no good frame means; raise DamagedLog if it is damage."""
+    """Classify the bytes after the last valid frame; raise DamagedLog for corruption."""
     if _later_batch(data, at, contents.batches + 1):
         raise DamagedLog(
             f"{path} is damaged at offset {at}, and later records are good: something changed it"
@@ -218,13 +219,13 @@ def _judge(data: bytes, at: int, path: str, contents: LogContents, good: int, ac
 
 
 def _is_empty(rest: bytes) -> bool:
-    """Say whether nothing was ever written here; a single bit that rot has set is no record."""
+    """Return whether `rest` is unwritten space: all zeros, or with one flipped bit."""
     written = rest.strip(b"\0")
     return not written or (len(written) == 1 and written[0].bit_count() == 1)
 
 
 def _is_complete(data: bytes, at: int) -> bool:
-    """Say whether the batch around the bad frame at `at` was written to its end."""
+    """Return whether the batch with the bad frame at `offset` was written to its end."""
     while (frame := _frame(data, at)) is not None:
         if not frame.whole:
             # Reserved space is zero: any byte from the missing end on was written later.
@@ -232,12 +233,12 @@ def _is_complete(data: bytes, at: int) -> bool:
         if frame.left == 0:
             return True
         at = frame.end
-    # A header that does not match its checksum, with bytes behind it: not a short write.
+    # A header with a bad checksum and more bytes after it is not a short write.
     return len(data[at:].rstrip(b"\0")) >= _HEAD
 
 
 def _later_batch(data: bytes, at: int, batch: int) -> bool:
-    """Say whether any frame of a batch after `batch` begins at `at` or behind it."""
+    """Return whether a frame of a batch after `batch` starts at or after `offset`."""
     while (at := data.find(FRAME_MAGIC, at)) >= 0:
         frame = _frame(data, at)
         if frame is not None and frame.batch > batch:
@@ -247,7 +248,7 @@ def _later_batch(data: bytes, at: int, batch: int) -> bool:
 
 
 def _frame(data: bytes, at: int) -> _Frame | None:
-    """Return the frame at `at`; None unless its header is there and matches its checksum."""
+    """Return the frame at `offset`, or None if its header is missing or corrupt."""
     head = data[at : at + _FRAME.size]
     if len(head) < _FRAME.size or not head.startswith(FRAME_MAGIC):
         return None

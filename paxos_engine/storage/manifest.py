@@ -1,7 +1,7 @@
-"""cluster.json: whose data directory this is, in words that a person can read.
+"""The manifest, cluster.json: a human-readable record of the cluster that owns a data directory.
 
-It decides what may be made anew, so it carries a checksum of what it says: a changed letter must
-not look like a cluster that never spoke.
+The manifest decides whether the WALs may be recreated, so it has a checksum: corruption must not
+make a used cluster look like a new one.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ ASIDE: Final = "cluster.json.new"
 MAX_BYTES: Final = 1 << 20
 
 State: TypeAlias = Literal["creating", "ready"]
-"""Until the state is "ready" no node has spoken, and what is half made may be made anew."""
+"""No node sends a message before "ready", so until then the WALs can safely be recreated."""
 
 
 @dataclass(frozen=True, slots=True)
 class Manifest:
-    """What cluster.json says.
+    """The contents of cluster.json.
 
     Args:
         cluster: the cluster's id.
@@ -44,7 +44,7 @@ class Manifest:
     acceptors: list[str]
 
     def pack(self) -> bytes:
-        """Return it as the file's text."""
+        """Encode the manifest as JSON, with a checksum."""
         fields = {
             "format": FORMAT,
             "cluster": self.cluster,
@@ -56,7 +56,7 @@ class Manifest:
 
 
 def read_manifest(directory: Path) -> Manifest | None:
-    """Return what cluster.json in `directory` says; None if there is none.
+    """Read and verify cluster.json in `directory`; return None if it is missing.
 
     Raises:
         DamagedLog: it is not as it was written.
@@ -93,10 +93,10 @@ def read_manifest(directory: Path) -> Manifest | None:
 
 
 def write_manifest(directory: Path, manifest: Manifest, device: Device) -> None:
-    """Put cluster.json in place, as a whole and durably.
+    """Write cluster.json atomically and durably.
 
     Raises:
-        OSError: the system failed to.
+        OSError: a write, fsync or rename failed.
     """
     aside = directory / ASIDE
     descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o644)

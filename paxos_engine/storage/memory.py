@@ -1,4 +1,4 @@
-"""A disk that is memory: it outlives a node's crash, not the process."""
+"""An in-memory WAL, which survives a node's crash but not the end of the process."""
 
 from __future__ import annotations
 
@@ -21,27 +21,27 @@ class MemoryDisk:
 
     @property
     def pending(self) -> Sequence[Record]:
-        """What was appended and is not durable yet."""
+        """The records appended since the last sync."""
         return self._pending
 
     @property
     def held(self) -> int:
-        """How many durable records it holds now."""
+        """The number of durable records currently stored."""
         return len(self._durable)
 
     def append(self, records: Sequence[Record]) -> None:
-        """Add records behind those before."""
+        """Buffer records at the end of the log."""
         self._pending.extend(records)
 
     def sync(self) -> int:
-        """Keep what was appended; no bytes are written anywhere."""
+        """Mark the pending records as durable; return 0, as no bytes are written."""
         self._durable.extend(self._pending)
         self.mark += len(self._pending)
         self._pending.clear()
         return 0
 
     def replace(self, records: Sequence[Record]) -> None:
-        """Keep `records` in place of everything so far: they restore the same state."""
+        """Compact the log: replace its contents with the checkpoint `records`."""
         self.sync()
         self._durable = list(records)
 
@@ -50,18 +50,18 @@ class MemoryDisk:
         return list(self._durable)
 
     def power_cut(self) -> None:
-        """Lose what was not synced."""
+        """Simulate a power cut: discard the unsynced records."""
         self._pending.clear()
 
     def wipe(self) -> None:
-        """Lose everything."""
+        """Erase all records."""
         self._durable.clear()
         self._pending.clear()
         self.wiped = True
         self.refusal = "its disk was wiped"
 
     def renew(self) -> None:
-        """Begin anew, empty, after a wipe; the mark goes on, as no record has the same twice."""
+        """Start an empty log after a wipe; the mark continues, so that marks stay unique."""
         self.wiped = False
         self.refusal = ""
 

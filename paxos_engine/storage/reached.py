@@ -1,10 +1,10 @@
-"""How far each node's records once went, kept beside the nodes' own directories.
+"""The high-water mark of each node's WAL, stored outside the node's directory.
 
-A log that was put back from an older copy, or that lost its end exactly between two batches, looks
-whole. Here stands what it had: a node whose log ends before that may have voted on what is missing.
+A WAL that was restored from an older copy, or truncated exactly between two batches, looks intact.
+If it ends below its high-water mark, the node may have lost votes.
 
-The file has a slot of sixteen bytes for each node. It is written after each sync of a log and is
-itself synced now and then, so that after a power cut it may lag, and never be ahead.
+The file has a 16-byte slot per node. It is written after each WAL sync but fsynced only
+occasionally, so after a power cut it may lag, but is never ahead.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from zlib import crc32
 NAME: Final = "reached"
 
 SYNC_EVERY: Final = 1_000
-"""Records of a node after which the file is synced: so far it may lag behind a power cut."""
+"""A node's records between two fsyncs of this file; the maximum lag after a power cut."""
 
 _SLOT: Final = struct.Struct("<QII")  # records, their checksum, 0
 
 
 def too_old(place: str, node: str, held: int, had: int) -> str:
-    """Say why a log is refused that ends before it once did."""
+    """Return the error message for a WAL that ends below its high-water mark."""
     return (
         f"{place} holds {held:,} records of {node}, and {had:,} were on disk: it was put back from"
         " an older copy, or lost its end. It may have voted or led with what is missing, so it does"
@@ -35,7 +35,7 @@ def too_old(place: str, node: str, held: int, had: int) -> str:
 
 
 class Reached:
-    """The slots of one cluster.
+    """The file with the high-water marks of one cluster.
 
     Args:
         directory: the data directory.
@@ -49,7 +49,7 @@ class Reached:
         self._synced = dict.fromkeys(nodes, 0)
 
     def of(self, node: str) -> int | None:
-        """Return how many records a node had; None where that is not known."""
+        """Return the node's high-water mark, in records; None if it is unknown."""
         data = os.pread(self._file, _SLOT.size, self._places[node] * _SLOT.size)
         if len(data) < _SLOT.size:
             return None  # a directory of an earlier version
@@ -57,10 +57,10 @@ class Reached:
         return records if checksum == _checksum(records) else None
 
     def note(self, node: str, records: int) -> None:
-        """Take note that so many records of a node are on its disk.
+        """Set the node's high-water mark to `records` durable records.
 
-        Only the node's own thread calls this. What cannot be written is left out: the log is what
-        counts, and this file may lag.
+        Only the node's own thread calls this. Write errors are ignored: the WAL is authoritative,
+        and this file may lag.
         """
         slot = _SLOT.pack(records, _checksum(records), 0)
         with contextlib.suppress(OSError):
@@ -70,7 +70,7 @@ class Reached:
                 os.fsync(self._file)
 
     def close(self) -> None:
-        """Close the file; again is harmless."""
+        """Fsync and close the file; idempotent."""
         descriptor, self._file = self._file, -1
         if descriptor >= 0:
             with contextlib.suppress(OSError):

@@ -1,7 +1,7 @@
-"""Records as bytes and back: the bodies of a log file.
+"""Encodes and decodes WAL records, the bodies of the frames in a WAL file.
 
-This form is apart from that of the wire on purpose: a log file is read by later versions of the
-program, a datagram only by its peers of the same run.
+This format is deliberately separate from the wire format: later versions of the program read a WAL,
+but only peers in the same run read a datagram.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber
 
 
 def pack(record: Record) -> bytes:
-    """Return a record as bytes."""
+    """Encode a record with msgpack."""
     match record:
         case PromiseRecord(number, first, last):
             plain: list[Any] = [1, *number, first, last]
@@ -44,11 +44,11 @@ def pack(record: Record) -> bytes:
 
 
 def unpack(body: bytes) -> Record:
-    """Return the record that bytes stand for.
+    """Decode a record.
 
     Raises:
-        ValueError: they stand for none, though their checksum was right: another program, or a
-            later version of this one, wrote them.
+        ValueError: `body` is not a known record. Its checksum was valid, so another program or a
+            later version wrote it.
     """
     try:
         kind, *fields = msgpack.unpackb(body, unicode_errors="surrogatepass")

@@ -1,1 +1,1 @@
-"""The trace: one stream of typed events, and everything that is folded from it."""
+"""The trace: one stream of typed events, its file format, and the views computed from it."""

@@ -1,7 +1,7 @@
-"""Older history, read back from a recording when somebody looks at it.
+"""An index from instances to byte ranges of a recording, to load old instances on demand.
 
-The screen keeps the last instances in memory. What is older lies in the recording, if there is
-one: the recorder notes where, a block of instances at a time, and a block is folded when asked.
+A view keeps only recent instances in memory. The recorder indexes the recording by blocks of
+instances, and a block is read into a `Matrix` when it is requested.
 """
 
 from __future__ import annotations
@@ -30,11 +30,13 @@ BLOCK: Final = 256
 """Instances that are read back together."""
 
 REGION_AT_MOST: Final = 8 << 20
-"""Bytes of the recording that are read for one block: a vote that comes minutes later is left out
-rather than all that was recorded in between read."""
+"""Maximum bytes read for one block.
+
+A vote that comes minutes later is omitted, to avoid reading everything in between.
+"""
 
 READ_ON: Final = 64 << 10
-"""Bytes read behind a block's last line: the syncs that cover its votes follow soon."""
+"""Bytes read past a block's last line, to include the syncs that cover its votes."""
 
 BLOCKS_KEPT: Final = 16
 
@@ -45,13 +47,13 @@ _WANTED: Final = tuple(
 
 
 class Archive:
-    """Where each block of instances lies in a recording, and what it says.
+    """Maps blocks of instances to byte ranges of a recording, and caches loaded blocks.
 
-    One thread notes while another asks: a region is one tuple, replaced as a whole.
+    One thread may add while another reads: each range is a tuple that is replaced atomically.
 
     Args:
-        path: the recording, not compressed.
-        header: the shape of the cluster.
+        path: the uncompressed recording.
+        header: the trace header, for the node names and the quorum.
     """
 
     def __init__(self, path: Path, header: Header) -> None:
@@ -63,13 +65,13 @@ class Archive:
         self._folded: OrderedDict[int, tuple[tuple[int, int], Matrix]] = OrderedDict()
 
     def open(self) -> None:
-        """Open the recording, which is there by now. Nothing can be read back from a pipe."""
+        """Open the recording, once it exists. A pipe cannot be read back and is ignored."""
         if self._path.is_file():
-            with contextlib.suppress(OSError):  # one that may only be written to
+            with contextlib.suppress(OSError):  # the file may be write-only
                 self._file = KeptFile(self._path)
 
     def note(self, entry: Entry, start: int, end: int) -> None:
-        """Note that the line of `entry` lies at the bytes `start` to `end`."""
+        """Record that the line of `entry` spans the byte offsets `start` to `end`."""
         match entry.event:
             case AcceptedValue(instance=instance) | Proposed(instance=instance):
                 pass
@@ -85,7 +87,7 @@ class Archive:
             self._truncated.add(block)
 
     def block_of(self, instance: int) -> Matrix | None:
-        """Return the rows around `instance` as they were recorded; None if there are none."""
+        """Return the matrix of the block that contains `instance`, or None if unavailable."""
         block = instance // BLOCK
         region = self._regions.get(block)
         if region is None or self._file is None:
@@ -94,7 +96,7 @@ class Archive:
         if known is None or known[0] != region:
             try:
                 known = self._folded[block] = (region, self._fold(self._file, block, region))
-            except OSError:  # nothing is known, as without a recording
+            except OSError:  # behave as if there were no recording
                 return None
         self._folded.move_to_end(block)
         if len(self._folded) > BLOCKS_KEPT:

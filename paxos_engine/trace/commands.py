@@ -1,4 +1,4 @@
-"""A client's commands as a view keeps them: those that wait, and what came of the others."""
+"""A view's records of pending and answered client commands."""
 
 from __future__ import annotations
 
@@ -6,25 +6,25 @@ from dataclasses import dataclass
 from typing import Final
 
 NOT_SEEN: Final = "(not seen)"
-"""What stands for a value of which only the number of its command is known."""
+"""Placeholder for the value of a command of which only the sequence number is known."""
 
 
 @dataclass(slots=True)
 class PendingCommand:
-    """A command that a client has not been answered yet."""
+    """A submitted command that has no reply yet."""
 
     client: str
     sequence: int
     value: str | bytes
     since: float
     retries: int = 0
-    seq: int = 0  # the number of the entry by which it was submitted
-    node: str = ""  # where that was: clients of later runs have other names than their nodes
+    seq: int = 0  # `seq` of the `Submitted` entry
+    node: str = ""  # the submitting node; in later runs the client's name differs from it
 
 
 @dataclass(frozen=True, slots=True)
 class AnswerLine:
-    """The one answer to a command: what was asked, and what came of it."""
+    """A completed command, with its result, outcome and latency."""
 
     client: str
     sequence: int

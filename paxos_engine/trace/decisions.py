@@ -1,4 +1,4 @@
-"""Says at which vote a value is chosen: counted from what is on disk, whoever hears of it."""
+"""Detects when a value is chosen by counting durable votes, independently of the learners."""
 
 from __future__ import annotations
 
@@ -22,24 +22,24 @@ from paxos_engine.roles.values import ProposalNumber, Value
 Publish: TypeAlias = Callable[..., None]
 
 KEEPS: Final = "crash"
-"""The crash that loses nothing which is written; any other takes what is not durable."""
+"""The crash kind that preserves unsynced writes; every other kind loses them."""
 
 REMEMBERED: Final = 4_096
-"""Instances that are remembered once a value is chosen, so that a second one is noticed."""
+"""Number of decided instances that stay tracked, to detect a second chosen value."""
 
 MAX_UNDECIDED: Final = 65_536
 """Undecided instances that are remembered. One whose votes were missed is never seen decided."""
 
 
 class Vote(NamedTuple):
-    """A vote that counts from now on.
+    """A vote that has just become durable.
 
     Args:
-        instance: where.
-        number: for which proposal.
-        voters: who has voted for it by now.
-        chooses: whether they are a quorum by this vote, and the value is not chosen already.
-        second: whether another value had been chosen there before.
+        instance: the instance of the vote.
+        number: the proposal number.
+        voters: all acceptors that have voted for the proposal so far.
+        chooses: whether this vote completes a quorum for a value that was not chosen yet.
+        conflicts: whether a different value was already chosen for the instance.
     """
 
     instance: int
@@ -60,7 +60,7 @@ class VoteCount:
     def __init__(self, quorum: int, remembered: int = REMEMBERED) -> None:
         self._quorum, self._remembered = quorum, remembered
         self._written: defaultdict[str, deque[AcceptedValue]] = defaultdict(deque)
-        # A wrong rule may use a number twice: votes count for what they were cast for.
+        # Keyed by number and value, because a wrong rule may reuse a number.
         self._votes: OrderedDict[int, dict[tuple[ProposalNumber, Value], set[str]]] = OrderedDict()
         self._chosen: OrderedDict[int, Value] = OrderedDict()  # of the instances in `_votes`
         self._gone: list[int] = []  # sorted bounds of the half-open ranges that were forgotten
@@ -75,7 +75,7 @@ class VoteCount:
         return other
 
     def observe(self, node: str, event: Event) -> list[Vote]:
-        """Take what happened on an acceptor; return the votes that count by it."""
+        """Process an acceptor's event, and return the votes that it makes durable."""
         match event:
             case AcceptedValue():
                 self._written[node].append(event)
@@ -87,7 +87,7 @@ class VoteCount:
                         counted.append(self._count(node, vote.instance, vote.number, vote.value))
                 return counted
             case Restarted(newest=newest):
-                for report in newest:  # votes of before the trace: nobody is told of them
+                for report in newest:  # votes that predate the trace are not returned
                     self._count(node, *report)
             case Crashed(kind=kind) if kind != KEEPS:
                 self._written[node].clear()
@@ -129,11 +129,11 @@ class VoteCount:
 
 
 class Decisions:
-    """Stands between acceptors and the trace, and adds a `chosen` where a quorum is complete.
+    """Forwards acceptors' events to the trace, adding `ValueChosen` when a quorum completes.
 
     Args:
-        quorum: how many acceptors have to accept a proposal.
-        publish: how the trace is told.
+        quorum: the phase 2 quorum size.
+        publish: the trace's publish function.
     """
 
     def __init__(self, quorum: int, publish: Publish) -> None:
@@ -142,7 +142,7 @@ class Decisions:
         self._lock = threading.Lock()  # acceptors may have threads of their own
 
     def publish(self, node: str, *events: Event) -> None:
-        """Tell the trace what happened on an acceptor, and what is chosen by it."""
+        """Publish an acceptor's events, then a `ValueChosen` for each new decision."""
         self._publish(node, *events)
         for event in events:
             if type(event) in _OF_VOTES:

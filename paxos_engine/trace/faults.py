@@ -1,4 +1,4 @@
-"""A fault plan, as a trace holds it, in a few words."""
+"""Formats the serialised fault plan of a trace."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 
 def told(plan: Mapping[str, Any]) -> str:
-    """Return a fault plan as a few words for the status line."""
+    """Summarise a serialised fault plan for the status line."""
     parts = [str(plan.get("profile", "calm"))]
     groups = plan.get("groups") or []
     if groups:

@@ -1,9 +1,9 @@
-"""The bytes of a trace file: plain, gzip or zstd, in whole blocks.
+"""Reads and compresses trace files: plain, gzip or zstd.
 
-A compressed trace is a row of blocks, each a gzip member or a zstd frame that is complete in
-itself and has a checksum. So whatever was flushed can be read while the file grows, a flipped bit
-costs its block and what follows but never slips in as another value, and the ordinary tools
-(`zcat`, `zstdcat`) read it as one file.
+A compressed trace is a sequence of blocks, each a self-contained gzip member or zstd frame with a
+checksum. Flushed data is therefore readable while the file grows. A flipped bit loses its block and
+all later ones, but never yields a wrong value. Standard tools (`zcat`, `zstdcat`) read the blocks
+as one file.
 """
 
 from __future__ import annotations
@@ -18,31 +18,33 @@ from paxos_engine.trace.keptfile import KeptFile
 from paxos_engine.trace.zstandard import zstd
 
 READ_BYTES: Final = 256 << 10
-"""Bytes that are read, and bytes that are decompressed, at once."""
+"""Chunk size for reading and for decompressing."""
 
 HELD_BYTES: Final = 8 << 20
-"""Bytes of a block that are held back until its checksum is verified. Our blocks are smaller; of a
-larger one, written by another tool, this much is handed out before the end of it is seen."""
+"""Maximum bytes of a block that are buffered until its checksum is verified.
+
+Our blocks are smaller; a larger block from another tool is yielded in parts, unverified.
+"""
 
 LINE_BYTES: Final = 256 << 20
-"""The longest line that is read: a promise may report all that an acceptor ever accepted."""
+"""Maximum line length. It is large because a promise may report all votes of an acceptor."""
 
 GZIP: Final = b"\x1f\x8b"
 ZSTD: Final = b"\x28\xb5\x2f\xfd"
-"""What each compressed block begins with."""
+"""The magic bytes at the start of each compressed block."""
 
 Compress: TypeAlias = Callable[[bytes], bytes]
 
 
 class DamagedFile(ValueError):
-    """The bytes end too soon or contradict themselves; the text says how, in a few words."""
+    """The file is truncated or corrupt; the message gives the reason."""
 
 
 class Piece(NamedTuple):
-    """A part of a file's content.
+    """A chunk of a file's decompressed content.
 
-    `start` is where in the file reading may begin to get this piece first; None inside a block.
-    `is_plain` is whether reading may begin anywhere in it.
+    `start` is the file offset to seek to for this chunk, or None in the middle of a compressed
+    block. `is_plain` means that the chunk is uncompressed, so reading can start at any byte of it.
     """
 
     start: int | None
@@ -51,7 +53,7 @@ class Piece(NamedTuple):
 
 
 class Decompressor(Protocol):
-    """Takes one block apart: the interface of the standard library's decompressors."""
+    """The interface of the standard library's decompressors, for a single block."""
 
     @property
     def eof(self) -> bool:
@@ -59,18 +61,18 @@ class Decompressor(Protocol):
 
     @property
     def needs_input(self) -> bool:
-        """Whether there is nothing to return before more bytes are given."""
+        """Whether more input is required to produce more output."""
 
     @property
     def unused_data(self) -> bytes:
-        """What was given and lies behind the end of the block."""
+        """The input bytes that follow the end of the block."""
 
     def decompress(self, data: bytes, max_length: int = -1) -> bytes:
-        """Take `data` and return the next `max_length` bytes at the most."""
+        """Feed in `data`, and return at most `max_length` decompressed bytes."""
 
 
 def compressor(path: Path) -> Compress | None:
-    """Return what makes a block of a file of this name out of lines; None for a plain file."""
+    """Return the compression function for the suffix of `path`, or None for a plain file."""
     match path.suffix.lower():
         case ".gz":
             return _gzip_block
@@ -80,18 +82,18 @@ def compressor(path: Path) -> Compress | None:
 
 
 def file_lines(file: Path | KeptFile, start: int = 0) -> Iterator[bytes]:
-    """Yield the lines of a file, each with its line end; only the last may lack it.
+    """Yield the lines of a file, each with its newline; only the last may lack one.
 
     Args:
-        file: a path is read once from its beginning, and may be a pipe.
-        start: where in a kept file to begin: the place of a line, or of a compressed block that
-            begins with one.
+        file: the file. A path is read once from the start, and may be a pipe.
+        start: for a `PinnedFile`, the byte offset of a line, or of a compressed block that
+            starts with a line.
 
     Raises:
-        DamagedFile: after the last line that can be read.
+        DamagedFile: after the last readable line.
         OSError: the file cannot be read.
     """
-    rest: list[bytes] = []  # the pieces of the line that is not whole yet
+    rest: list[bytes] = []  # fragments of the current, incomplete line
     length = 0
     for piece in file_pieces(file, start):
         first, *lines = piece.data.split(b"\n")
@@ -109,10 +111,10 @@ def file_lines(file: Path | KeptFile, start: int = 0) -> Iterator[bytes]:
 
 
 def file_pieces(file: Path | KeptFile, start: int = 0) -> Iterator[Piece]:
-    """Yield the content of a file from a place on at which a piece may begin.
+    """Yield a file's decompressed content in chunks, from the byte offset `start`.
 
     Raises:
-        DamagedFile: after the last piece that can be read.
+        DamagedFile: after the last readable chunk.
         OSError: the file cannot be read.
     """
     if isinstance(file, KeptFile):
@@ -123,19 +125,19 @@ def file_pieces(file: Path | KeptFile, start: int = 0) -> Iterator[Piece]:
 
 
 class _Input:
-    """The bytes of a file, one after the other.
+    """A sequential byte reader that tracks its file offset.
 
     Args:
-        read: returns the next ones, so many at the most, and none at the end.
-        at: where in the file they begin.
+        read: returns up to the given number of bytes, and no bytes at the end of the file.
+        offset: the file offset of the first byte.
     """
 
     def __init__(self, read: Callable[[int], bytes], at: int = 0) -> None:
         self._read = read
-        self.at = at  # how far the file is read
+        self.at = at  # of the next byte to read
 
     def next(self) -> bytes:
-        """Return the next bytes, none at the end."""
+        """Return the next chunk, which is empty at the end of the file."""
         data = self._read(READ_BYTES)
         self.at += len(data)
         return data
@@ -155,9 +157,9 @@ def _pieces(source: _Input, path: Path) -> Iterator[Piece]:
 
 
 def _decompressor(head: bytes, path: Path) -> Callable[[], Decompressor] | None:
-    """Return what takes the blocks of a file apart that begins so; None for a plain one.
+    """Return the decompressor class for the magic bytes in `head`, or None if uncompressed.
 
-    The bytes tell, since a pipe has no name that would. Where they are damaged, the name does.
+    The magic bytes decide, because a pipe has no suffix. If they are corrupt, the suffix decides.
     """
     if head.startswith(GZIP):
         kind = ".gz"
@@ -177,7 +179,7 @@ def _decompressor(head: bytes, path: Path) -> Callable[[], Decompressor] | None:
 def _decompressed(
     source: _Input, data: bytes, new_block: Callable[[], Decompressor]
 ) -> Iterator[Piece]:
-    """Yield the content block by block, each when it is verified; `data` are the first bytes."""
+    """Yield each block's content once verified; `data` is the input already read."""
     while data := _without_padding(source, data):
         start: int | None = source.at - len(data)
         block = new_block()
@@ -187,7 +189,7 @@ def _decompressed(
             if block.needs_input and not data:
                 data = source.next()
                 if not data:
-                    yield from held  # not verified, but nothing contradicts it either
+                    yield from held  # the checksum is missing, not wrong
                     raise DamagedFile("the file ends inside a compressed block")
             try:
                 piece = block.decompress(data, READ_BYTES)
@@ -206,14 +208,14 @@ def _decompressed(
 
 
 def _without_padding(source: _Input, data: bytes) -> bytes:
-    """Return the bytes from the next block on: tapes and block devices put zeros behind one."""
+    """Skip the zero padding that tapes and block devices add after a block."""
     while data and not (data := data.lstrip(b"\0")):
         data = source.next()
     return data
 
 
 class _GzipDecompressor:
-    """One member of a gzip file, with the interface that zstd has."""
+    """Adapts zlib to the `Decompressor` interface, for one gzip member."""
 
     def __init__(self) -> None:
         self._inflate = zlib.decompressobj(wbits=16 + zlib.MAX_WBITS)
@@ -226,23 +228,23 @@ class _GzipDecompressor:
 
     @property
     def needs_input(self) -> bool:
-        """Whether there is nothing to return before more bytes are given."""
+        """Whether more input is required to produce more output."""
         return not self._full and not self._inflate.unconsumed_tail
 
     @property
     def unused_data(self) -> bytes:
-        """What was given and lies behind the end of the member."""
+        """The input bytes that follow the end of the member."""
         return self._inflate.unused_data
 
     def decompress(self, data: bytes, max_length: int = -1) -> bytes:
-        """Take `data` and return the next `max_length` bytes at the most."""
+        """Feed in `data`, and return at most `max_length` decompressed bytes."""
         piece = self._inflate.decompress(self._inflate.unconsumed_tail + data, max_length)
         self._full = len(piece) == max_length
         return piece
 
 
 def _gzip_block(lines: bytes) -> bytes:
-    return gzip.compress(lines, compresslevel=6, mtime=0)  # no date: equal runs, equal bytes
+    return gzip.compress(lines, compresslevel=6, mtime=0)  # no timestamp: reproducible output
 
 
 def _zstd_block(lines: bytes) -> bytes:

@@ -1,4 +1,4 @@
-"""The gaps as a fold: which instance was open, who found it, why, and what came out."""
+"""Tracks the gaps that leaders find in their logs, and how each gap is resolved."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from paxos_engine.roles.events import GapFilled, GapFound
 from paxos_engine.roles.values import ProposalNumber, Value
 
 PASSED_KEPT: Final = 256
-"""Gaps that ended in passing, for which a leader may still say what came out."""
+"""Number of implicitly closed gaps that a later `GapFilled` can still update."""
 
 
 @dataclass(slots=True)
 class GapLine:
-    """One gap: which instance, who found it, why, and what came out."""
+    """One gap: its instance, the leader that found it, the reason and the outcome."""
 
     t: float
     node: str
@@ -27,13 +27,13 @@ class GapLine:
 
 
 class GapLog:
-    """The last gaps.
+    """The most recent gaps.
 
-    A gap is closed by what its leader says of it, or in passing: its leader learned the instance
-    from votes, crashed, yielded or got a snapshot.
+    A gap is closed by a `GapFilled` event, or implicitly when its leader learns the instance from
+    votes, crashes, steps down or installs a snapshot.
 
     Args:
-        most: how many gaps are kept.
+        max_gaps: the number of gaps to keep.
     """
 
     def __init__(self, most: int = 1_000) -> None:
@@ -53,7 +53,7 @@ class GapLog:
         return twin
 
     def found(self, t: float, node: str, event: GapFound) -> None:
-        """Take a gap that a leader found, once."""
+        """Record a gap that a leader found, unless it is already open."""
         key = (node, event.instance)
         if key not in self.open:
             line = GapLine(t, node, event.instance, event.reason)
@@ -61,7 +61,7 @@ class GapLog:
             self.lines.append(line)
 
     def filled(self, t: float, node: str, event: GapFilled) -> None:
-        """Take what came out of a gap, also of one that had ended in passing."""
+        """Record the outcome of a gap, even if the gap was already closed implicitly."""
         key = (node, event.instance)
         line = self.open.pop(key, None) or self._passed.pop(key, None)
         if line is None:
@@ -71,7 +71,7 @@ class GapLog:
         line.value, line.found_number = event.value, event.found_number
 
     def passed(self, node: str, instance: int, outcome: str, value: Value | None = None) -> None:
-        """Close a gap in passing, if there is one."""
+        """Close the gap of `node` at `instance`, if any, without a `GapFilled` event."""
         key = (node, instance)
         line = self.open.pop(key, None)
         if line is not None:
@@ -81,7 +81,7 @@ class GapLog:
                 self._passed.popitem(last=False)
 
     def all_passed(self, node: str, outcome: str, up_to: int | None = None) -> None:
-        """Close all gaps of `node` in passing, or those up to an instance."""
+        """Close all open gaps of `node`, or only those up to the instance `up_to`."""
         for owner, instance in list(self.open):
             if owner == node and (up_to is None or instance <= up_to):
                 self.passed(node, instance, outcome)

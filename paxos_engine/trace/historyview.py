@@ -1,4 +1,4 @@
-"""What a view tells of each instance: who holds what of it, and what was chosen."""
+"""Per-instance queries on a view: each node's state, and the chosen value."""
 
 from __future__ import annotations
 
@@ -10,13 +10,12 @@ from paxos_engine.trace.nodeview import NodeView
 
 
 class HistoryView:
-    """The instances of a history, also those that are only in a recording any more.
+    """Answers queries about instances, loading evicted ones from the recording.
 
     Args:
-        older: returns the rows around an instance that is no longer kept here, if they are
-            recorded.
-        past: what becomes of instances that are no longer kept here, as words behind "they".
-        kept: how many instances are kept here at least; None for what suits a live cluster.
+        older: loads the matrix around an evicted instance; returns None if it is not recorded.
+        past: text that completes "instances before N ...", about evicted instances.
+        kept: the minimum number of instances in memory; None for a live cluster's default.
     """
 
     def __init__(self, older: Callable[[int], Matrix | None], past: str, kept: int | None) -> None:
@@ -42,7 +41,7 @@ class HistoryView:
         return self.matrix.chosen_count
 
     def cell(self, node: str, instance: int) -> Cell:
-        """Return what `node` holds for `instance`."""
+        """Return the state of `instance` on `node`."""
         matrix = self._matrix_of(instance)
         if matrix is None:
             return Cell(CellState.UNSEEN)
@@ -65,18 +64,18 @@ class HistoryView:
         return cell
 
     def _leaders_cell(self, leader: NodeView, instance: int) -> Cell:
-        """Return what a leader holds for an instance of which it has never said anything."""
+        """Infer a leader's cell for an instance about which it has emitted no event."""
         if instance <= leader.applied_up_to:  # it came with a snapshot
             value = self.chosen_value(instance)
             return decided_cell(self.chosen_number(instance), value) if value else EMPTY_CELL
         return Cell(CellState.GAP) if instance < self.matrix.highest_chosen else EMPTY_CELL
 
     def is_unsynced(self, node: str, instance: int) -> bool:
-        """Say whether what `node` holds for `instance` is not durable yet."""
+        """Return whether `node` has an unsynced vote or promise for `instance`."""
         return instance >= self.matrix.oldest and self.matrix.is_unsynced(node, instance)
 
     def candidate(self, instance: int) -> Value | None:
-        """Return the value of the highest vote where nothing is chosen yet, None without any."""
+        """Return the value of the highest-numbered vote; None if decided or without votes."""
         matrix = self._matrix_of(instance)
         if matrix is None or instance in matrix.chosen:
             return None
@@ -84,13 +83,13 @@ class HistoryView:
         return vote.value if vote else None
 
     def chosen_value(self, instance: int) -> Value | None:
-        """Return what a quorum chose for `instance`, whoever knows it."""
+        """Return the value chosen for `instance`, even if no leader has learned it yet."""
         matrix = self._matrix_of(instance)
         found = matrix.chosen.get(instance) if matrix else None
         return found[1] if found else None
 
     def chosen_values(self, instance: int) -> list[tuple[ProposalNumber, Value]]:
-        """Return every value that a quorum chose for `instance`: two where the rules are broken."""
+        """Return all values chosen for `instance`; more than one is a safety violation."""
         matrix = self._matrix_of(instance)
         found = matrix.chosen.get(instance) if matrix else None
         return [found, *matrix.conflicts.get(instance, ())] if matrix and found else []
@@ -102,9 +101,9 @@ class HistoryView:
         return found[0] if found else None
 
     def done_before(self, instance: int) -> Mapping[Command, int]:
-        """Return the commands of `instance` that had no effect there, and where they had it.
+        """Map each duplicate command in `instance` to the instance that first applied it.
 
-        That is 0 where nobody remembers it.
+        The result is 0 for a command whose original instance is no longer known.
         """
         matrix = self._matrix_of(instance)
         return matrix.again.get(instance, {}) if matrix else {}
@@ -121,12 +120,12 @@ class HistoryView:
         return matrix is not None and instance < matrix.complete_from
 
     def is_kept(self, instance: int) -> bool:
-        """Say whether anything can still be told of `instance`."""
+        """Return whether `instance` is still available, in memory or in the recording."""
         return self._matrix_of(instance) is not None
 
     @property
     def scope(self) -> str:
-        """Say in a few words which instances can be looked at; empty while all of them can."""
+        """A short note on the instances evicted from memory; empty if there are none."""
         oldest = self.matrix.oldest
         if oldest <= self.before_trace + 1:
             return ""

@@ -1,7 +1,7 @@
-"""The trace while it happens: one stream, any number of readers, nobody ever waits.
+"""The live trace: a non-blocking event stream with any number of readers.
 
-`seq` comes from one counter at the moment of emission, so the stream extends happens-before
-whichever threads speak. Each reader has a queue of its own; appending to it takes no lock.
+`seq` is drawn from one counter when an event is published, so the order of the stream is consistent
+with happens-before across threads. Each reader has its own lock-free queue.
 """
 
 from __future__ import annotations
@@ -15,19 +15,19 @@ from typing import Final
 from paxos_engine.roles.events import Entry, Event, Header, Skipped
 
 PATIENCE: Final = 3
-"""In how many successive drains a bounded reader may meet the same hole before it gives it up."""
+"""Consecutive drains that a bounded reader waits for a missing `seq` before skipping it."""
 
 
 class TraceReader:
-    """One reader's place in the trace.
+    """One subscriber's queue of trace entries.
 
-    Entries come in contiguous `seq`. A hole is either a race (another thread has its number but
-    has not appended yet), which is waited for, or an overflow of the ring, which is reported as
-    a `Skipped` entry and counted in `missed`. A reader without a limit never skips.
+    Entries are returned in contiguous `seq` order. A hole is either a race (another thread has
+    drawn the number but not appended yet), which the reader waits out, or an overflow of the ring
+    buffer, which is reported as a `Skipped` entry and counted in `missed`.
 
     Args:
-        trace: where it is detached again.
-        limit: the most entries kept for it; None keeps all, for readers that must miss nothing.
+        trace: the trace to detach from on `close`.
+        limit: the ring buffer's size in entries; None for an unbounded reader that never skips.
     """
 
     def __init__(self, trace: Trace, limit: int | None) -> None:
@@ -47,7 +47,7 @@ class TraceReader:
         return len(self._ring) + len(self._early) + (self._header is not None)
 
     def drain(self, most: int | None = None) -> list[Entry]:
-        """Return what has come since, in order, at most `most` entries."""
+        """Remove and return up to `most` queued entries, in `seq` order."""
         released: list[Entry] = []
         if self._header is not None and most != 0:
             released.append(self._header)
@@ -66,7 +66,7 @@ class TraceReader:
         return released
 
     def close(self) -> None:
-        """Stop reading; nothing is kept for this reader any more."""
+        """Detach from the trace and discard all queued entries."""
         self._trace.detach(self)
         self._ring.clear()
         self._early.clear()
@@ -77,12 +77,12 @@ class TraceReader:
         self._next = seq
 
     def _take(self, room: int | None) -> bool:
-        """Sort in what is in the ring; return whether the ring was full."""
+        """Move entries from the ring to the reorder buffer; return whether the ring was full."""
         taken = len(self._ring)
         overflowed = self._limit is not None and taken >= self._limit
         if room is not None:
-            # What was sorted in already and waits for a hole must not stop us from reaching the
-            # entry that fills it.
+            # Entries that are blocked by a hole do not use up capacity, or the entry that fills the
+            # hole might never be reached.
             ready = len(self._early) if self._next in self._early else 0
             taken = min(taken, max(0, room - ready))
         for _ in range(taken):
@@ -91,7 +91,7 @@ class TraceReader:
             except IndexError:  # dropped by an overflow after we had counted
                 overflowed = True
                 break
-            # What was given up as missed, or was never owed, may still arrive; it stays missed.
+            # Ignore late entries that were already skipped or that predate this reader.
             if entry.seq >= self._next:
                 self._early[entry.seq] = entry
         return overflowed
@@ -106,7 +106,7 @@ class TraceReader:
             released.append(entry)
 
     def _skip(self) -> Entry:
-        """Step over a hole, and say how long it is."""
+        """Advance past a hole, and return a `Skipped` entry with its length."""
         first = min(self._early)
         count = first - self._next
         hole = Entry(self._next, self._early[first].t, "trace", Skipped(count))
@@ -117,14 +117,14 @@ class TraceReader:
 
 
 class Trace:
-    """The stream of one cluster.
+    """The event stream of one cluster.
 
-    A reader that must see everything is made before the nodes start; one that is made later gets
-    the header, and then what happens from that moment on.
+    Create a reader before the nodes start if it must see every event. A later reader gets the
+    header and then only new events.
 
     Args:
-        header: what every reader gets first.
-        clock: seconds since the cluster began.
+        header: the first event that every reader gets.
+        clock: returns the seconds since the cluster started.
     """
 
     def __init__(self, header: Header, clock: Callable[[], float]) -> None:
@@ -134,16 +134,16 @@ class Trace:
         self._readers: tuple[TraceReader, ...] = ()
         self._sinks: tuple[Callable[[Entry], None], ...] = ()
         self._spoken = False
-        self._joining = threading.Lock()  # readers come and go one at a time; publishing is free
+        self._joining = threading.Lock()  # guards attach and detach, not publish
 
     @property
     def header(self) -> Header:
-        """What ran: the first entry that every reader gets."""
+        """The run's configuration, which every reader gets first."""
         assert isinstance(self._header.event, Header)
         return self._header.event
 
     def publish(self, node: str, *events: Event) -> None:
-        """Stamp what happened and hand it to every reader; never blocks, takes no lock."""
+        """Stamp `events` with number and time, and queue them for every reader."""
         self._spoken = True
         for event in events:
             # The number is drawn before the readers are looked up: `reader` relies on that order.
@@ -168,24 +168,23 @@ class Trace:
             if not self._spoken:
                 reader.begin(self._header, 1)
                 return reader
-            # Numbers below this one may be given out already and are not owed to this reader;
-            # this and every later one is offered to it, since it is on the list by now.
+            # The reader is registered now, so it gets every entry from `next_seq` on. Earlier
+            # entries may already have been published without it.
             reader.begin(self._header, self.next_seq)
         return reader
 
     def detach(self, reader: TraceReader) -> None:
-        """Forget a reader; a second time is harmless."""
+        """Unregister a reader. Idempotent."""
         with self._joining:
             self._set_readers(tuple(r for r in self._readers if r is not reader))
 
     @property
     def next_seq(self) -> int:
-        """The number that is drawn next, without drawing it.
+        """The next sequence number, read without consuming it.
 
-        One that was drawn for a reader would be missing in every recording, and nobody could tell
-        it from an entry that was taken out of it.
+        Consuming it would leave a hole in every recording that looks like a deleted entry.
         """
-        # A count can be copied no more from Python 3.14 on, and a lock would cost every event.
+        # `itertools.count` cannot be copied from Python 3.14 on, and a lock would slow every event.
         return int(repr(self._numbers).removeprefix("count(").removesuffix(")"))
 
     def _set_readers(self, readers: tuple[TraceReader, ...]) -> None:
@@ -194,10 +193,10 @@ class Trace:
 
 
 class CountingTrace(Trace):
-    """The stream of a cluster that only counts: readers get the header, and nothing more.
+    """A trace that only counts events; readers get nothing but the header.
 
-    `counts` is node -> event -> how often it happened there. A node's events are published by its
-    own thread, so that nothing is lost between two of them.
+    `counts` maps node -> event name -> count. Only a node's own thread publishes its events, so
+    increments do not race.
     """
 
     def __init__(self, header: Header, clock: Callable[[], float]) -> None:
@@ -205,7 +204,7 @@ class CountingTrace(Trace):
         self.counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
 
     def publish(self, node: str, *events: Event) -> None:
-        """Count what happened."""
+        """Count `events` by name."""
         counts = self.counts[node]
         for event in events:
             counts[event.name] += 1

@@ -1,4 +1,4 @@
-"""One event as one JSON object, and back: the form of a trace in a file.
+"""The JSON codec of trace files: one object per entry.
 
 `docs/trace-format.md` defines it. A proposal number is [round, leader], the no-op is null, a
 command an object, and text that is not UTF-8 is {"base64": ...}. The coders of each field follow
@@ -32,19 +32,19 @@ def _no_constant(word: str) -> Any:
 _DECODE: Final = json.JSONDecoder(parse_constant=_no_constant).decode
 
 MICROSECONDS: Final = 6
-"""Digits of a second that `t` has in a file."""
+"""Decimal places of the timestamp `t` in a file (microsecond precision)."""
 
 
 class TraceFormatError(ValueError):
-    """A line that is no entry of a trace; the text says what is wrong with it."""
+    """A line is not a valid trace entry; the message gives the reason."""
 
 
 class UnknownEvent(TraceFormatError):
-    """An event that is none of ours: a later version of the program may have written it.
+    """An entry has an unknown event type, perhaps from a later version of the program.
 
     Args:
-        text: what is unknown.
-        seq: the number of its entry.
+        text: the error message.
+        seq: the entry's sequence number.
     """
 
     def __init__(self, text: str, seq: int) -> None:
@@ -53,7 +53,7 @@ class UnknownEvent(TraceFormatError):
 
 
 class UnknownMessage(UnknownEvent):
-    """The sending of a message of a kind that is none of ours."""
+    """A `sent` entry has an unknown message kind."""
 
 
 class _Field(NamedTuple):
@@ -65,16 +65,16 @@ class _Field(NamedTuple):
 
 
 def to_line(entry: Entry) -> bytes:
-    """Return an entry as a line of a file."""
-    # Half a surrogate pair in a name would stop the writer; its escape is good JSON.
+    """Encode an entry as one line of UTF-8 JSON."""
+    # A lone surrogate in a name cannot be encoded, but its backslash escape is valid JSON.
     text = json.dumps(to_json(entry), ensure_ascii=False) + "\n"
     return text.encode("utf-8", "backslashreplace")
 
 
 def from_line(line: bytes) -> Entry:
-    """Return the entry that a line of a file stands for; see `from_json`."""
+    """Decode one line of a trace file; see `from_json`."""
     try:
-        raw = _DECODE(line.removeprefix(codecs.BOM_UTF8).decode())  # as Windows begins a text
+        raw = _DECODE(line.removeprefix(codecs.BOM_UTF8).decode())  # Windows tools add a BOM
     except UnicodeDecodeError as error:
         raise TraceFormatError(no_utf8(error)) from error
     except json.JSONDecodeError as error:
@@ -87,7 +87,7 @@ def from_line(line: bytes) -> Entry:
 
 
 def no_utf8(error: UnicodeDecodeError) -> str:
-    """Say where a text is no UTF-8, and what it is where its first bytes tell."""
+    """Describe where UTF-8 decoding failed, with a hint if the data has a UTF-16 BOM."""
     is_utf16 = error.object.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     return f"no UTF-8 at byte {error.start + 1}{' (it looks like UTF-16)' if is_utf16 else ''}"
 
@@ -111,11 +111,11 @@ def to_json(entry: Entry) -> dict[str, Any]:
 
 
 def from_json(raw: dict[str, Any]) -> Entry:
-    """Return the entry that an object stands for; fields that it has beyond ours are ignored.
+    """Decode an entry from a JSON object, ignoring unknown fields.
 
     Raises:
-        UnknownEvent: its event, or its message, is none of ours.
-        TraceFormatError: it is no entry, or it lacks a field, or one has the wrong type.
+        UnknownEvent: the event type or message kind is unknown.
+        TraceFormatError: `raw` is not an entry, lacks a field, or has one of the wrong type.
     """
     if not isinstance(raw, dict):
         raise TraceFormatError("an entry is an object")
@@ -162,7 +162,7 @@ def _read_fields(kind: type[Any], name: str, raw: dict[str, Any]) -> dict[str, A
 
 
 def _fields(kind: type[Any]) -> tuple[_Field, ...]:
-    """Return how each field of an event or message is written and read; a body is not one."""
+    """Return the cached field codecs of an event or message class, except `Sent.body`."""
     known = _CODED.get(kind)
     if known is None:
         known = _CODED[kind] = tuple(_coded(kind))
@@ -183,10 +183,10 @@ def _coded(kind: type[Any]) -> Iterator[_Field]:
 
 
 def _coder(hint: Any) -> tuple[Coder, Coder]:
-    """Return the coder of a declared type.
+    """Return the encoder and decoder for a type hint.
 
     Raises:
-        TypeError: there is none, which a test finds out.
+        TypeError: the type is unsupported; a test catches this.
     """
     known = _CODERS.get(hint)
     if known is not None:
@@ -232,7 +232,7 @@ def _same(value: Any) -> Any:
 
 def _checked(kind: type[Any], word: str) -> Coder:
     def read(raw: Any) -> Any:
-        if type(raw) is not kind:  # True is an int for isinstance, and no integer in a trace
+        if type(raw) is not kind:  # isinstance would accept a bool as an int
             raise TraceFormatError(f"{raw!r:.60} is not {word}")
         return raw
 
@@ -260,7 +260,7 @@ def _write_text(value: str | bytes) -> Any:
         return {"base64": base64.b64encode(value).decode()}
     try:
         value.encode()
-    except UnicodeEncodeError:  # half of a surrogate pair, which no file can hold as it is
+    except UnicodeEncodeError:  # a lone surrogate is not valid UTF-8
         raw = value.encode("utf-8", "surrogatepass")
         return {"base64": base64.b64encode(raw).decode(), "text": True}
     return value

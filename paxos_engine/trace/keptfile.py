@@ -1,4 +1,4 @@
-"""A file that stays the one that was opened, whatever is written under its name later."""
+"""A file that is held open, so that it stays readable when its path is replaced."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ def _spool(pipe: BinaryIO) -> int:
 
 
 class KeptFile:
-    """The bytes of a file, to be read from any place on, for as long as this object lives.
+    """Random read access to a file, through a descriptor that lives as long as this object.
 
-    A pipe gives its bytes once, so they are all copied to a nameless temporary file first.
+    A pipe can be read only once, so it is first copied to an anonymous temporary file.
 
     Args:
         path: the file.
 
     Raises:
-        OSError: it cannot be read.
+        OSError: the file cannot be read.
     """
 
     def __init__(self, path: Path) -> None:
@@ -47,16 +47,16 @@ class KeptFile:
 
     @property
     def size(self) -> int:
-        """How many bytes it has now."""
+        """The current file size in bytes."""
         return os.fstat(self._descriptor).st_size
 
     @property
     def written_at(self) -> float:
-        """When it was written to last, as `time.time` tells it."""
+        """The last modification time, in seconds since the epoch."""
         return os.fstat(self._descriptor).st_mtime
 
     def reader(self, start: int) -> Callable[[int], bytes]:
-        """Return what gives the next bytes from `start` on, so many at the most."""
+        """Return a `read(size)` function that starts at the byte offset `start`."""
         at = start
 
         def read(size: int) -> bytes:

@@ -1,7 +1,7 @@
-"""The instance matrix as a fold: what every node holds for every instance, and what is chosen.
+"""The instance matrix, built from events: each node's state per instance, and the decisions.
 
-Cells are atomic tuples in one table per node; what follows from other cells (a vote that
-turned out to be for the chosen value, a promise for a whole range) is worked out when asked.
+Cells are immutable tuples in one table per node. Derived states (a vote for the value that was
+later chosen, a promise for a range of instances) are computed on lookup.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from paxos_engine.trace.pages import Pages
 
 
 class CellState(Enum):
-    """What one node holds for one instance; the value is its word on the screen."""
+    """The state of one instance on one node; the value is the label on screen."""
 
     EMPTY = "empty"
     PROMISED = "promised"
@@ -47,7 +47,7 @@ class Cell(NamedTuple):
 
 
 KEPT = 25_000
-"""Instances that are kept at least; older ones go, so that memory is bounded."""
+"""Minimum number of instances in memory; older ones are evicted to bound memory use."""
 
 NO_INSTANCE = MAX_INSTANCE + 1
 """`Matrix.complete_from` while events about any instance may be missing."""
@@ -58,7 +58,7 @@ _DECIDED = (CellState.CHOSEN, CellState.NOOP)
 
 
 class _Promises:
-    """One acceptor's durable promises for "every instance from n on", an ascending staircase."""
+    """One acceptor's durable promises for "all instances from n on", sorted by n."""
 
     __slots__ = ("numbers", "starts")
 
@@ -83,7 +83,7 @@ class _Promises:
 
 
 class _Unsynced(NamedTuple):
-    """What a node has written and a power cut would take back: the cell, and what was before."""
+    """An unsynced write, with the previous cell to restore after a power cut."""
 
     mark: int
     instance: int
@@ -92,13 +92,13 @@ class _Unsynced(NamedTuple):
 
 
 class Matrix:
-    """The fold.
+    """A table of cells by node and instance, updated from trace events.
 
-    Votes are counted once a `synced` of their node covers them, for distinct acceptors and one
-    number, as the agreement checker does.
+    A vote counts once a `synced` event of its node covers it. A value is chosen by a quorum of
+    distinct acceptors under one number, as in the agreement checker.
 
     Args:
-        kept: how many instances are kept at least; None for `KEPT`.
+        kept: the minimum number of instances to keep; None for `MIN_INSTANCES_KEPT`.
     """
 
     def __init__(self, kept: int | None = None) -> None:
@@ -106,8 +106,9 @@ class Matrix:
         self.highest_chosen = 0
         self.chosen: Pages[tuple[ProposalNumber, Value]] = Pages()
         self.chosen_count = 0
-        self.conflicts: dict[int, list[tuple[ProposalNumber, Value]]] = {}  # chosen beside it
-        self.again: dict[int, dict[Command, int]] = {}  # instance -> command -> where it was done
+        # extra chosen values
+        self.conflicts: dict[int, list[tuple[ProposalNumber, Value]]] = {}
+        self.again: dict[int, dict[Command, int]] = {}  # instance -> command -> original
         self.version = 0
         self.complete_from = 0  # events about lower instances may be missing
         self._quorum = 1
@@ -141,15 +142,15 @@ class Matrix:
         return max(1, self._oldest)
 
     def begin(self, nodes: tuple[str, ...], quorum: int) -> None:
-        """Take the shape of the cluster."""
+        """Set the node names and the phase 2 quorum size."""
         self._quorum = quorum
         for name in nodes:
             self._start(name)
 
-    # --- asking it -----------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     def cell(self, node: str, instance: int) -> Cell:
-        """Return what `node` holds for `instance`."""
+        """Return the state of `instance` on `node`."""
         cells = self._cells.get(node)
         cell = None if cells is None else cells.get(instance)
         if cell is None:
@@ -162,11 +163,12 @@ class Matrix:
         return cell
 
     def known_by(self, instance: int, applied: Iterable[str] = ()) -> int:
-        """Return how many leaders have learned `instance`; one that holds another value has not.
+        """Return how many leaders have learned the chosen value of `instance`.
 
         Args:
-            instance: which.
-            applied: who has applied it; whoever never spoke of it has it from a snapshot or a disk.
+            instance: the instance.
+            applied: the leaders that have applied it. Those without a cell got it from a
+                snapshot or from disk, and count too.
         """
         held = filter(None, (cells.get(instance) for cells in self._cells.values()))
         learned = [cell for cell in held if cell.state in _DECIDED]
@@ -177,7 +179,7 @@ class Matrix:
         return len(silent) + sum(cell.value == truth[1] for cell in learned)
 
     def is_unsynced(self, node: str, instance: int) -> bool:
-        """Say whether what `node` holds there, a vote or a promise, is not durable yet."""
+        """Return whether `node` has an unsynced vote or promise for `instance`."""
         if instance in self._dirty.get(node, ()):
             return True
         if instance in self._cells.get(node, ()):
@@ -185,11 +187,11 @@ class Matrix:
         return any(promise.from_instance <= instance for promise in self._new_ranges.get(node, ()))
 
     def unsynced(self, node: str) -> list[int]:
-        """Return the instances of which `node` holds something that is not durable yet."""
+        """Return the instances for which `node` has unsynced writes."""
         return sorted(self._dirty.get(node, ()))
 
     def promised_at(self, node: str, instance: int) -> ProposalNumber | None:
-        """Return the number that `node` has promised for all instances from some lower one on."""
+        """Return the number of the open-ended promise of `node` that covers `instance`."""
         for promise in reversed(self._new_ranges.get(node, ())):
             if promise.from_instance <= instance:
                 return promise.number
@@ -197,7 +199,7 @@ class Matrix:
         return ranges.at(instance) if ranges else None
 
     def highest_vote(self, instance: int) -> Cell | None:
-        """Return the vote of the highest number that any node has there; None if there is none."""
+        """Return the highest-numbered vote for `instance` on any node, or None."""
         cells = (rows.get(instance) for rows in self._cells.values())
         votes = [cell for cell in cells if cell is not None and cell.state is CellState.ACCEPTED]
         return max(votes, key=lambda cell: cell.number or ProposalNumber(0, 0), default=None)
@@ -206,10 +208,10 @@ class Matrix:
         """Return the cells that `node` has touched, by instance."""
         return self._cells.get(node, {})
 
-    # --- what acceptors do ---------------------------------------------------------------
+    # --- acceptor events -----------------------------------------------------------------
 
     def promised(self, node: str, event: Promised) -> None:
-        """Take a promise."""
+        """Record a promise."""
         if event.to_instance is None:
             self._new_ranges[node].append(event)
         elif self.cell(node, event.from_instance).state in (CellState.EMPTY, CellState.PROMISED):
@@ -218,12 +220,12 @@ class Matrix:
         self.version += 1
 
     def accepted(self, node: str, event: AcceptedValue) -> None:
-        """Take a vote; it counts from its sync on."""
+        """Record a vote, which counts towards a quorum once it is synced."""
         cell = Cell(CellState.ACCEPTED, event.number, event.value)
         self._write(node, event.instance, cell, event.mark, event)
 
     def synced(self, node: str, mark: int) -> None:
-        """Take what is durable now, and count the votes among it."""
+        """Make the writes of `node` up to `mark` durable, and count the votes among them."""
         waiting = self._unsynced.get(node)
         if waiting:
             while waiting and waiting[0].mark <= mark:
@@ -241,7 +243,7 @@ class Matrix:
             self.version += 1
 
     def forget_unsynced(self, node: str) -> int:
-        """Take back what a power cut has lost of `node`; return how many votes that were."""
+        """Roll back the unsynced writes of `node`; return the number of votes lost."""
         waiting = self._unsynced[node]
         votes = sum(written.vote is not None for written in waiting)
         while waiting:
@@ -256,48 +258,48 @@ class Matrix:
         return votes
 
     def forget_all(self, node: str) -> None:
-        """Take back everything that `node` held: its disk was wiped."""
+        """Clear all state of `node` after a disk wipe."""
         self._start(node)
         self.version += 1
 
-    # --- what leaders do -----------------------------------------------------------------
+    # --- leader events -------------------------------------------------------------------
 
     def proposed(self, node: str, event: Proposed) -> None:
-        """Take what a leader proposed."""
+        """Record a leader's proposal."""
         self._put(node, event.instance, Cell(CellState.PROPOSED, event.number, event.value))
 
     def learned(self, node: str, event: Learned) -> None:
-        """Take what a leader learned; until its sync a power cut would take it back."""
+        """Record a learned value, which a power cut can undo until it is synced."""
         if event.mark:
             before = self._cells[node].get(event.instance)
             self._unsynced[node].append(_Unsynced(event.mark, event.instance, before, None))
         self._put(node, event.instance, decided_cell(event.number, event.value))
 
     def applied(self, event: Applied) -> None:
-        """Take that a command was applied; one that was done before has no effect again."""
+        """Record an applied command if it was suppressed as a duplicate."""
         if event.duplicate_of is not None and event.command is not None:
             self.again.setdefault(event.instance, {})[event.command] = event.duplicate_of
             self.version += 1
 
     def believed(self, node: str, instance: int) -> None:
-        """Take that a leader applied a no-op: one that it never learned breaks a rule."""
+        """Record that a leader applied a no-op, even one it never learned (a violation)."""
         if self.cell(node, instance).state not in _DECIDED:
             self._put(node, instance, decided_cell(None, NOOP))
 
     def gap(self, node: str, instance: int) -> None:
-        """Take a hole that a leader found."""
+        """Record a gap that a leader found."""
         if instance not in self._cells[node]:
             self._put(node, instance, Cell(CellState.GAP))
 
-    # --- what a disk brings back ---------------------------------------------------------
+    # --- recovery from disk --------------------------------------------------------------
 
     def restored(self, node: str, reports: Iterable[AcceptedReport], *, chosen: bool) -> None:
-        """Take what `node` held before the trace began.
+        """Record the state that `node` recovered from disk, which may predate the trace.
 
         Args:
-            node: which.
-            reports: the instances; all of it is durable.
-            chosen: whether they are what a leader knows as chosen, and not votes.
+            node: the node's name.
+            reports: the recovered instances, all durable.
+            chosen: True for a leader's learned values, False for an acceptor's votes.
         """
         for instance, number, value in reports:
             if chosen:
@@ -308,7 +310,7 @@ class Matrix:
             else:
                 self._put(node, instance, Cell(CellState.ACCEPTED, number, value))
 
-    # --- inside --------------------------------------------------------------------------
+    # --- internals -----------------------------------------------------------------------
 
     def _start(self, node: str) -> None:
         self._cells[node] = Pages()

@@ -1,4 +1,4 @@
-"""The message log as a fold: who said what to whom, and what became of it."""
+"""A log of recent messages and their delivery status, built from trace events."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ from paxos_engine.roles.messages import (
 from paxos_engine.trace.words import words, words_of_many
 
 LOOK_AT_MOST: Final = 300
-"""Characters or bytes of a value by which a message can be found."""
+"""Length of the prefix of a value that filters search, in characters or bytes."""
 
 
 @dataclass(slots=True)
 class LogLine:
-    """One message on its way, and what became of it so far; its text is made when asked for."""
+    """One sent message and its delivery status; its text is built lazily."""
 
     seq: int
     t: float
@@ -58,12 +58,12 @@ class LogLine:
 
     @property
     def kind(self) -> str:
-        """The word for the message."""
+        """The name of the message kind."""
         return KINDS[type(self.body)]
 
     @property
     def instance(self) -> str:
-        """The instance or instances that it is about."""
+        """The instance or instance ranges of the message, as text."""
         match self.body:
             case Prepare(first=first, last=last) | Promise(first=first, last=last):
                 return span(first, last)
@@ -85,7 +85,7 @@ class LogLine:
 
     @property
     def value(self) -> str | bytes:
-        """The value that it carries, as it came from outside."""
+        """The value or result that the message carries, unescaped."""
         match self.body:
             case Accept(value=value) | Request(command=value):
                 return words(value)
@@ -106,7 +106,7 @@ class LogLine:
 
     @property
     def text(self) -> str:
-        """What a filter looks at, in small letters; a value counts with its beginning."""
+        """The lowercase text that filters search; long values are truncated."""
         if not self.cached:
             value = self.value[:LOOK_AT_MOST]
             words = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
@@ -116,7 +116,7 @@ class LogLine:
 
 
 def _reported(reports: Sequence[AcceptedReport]) -> str:
-    """Return what a promise reports: the first value, and how many more."""
+    """Summarise the votes in a promise: the first value, and the number of others."""
     if not reports:
         return "nothing accepted"
     first = reports[0]
@@ -127,7 +127,7 @@ def _reported(reports: Sequence[AcceptedReport]) -> str:
 
 
 def _spans(instances: Sequence[int]) -> Iterator[str]:
-    """Yield ascending instances as people write them: neighbours as a range."""
+    """Format ascending instances, collapsing consecutive ones into ranges."""
     runs = groupby(enumerate(instances), key=lambda numbered: numbered[1] - numbered[0])
     for _, run in runs:
         members = [instance for _, instance in run]
@@ -146,10 +146,10 @@ class MessageLog:
         self.version = 0
         self._most = most
         self._by_id: dict[str, LogLine] = {}
-        self._shared_up_to = -1  # lines up to this event may be in a copy, too
+        self._shared_up_to = -1  # lines up to this `seq` may be shared with a copy
 
     def sent(self, seq: int, t: float, node: str, event: Sent) -> None:
-        """Take a message that is about to leave."""
+        """Append a sent message, evicting the oldest line if the log is full."""
         if isinstance(event.body, Heartbeat | HeartbeatReply):
             return
         line = LogLine(seq, t, event.message, node, event.to, event.body)
@@ -165,7 +165,7 @@ class MessageLog:
         return line.body if line is not None else None
 
     def fate(self, event: Delivered | Lost | Duplicated | Delayed | Refused) -> None:
-        """Take what became of a message; several things can happen to one."""
+        """Update a message's delivery status; one message can have several such events."""
         line = self._by_id.get(event.message)
         if line is None:
             return
@@ -195,7 +195,7 @@ class MessageLog:
         return twin
 
     def _own(self, line: LogLine) -> LogLine:
-        """Put a line of this log alone in place of one that a copy may have, too."""
+        """Replace a shared line with a private copy, and return the copy (copy-on-write)."""
         own = line.copy()
         lines = self.lines
         at = next(at for at in range(len(lines) - 1, -1, -1) if lines[at] is line)
@@ -203,7 +203,7 @@ class MessageLog:
         return own
 
     def clear(self) -> None:
-        """Forget what was logged."""
+        """Remove all lines."""
         self.lines.clear()
         self._by_id.clear()
         self.version += 1

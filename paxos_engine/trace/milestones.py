@@ -1,4 +1,4 @@
-"""The events at which a person who goes through a trace wants to stop."""
+"""Milestones: the notable events at which stepping through a trace stops."""
 
 from __future__ import annotations
 
@@ -13,13 +13,15 @@ TURNS: Final = frozenset(
         *(ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation),
     )
 )
-"""Kinds of events after which the cluster is not what it was before: a phase 1 begins, the primary
-changes, a node or the network breaks, a leader is given up. That an instance is chosen is for a
-view to say."""
+"""Event types that change the cluster's situation.
+
+Phase 1 starts, the primary changes, a node or the network fails, or a leader is written off.
+Decisions are detected by the view instead.
+"""
 
 
 def is_turn(entry: ev.Entry) -> bool:
-    """Say whether this is one of the `TURNS`."""
+    """Return whether the entry is one of the `MILESTONES` (unrelated to a node's turn)."""
     return type(entry.event) in TURNS
 
 

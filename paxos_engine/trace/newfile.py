@@ -1,4 +1,4 @@
-"""A new file under a name that may be taken: who reads the old one keeps it."""
+"""Creates a locked output file, replacing an existing one without disturbing its readers."""
 
 from __future__ import annotations
 
@@ -11,18 +11,19 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 STAND_FOR_OPEN_FILES: Final = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/")
-"""Names of what somebody has opened already, perhaps to write more: it is left in its place."""
+"""Path prefixes of files that are already open, perhaps for appending; never replaced."""
 
 
 def new_file(path: Path) -> BinaryIO:
-    """Return an empty file under this name, which no other caller gets until it is closed.
+    """Open an empty file at `path`, exclusively locked until it is closed.
 
-    An existing file keeps its owner, its permissions and the links to it. Where the folder takes
-    no new file, the old one is emptied. What is no ordinary file, as a pipe, is opened as it is.
+    An existing file is replaced, keeping its owner, its permissions and symbolic links to it. If
+    the directory allows no new file, the old one is truncated. Pipes and other special files are
+    opened as they are.
 
     Raises:
-        BlockingIOError: another caller has it.
-        OSError: it cannot be written.
+        BlockingIOError: another writer holds the lock.
+        OSError: the file cannot be written.
     """
     while True:
         file = path.open("ab")
@@ -35,15 +36,15 @@ def new_file(path: Path) -> BinaryIO:
         except OSError:
             file.close()
             raise
-        file.close()  # somebody else has just put a new one there
+        file.close()  # another writer has just replaced the file: retry
 
 
 def close_file(file: BinaryIO) -> None:
-    """Close what `new_file` returned; a second time is harmless."""
+    """Unlock and close a file from `new_file`. Idempotent."""
     if not file.closed:
         with contextlib.suppress(OSError):
             fcntl.flock(file, fcntl.LOCK_UN)  # a forked child would keep the lock
-    with contextlib.suppress(OSError):  # what a full disk did not take, and still does not
+    with contextlib.suppress(OSError):  # on a full disk, the final flush fails again
         file.close()
 
 
@@ -69,7 +70,7 @@ def _is_still_at(path: Path, file: BinaryIO) -> bool:
 
 
 def _successor(old: BinaryIO, path: Path) -> BinaryIO:
-    """Return an empty file in the place of `old`: a new one if that is possible."""
+    """Replace `old` with an empty file, or truncate it if that fails."""
     if os.fstat(old.fileno()).st_size == 0:
         return old
     try:
@@ -82,10 +83,10 @@ def _successor(old: BinaryIO, path: Path) -> BinaryIO:
 
 
 def _replaced(old: BinaryIO, path: Path) -> BinaryIO:
-    """Put a new file into the place of `old`, and return it."""
+    """Atomically replace `old` with a locked, empty file of the same owner and mode."""
     was = os.fstat(old.fileno())
     descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
-    new = open(descriptor, "ab")  # noqa: SIM115 - it is what the caller gets
+    new = open(descriptor, "ab")  # noqa: SIM115 - the caller closes it
     try:
         os.fchown(descriptor, was.st_uid, was.st_gid)
         os.fchmod(descriptor, stat.S_IMODE(was.st_mode))

@@ -15,15 +15,17 @@ ANYBODYS: Final = frozenset((
     *(ev.Submitted, ev.Waiting, ev.SessionOpened, ev.Retried, ev.Answered, ev.TimerRanOut),
     *(ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused, ev.Overflowed),
 ))  # fmt: skip
-"""Events of clients, too, or of the cluster; all others are of the leaders and acceptors that the
-header names, and are ignored if they name somebody else."""
+"""Events that may also come from a client or the cluster.
+
+Any other event is ignored unless its node is named in the header.
+"""
 
 
 KEYS_SHOWN: Final = 10_000
-"""Keys of the state that a view keeps: those that changed last."""
+"""Number of most recently changed state machine keys that a view keeps."""
 
 BEATS: Final = 512
-"""Heartbeats of which a node's view remembers the time."""
+"""Number of heartbeat timestamps kept per node."""
 
 
 @dataclass(slots=True)
@@ -33,32 +35,32 @@ class NodeView:
     name: str
     role: str  # "leader", "acceptor" or "client"
     port: int = 0
-    status: str = "up"  # "up", "failed", "paused", "crashed" or "broken" (of itself)
+    status: str = "up"  # "up", "failed", "paused", "crashed" or "broken" (internal error)
     status_reason: str = ""
     is_primary: bool = False
-    number: ProposalNumber | None = None  # leads or campaigns under; an acceptor: highest promised
+    number: ProposalNumber | None = None  # leader: its own; acceptor: the highest promised
     phase: str = ""  # a leader: "primary", "preparing", "following" or "not seen"
     chosen_up_to: int = 0
     applied_up_to: int = 0
     state_hash: str = ""
-    heartbeat_at: float | None = None  # t of the last heartbeat heard (primary: the last it sent)
+    heartbeat_at: float | None = None  # time of the last heartbeat received (primary: sent)
     heartbeat_from: str = ""
-    heartbeats: deque[float] = field(default_factory=lambda: deque(maxlen=BEATS))  # their t
+    heartbeats: deque[float] = field(default_factory=lambda: deque(maxlen=BEATS))  # times
     counters: Counter[str] = field(default_factory=Counter)
-    disk: str = ""  # what kind of storage vouches for its records
-    written: int = 0  # the mark of its last record, as far as events tell
+    disk: str = ""  # the kind of storage backend
+    written: int = 0  # the mark of the last record seen in events
     synced: int = 0  # the mark up to which its records are durable
     disk_bytes: int = 0
     synced_at: float | None = None
     compacted: int = 0
-    snapshot: int = 0  # a leader: how far its last snapshot goes
-    fetched: float | None = None  # the part of a peer's snapshot that has come, while it comes
-    items: dict[str, str] = field(default_factory=dict)  # a leader: what applying has changed
-    changed: ev.Entry | None = None  # by which it failed, or came back, last
-    applied: ev.Entry | None = None  # by which it has come as far as it has applied the history
-    silent: ev.Entry | None = None  # by which it fell silent as a primary, while it is
-    lacks_keys: bool = False  # whether its state has keys that are not among these
-    once_applied: int = 0  # how far it had applied the history before its disk was wiped
+    snapshot: int = 0  # leader: the last instance in its latest snapshot
+    fetched: float | None = None  # fraction received of a snapshot transfer in progress
+    items: dict[str, str] = field(default_factory=dict)  # leader: recently changed keys
+    changed: ev.Entry | None = None  # the latest failure or recovery
+    applied: ev.Entry | None = None  # the entry that last advanced `applied_up_to`
+    silent: ev.Entry | None = None  # the `FellSilent` entry, while a primary is silent
+    lacks_keys: bool = False  # whether the state machine has keys missing from `items`
+    once_applied: int = 0  # the highest `applied_up_to` before a disk wipe
     status_seen: bool = True  # False while missing events may have changed `status`
     role_seen: bool = True  # False while missing events may have made it primary
 
@@ -74,12 +76,12 @@ class NodeView:
         return replace(self, heartbeats=beats, counters=counters, items=items)
 
     def beat(self, t: float, sender: str) -> None:
-        """Take a heartbeat that the node heard, or sent."""
+        """Record a heartbeat that the node received or sent."""
         self.heartbeat_at, self.heartbeat_from = t, sender
         self.heartbeats.append(t)
 
     def take_changes(self, changed: Iterable[tuple[str, str | None]]) -> None:
-        """Take what applying a command has changed: keys with their new content, None for none."""
+        """Update `items` from (key, new value) pairs; a value of None deletes the key."""
         for key, content in changed:
             self.items.pop(key, None)
             if content is not None:
@@ -90,7 +92,7 @@ class NodeView:
 
     @property
     def standing(self) -> str:
-        """The status of the node, or what it does, in one or two words."""
+        """The node's status as a short label, naming the kind of crash if any."""
         if self.status == "crashed":
             words = {"wipe": "wiped", "power cut": "power cut"}
             return words.get(self.status_reason, "crashed")
@@ -98,7 +100,7 @@ class NodeView:
 
     @property
     def leads(self) -> bool:
-        """Whether it is up and believes to be primary."""
+        """Whether the node is up and considers itself the primary."""
         return self.is_primary and self.status == "up"
 
     @property

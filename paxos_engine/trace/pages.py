@@ -1,7 +1,7 @@
-"""A table by instance that can be copied at any time, however long it is.
+"""A paged copy-on-write map keyed by instance, which is cheap to copy at any size.
 
-A view keeps tens of thousands of instances for each node, and is copied several times a second, so
-that one can go back to it. Nearly all of them stay as they are from one copy to the next.
+A view holds tens of thousands of instances per node, and is copied several times a second as a
+checkpoint for seeking. Few instances change between copies.
 """
 
 from __future__ import annotations
@@ -13,17 +13,17 @@ from typing import Final, TypeVar
 T = TypeVar("T")
 
 BITS: Final = 9
-"""A page has two to the power of so many instances."""
+"""Base 2 logarithm of the number of instances per page."""
 
 
 class Pages(Mapping[int, T]):
-    """What is known of each instance. Copies share the pages that neither has changed since."""
+    """A map from instance to value, whose copies share all unmodified pages."""
 
     __slots__ = ("_own", "_pages")
 
     def __init__(self) -> None:
         self._pages: dict[int, dict[int, T]] = {}
-        self._own: set[int] = set()  # the pages that no copy has, too
+        self._own: set[int] = set()  # pages that may be modified in place
 
     def copy(self) -> Pages[T]:
         """Return an independent copy."""
@@ -41,27 +41,27 @@ class Pages(Mapping[int, T]):
     def __len__(self) -> int:
         return sum(map(len, self._pages.values()))
 
-    # What `Mapping` makes of these would do, but is asked at every event.
+    # These override the `Mapping` defaults for speed: they run on every event.
 
     def __contains__(self, instance: object) -> bool:
         return isinstance(instance, int) and instance in self._pages.get(instance >> BITS, ())
 
     def get(self, instance: int, default: T | None = None) -> T | None:  # type: ignore[override]
-        """Return what is known of an instance."""
+        """Return the value for `instance`, or `default`."""
         page = self._pages.get(instance >> BITS)
         return default if page is None else page.get(instance, default)
 
     def put(self, instance: int, what: T) -> None:
-        """Set what is known of an instance."""
+        """Set the value for `instance`."""
         self._writable(instance >> BITS)[instance] = what
 
     def drop(self, instance: int) -> None:
-        """Forget an instance, if anything is known of it."""
+        """Remove `instance`, if present."""
         if instance in self:
             del self._writable(instance >> BITS)[instance]
 
     def drop_before(self, instance: int) -> None:
-        """Forget all instances before this one."""
+        """Remove all instances below `instance`."""
         border = instance >> BITS
         self._pages = {at: page for at, page in self._pages.items() if at >= border}
         self._own = {at for at in self._own if at >= border}

@@ -1,4 +1,4 @@
-"""A trace on its way into a file: one JSON object a line, appended in whole blocks."""
+"""Writes a trace to a file as JSON lines, appended in complete blocks."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from paxos_engine.trace.poller import Poller
 POLL_SECONDS: Final = 0.05
 
 CHUNK: Final = 2_000
-"""Entries written at once, so that the backlog that others see is never far from the truth."""
+"""Maximum entries per write; small enough to keep `backlog` nearly accurate."""
 
 
 class RecorderError(OSError):
@@ -26,7 +26,7 @@ class RecorderError(OSError):
 
 
 class TraceWriter:
-    """Appends entries to a trace file; whoever reads it sees all that `write` has returned from.
+    """Appends entries to a trace file; readers see them as soon as `write` returns.
 
     Args:
         path: the file. A name that ends in `.gz` or `.zst` compresses it. An existing one is
@@ -46,10 +46,10 @@ class TraceWriter:
             raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
 
     def write(self, entries: Iterable[Entry]) -> list[int]:
-        """Write entries as one block; return how many bytes each line has, uncompressed.
+        """Write entries as one block; return each line's uncompressed length in bytes.
 
         Raises:
-            OSError: the file does not take it.
+            OSError: the write failed.
         """
         lines = [to_line(entry) for entry in entries]
         block = b"".join(lines)
@@ -58,7 +58,7 @@ class TraceWriter:
         return [len(line) for line in lines]
 
     def close(self) -> None:
-        """Close the file; a second time is harmless."""
+        """Close the file. Idempotent."""
         close_file(self._file)
 
 
@@ -66,8 +66,8 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
     """Write a complete trace to a file.
 
     Args:
-        path: as `TraceWriter` has it.
-        entries: all of it, the header first.
+        path: see `TraceWriter`.
+        entries: all entries, starting with the header.
 
     Raises:
         RecorderError: the file cannot be opened or written.
@@ -82,14 +82,14 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
 
 
 class Recorder:
-    """Writes everything that a lossless reader gets, on a thread of its own.
+    """Drains a trace reader into a file, on a background thread.
 
     Args:
-        path: as `TraceWriter` has it.
+        path: see `TraceWriter`.
         reader: a lossless reader.
-        on_error: told, in one line and on the recorder's thread, when writing fails later on;
-            the cluster goes on.
-        archive: told where each line lies; only for a file that is not compressed.
+        on_error: called on the recorder's thread with a one-line message if a write fails.
+            The cluster keeps running.
+        index: receives the byte range of each line; only for an uncompressed file.
 
     Raises:
         RecorderError: the file cannot be opened.
@@ -124,11 +124,11 @@ class Recorder:
         return 0 if self.error else self._reader.backlog
 
     def start(self) -> None:
-        """Begin to write."""
+        """Start the writer thread."""
         self._poller.start()
 
     def stop(self) -> None:
-        """Write what is left and close the file; harmless without a start, or a second time."""
+        """Flush the backlog and close the file. Idempotent, and safe before `start`."""
         self._poller.stop()
         self._reader.close()
         self._writer.close()
@@ -141,7 +141,7 @@ class Recorder:
     def _write_all(self) -> None:
         while entries := self._reader.drain(CHUNK):
             if self.error:
-                continue  # drained all the same: what nobody writes must not fill the memory
+                continue  # keep draining, so that the queue does not grow without bound
             lengths = self._writer.write(entries)
             self.written += len(entries)
             self._note(entries, lengths)

@@ -1,4 +1,4 @@
-"""A recorded trace, read back entry by entry, up to where it is damaged."""
+"""Reads a recorded trace entry by entry, stopping at the first corrupt line."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Damage:
 
 
 class EntryReader:
-    """An iterator over the entries of a trace, from some line on. It keeps none of them.
+    """A streaming iterator over the entries of a trace, from a given line.
 
     It ends with the trace, or before the first line that cannot be read; then `damage` says why.
     Unknown events, perhaps of a later version, are left out and counted in `left_out`. A `Skipped`
@@ -54,7 +54,7 @@ class EntryReader:
         self.skip: Entry | None = None
         self._lines = lines
         self._last = last
-        self._seq = last.seq  # of the line before, also where that was left out
+        self._seq = last.seq  # of the previous line, even an omitted one
         self._may_jump = isinstance(last.event, Header | Skipped)
         self._missing = 0
         self._skipped = 0  # all entries that are missing so far, announced or not
@@ -116,7 +116,7 @@ class EntryReader:
             self.damage = Damage(self.line, BREAKS_OFF if cut else str(error))
 
     def _take(self, line: bytes) -> Entry | None:
-        """Return the entry of a line, or None if there is none that we know."""
+        """Decode a line and check its `seq`; return None for a blank line or unknown event."""
         if line.isspace():
             return None
         entry: Entry | None = None
@@ -138,10 +138,10 @@ class EntryReader:
         return entry
 
     def _count_missing(self, seq: int, entry: Entry | None) -> None:
-        """Note how many entries are missing before the line with this `seq`.
+        """Count the entries missing before the line with this `seq`.
 
-        A reader that joined late begins anywhere behind the header, and a `Skipped` tells of the
-        hole that it stands in: neither is a hole that nobody announced.
+        Two jumps are expected and not counted: after the header (the reader may have joined late),
+        and around a `Skipped` entry.
         """
         announces = entry is not None and isinstance(entry.event, Skipped)
         self._missing += 0 if self._may_jump or announces else seq - self._seq - 1
@@ -150,7 +150,7 @@ class EntryReader:
         self._may_jump, self._seq = announces, seq
 
     def _hole(self) -> str:
-        """Say in words what is missing before this line, and begin to count anew."""
+        """Describe the entries missing before the current line, and reset their count."""
         missing, self._missing = self._missing, 0
         if count := missing + self._late_by:
             self.skip = Entry(self._seq - count, self._last.t, "trace", Skipped(count))
@@ -189,7 +189,7 @@ class Recording(EntryReader):
 
     @property
     def header(self) -> Header:
-        """What ran."""
+        """The configuration of the recorded run."""
         return self._header
 
 

@@ -1,4 +1,4 @@
-"""Who asked for promises under which number, and what came of it: rare events, kept for long."""
+"""Tracks leaders' phase 1 attempts and their outcomes, which are rare and kept for long."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
 
 KEPT: Final = 64
-"""Proposal numbers that are remembered: the last ones, and those under which somebody leads."""
+"""Number of takeovers to keep; those that have ended are evicted first."""
 
 PROMISES_KEPT: Final = 200
-"""Promises that are remembered of each: a long report comes in several."""
+"""Promise entries kept per takeover; a long promise comes in several pages."""
 
 
 @dataclass(slots=True)
 class Takeover:
-    """A phase 1 for all instances from one on.
+    """A leader's attempt to become primary: phase 1 for an open-ended range of instances.
 
     Args:
-        number: under which the leader asks.
-        prepared: the entry by which it began.
-        suspected: the entry by which the leader missed the primary before; None if it did not.
-        promises: the entries by which acceptors promised.
-        leads: the entry from which on the leader leads; None if it never did.
-        ended: the entry by which it stopped.
-        before: the entry by which its leader had used the number already, which breaks a rule:
-            promises for the one count for the other.
+        number: the proposal number.
+        prepared: the entry that started the attempt.
+        suspected: the leader's preceding `Suspected` entry, if any.
+        promises: the acceptors' `Promised` entries.
+        became_primary: the `BecamePrimary` entry, if the attempt succeeded.
+        ended: the entry that ended the attempt or the leadership.
+        earlier_use: an earlier `Prepared` entry with the same number. Reuse breaks a rule,
+            because promises for one attempt count for the other.
     """
 
     number: ProposalNumber
@@ -41,7 +41,7 @@ class Takeover:
 
 
 class Takeovers:
-    """The last takeovers, by their numbers."""
+    """The most recent takeovers, by proposal number."""
 
     def __init__(self) -> None:
         self.by_number: OrderedDict[ProposalNumber, Takeover] = OrderedDict()
@@ -56,7 +56,7 @@ class Takeovers:
         return twin
 
     def observe(self, entry: ev.Entry) -> None:
-        """Take an entry about leading, or a promise."""
+        """Update the takeovers from a leadership or promise event."""
         match entry.event:
             case ev.Suspected():
                 self._suspected[entry.node] = entry

@@ -1,11 +1,10 @@
-"""A trace file that is read from any place on, also while it is still being written.
+"""Random access to a trace file, even while it is being written.
 
-The file stays the one that was opened, also when another recording takes its name. Some programs
-write over a file instead; that is noticed where reading goes on, and counts as damage.
+The file is held open, so it survives being replaced by another recording. If a program overwrites
+it in place, the next read reports damage.
 
-Only places are kept: of a plain file one for each piece that is read at once, of a compressed one
-those of its blocks. A compressed file that is a single block, as other tools write it, is read
-from its beginning each time.
+Only seek points are kept in memory: one per chunk of a plain file, one per block of a compressed
+file. A file that another tool compressed as a single block is always read from the start.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ STILL_WRITTEN: Final = 3.0
 
 
 class Place(NamedTuple):
-    """A place in a trace: after this line (the header is line 1), which holds this entry."""
+    """A position in a trace: just after `line` (the header is line 1), which holds `entry`."""
 
     line: int
     entry: Entry
@@ -52,14 +51,14 @@ class TraceFile:
         self.start = Place(1, next(recording))
         self.lines = 1
         self._header = recording.header
-        self._marked_lines = [0]  # how many lines stand before each mark
+        self._marked_lines = [0]  # number of lines before each seek point
         self._marks = [0]
         self._size = 0
         self._walk: Iterator[None] | None = None
 
     @property
     def header(self) -> Header:
-        """What ran."""
+        """The configuration of the recorded run."""
         return self._header
 
     @property
@@ -68,7 +67,7 @@ class TraceFile:
         return time() - self._file.written_at < STILL_WRITTEN
 
     def look(self) -> bool:
-        """Count the lines of the next piece of the file; return whether there was one.
+        """Index the next chunk of the file; return False if there is nothing new.
 
         `lines` is the count so far. At the end of the file, call this again to find what was
         written since.
@@ -88,7 +87,7 @@ class TraceFile:
         return EntryReader(self._behind(place), *place)
 
     def _behind(self, place: Place) -> Iterator[bytes]:
-        """Yield the lines behind `place`, if its own still says the same."""
+        """Yield the lines after `position`, first checking that its own line is unchanged."""
         mark = bisect_right(self._marked_lines, place.line - 1) - 1
         lines = file_lines(self._file, self._marks[mark])
         line = next(islice(lines, place.line - 1 - self._marked_lines[mark], None), b"")
@@ -97,7 +96,7 @@ class TraceFile:
         yield from lines
 
     def _mark(self) -> Iterator[None]:
-        """Count lines from the last mark on, and leave marks."""
+        """Count lines from the last seek point and add seek points, yielding per chunk."""
         count, begins_line = self._marked_lines[-1], True
         try:
             for piece in file_pieces(self._file, self._marks[-1]):
@@ -107,7 +106,7 @@ class TraceFile:
                 self.lines = max(self.lines, count)
                 yield
         except (DamagedFile, OSError):
-            return  # whoever reads the entries meets the same, and says so
+            return  # `EntryReader` will hit the same error and report it
 
     def _leave_mark(self, piece: Piece, count: int, begins_line: bool) -> None:
         if piece.start is None or count <= self._marked_lines[-1]:
@@ -116,7 +115,7 @@ class TraceFile:
         if not begins_line:
             into = piece.data.find(b"\n") + 1
             if into == 0 or not piece.is_plain:
-                return  # no line begins here, or none that could be reached
+                return  # no seekable line start in this chunk
             count += 1
         self._marked_lines.append(count)
         self._marks.append(piece.start + into)
@@ -125,7 +124,7 @@ class TraceFile:
 def _says(line: bytes, entry: Entry) -> bool:
     try:
         return from_line(line) == entry
-    except UnknownEvent as error:  # then the entry only stands for it
+    except UnknownEvent as error:  # `entry` is then a `Skipped` placeholder
         return error.seq == entry.seq
     except TraceFormatError:
         return False

@@ -1,7 +1,7 @@
-"""`ClusterView`: the one fold over the trace that the console paints.
+"""`ClusterView`: the cluster state, computed from the trace, that the console displays.
 
-Widgets are handed a view and paint it; they never look anywhere else. Everything here is plain
-data, bounded where it could grow with the number of messages.
+A view is the widgets' only data source. It is plain data, bounded wherever it could grow with the
+number of messages.
 """
 
 from __future__ import annotations
@@ -33,26 +33,25 @@ __all__ = [
 ]  # fmt: skip
 
 UNDER_WAY = 256
-"""Instances that a leader may lack without being called behind: they are on their way."""
+"""Instances by which a leader may trail without counting as lagging: they may be in flight."""
 
 
 COUNTED: Final = (
     *(ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked),
     *(ev.Waiting, ev.SessionOpened, ev.TurnsTaken),
 )
-"""Events of which a view only knows how often they happened on each node."""
+"""Events that a view only counts, per node."""
 
 
 class ClusterView(HistoryView):
-    """The state of a cluster, as its trace shows it.
+    """The state of a cluster, computed from its trace.
 
-    `now` is the time of the last entry, in seconds since the start, or what `advance` set.
+    `now` is the time of the last entry or `advance` call, in seconds since the start.
 
     Args:
-        older: returns the rows around an instance that is no longer kept here, if they are
-            recorded.
-        past: what happens to instances that are no longer kept here, as words after "they".
-        kept: how many instances are kept here at least; None for what suits a live cluster.
+        older: loads the matrix around an evicted instance; returns None if it is not recorded.
+        past: text that completes "instances before N ...", about evicted instances.
+        kept: the minimum number of instances in memory; None for a live cluster's default.
     """
 
     def __init__(
@@ -77,8 +76,8 @@ class ClusterView(HistoryView):
         self.latencies: deque[float] = deque(maxlen=256)
         self.answers: deque[AnswerLine] = deque(maxlen=256)
         self.faults: dict[str, Any] = {}
-        self.faults_at = 0  # the number of the entry since which they are so
-        self.written_off: tuple[str, ...] = ()  # leaders for whose snapshots nothing waits
+        self.faults_at = 0  # `seq` of the last `FaultsChanged` entry
+        self.written_off: tuple[str, ...] = ()  # leaders that compaction does not wait for
         self.skipped = 0
         self.skipped_at = -1  # the number of the last `Skipped` entry
         self.violation: ev.Violation | None = None
@@ -122,10 +121,10 @@ class ClusterView(HistoryView):
             ev.Violation: self._violated,
         }
 
-    # --- feeding it ----------------------------------------------------------------------
+    # --- updates -------------------------------------------------------------------------
 
     def apply(self, entry: ev.Entry) -> None:
-        """Take one entry of the trace."""
+        """Update the view with one trace entry."""
         self.now = max(self.now, entry.t)
         self.version += 1
         if self.version == 2:
@@ -142,11 +141,11 @@ class ClusterView(HistoryView):
             self.apply(entry)
 
     def advance(self, now: float) -> None:
-        """Set the time, in seconds since the start, where no event has."""
+        """Advance the clock to `now`, in seconds since the start, without an event."""
         self.now = max(self.now, now)
 
     def copy(self) -> ClusterView:
-        """Return an independent copy of this view, to come back to."""
+        """Return an independent copy, for use as a checkpoint."""
         twin = ClusterView(self._older)
         handlers = twin._handlers
         adopt(twin, self)
@@ -159,7 +158,7 @@ class ClusterView(HistoryView):
         twin.latencies, twin.answers = self.latencies.copy(), self.answers.copy()
         return twin
 
-    # --- asking it -----------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def acceptors(self) -> list[NodeView]:
@@ -168,7 +167,7 @@ class ClusterView(HistoryView):
 
     @property
     def primaries(self) -> list[str]:
-        """The leaders that are up and believe that they are primary; two cost time, not safety."""
+        """The live leaders that consider themselves primary; two hurt progress, not safety."""
         return [n.name for n in self.leaders if n.is_primary and n.status == "up"]
 
     @property
@@ -201,7 +200,7 @@ class ClusterView(HistoryView):
 
     @property
     def fault_text(self) -> str:
-        """The fault plan as a few words."""
+        """A short summary of the fault plan."""
         return told(self.faults)
 
     def behind(self, node: NodeView) -> int:
@@ -212,7 +211,7 @@ class ClusterView(HistoryView):
         lags = node.status == "up" and ahead - node.chosen_up_to > UNDER_WAY
         return ahead if lags else 0
 
-    # --- inside --------------------------------------------------------------------------
+    # --- event handlers ------------------------------------------------------------------
 
     def _count(self, entry: ev.Entry, event: ev.Event) -> None:
         node = self.nodes.get(entry.node)
@@ -246,7 +245,7 @@ class ClusterView(HistoryView):
         self.messages.sent(entry.seq, entry.t, entry.node, event)
 
     def _is_first(self, node: str) -> bool:
-        # A beat goes to every node; counting one of its messages counts the beat.
+        # A heartbeat is broadcast, so count only the copy to the first acceptor.
         return self.header is not None and node in self.header.acceptors[:1]
 
     def _arrived(self, entry: ev.Entry, event: Any) -> None:
@@ -270,7 +269,7 @@ class ClusterView(HistoryView):
         node.counters["promised"] += 1
         node.written = max(node.written, event.mark)
         self.matrix.promised(entry.node, event)
-        if event.mark <= node.synced:  # it is promised again, and on disk already
+        if event.mark <= node.synced:  # a repeated promise is already durable
             self.matrix.synced(entry.node, node.synced)
 
     def _accepted(self, entry: ev.Entry, event: ev.AcceptedValue) -> None:
@@ -297,7 +296,7 @@ class ClusterView(HistoryView):
         node = self.nodes[entry.node]
         node.written = max(node.written, event.mark)
         self.matrix.learned(entry.node, event)
-        if not node.is_primary:  # a primary says itself what came out
+        if not node.is_primary:  # a primary emits `GapFilled` instead
             self._gaps.passed(entry.node, event.instance, "learned", event.value)
 
     def _applied(self, entry: ev.Entry, event: ev.Applied) -> None:
@@ -338,7 +337,7 @@ class ClusterView(HistoryView):
 
     def _submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
         if event.command.opens_session:
-            return  # the client's own doing: what the person waits for is the command behind it
+            return  # internal to the client, not a command of the user
         key = (event.client, event.sequence)
         value = event.command.value
         self.pending[key] = PendingCommand(*key, value, entry.t, seq=entry.seq, node=entry.node)
@@ -348,7 +347,7 @@ class ClusterView(HistoryView):
         key = (event.client, event.sequence)
         if event.sequence == 0:
             return
-        # After a skip a command may be known only by being asked again: its value is not.
+        # If the `Submitted` entry was skipped, the command's value is unknown.
         unseen = PendingCommand(*key, NOT_SEEN, entry.t, seq=entry.seq, node=entry.node)
         pending = self.pending.setdefault(key, unseen)
         pending.retries += 1
@@ -388,7 +387,7 @@ class ClusterView(HistoryView):
         self.nodes[entry.node].beat(entry.t, event.from_)
         sender = self.nodes.get(event.from_)
         if sender is not None and not self.tells_messages and self._is_first(entry.node):
-            sender.beat(entry.t, event.from_)  # that it was sent is not told
+            sender.beat(entry.t, event.from_)  # this trace has no `Sent` events
 
     def _failed(self, entry: ev.Entry, event: ev.Failed) -> None:
         node = self.nodes[entry.node]
@@ -446,8 +445,8 @@ class ClusterView(HistoryView):
         self.skipped += event.count
         if not event.count:
             return
-        # Answers and deliveries may be among what was skipped: to go on calling those commands
-        # pending would be a lie. What really waits comes back when it is retried.
+        # The skipped entries may include replies and deliveries, so `pending` and the backlogs are
+        # stale. A command that is still pending reappears when it is retried.
         self.pending.clear()
         self.skipped_at = entry.seq
         self.matrix.complete_from = NO_INSTANCE

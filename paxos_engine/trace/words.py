@@ -1,4 +1,4 @@
-"""A value as one word or a few, for a column: what clients asked for, without who they are."""
+"""Short display text for values and instance ranges."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from paxos_engine.roles.values import Command, Value, commands_of
 def words(value: Value) -> str | bytes:
     """Return the commands of a value as text, as clients submitted them.
 
-    That of one command is its content, that of several their number and their contents.
+    A single command gives its content; a batch gives its size and all contents.
     """
     if isinstance(value, Command):
         return value.value
@@ -21,7 +21,7 @@ def words(value: Value) -> str | bytes:
 
 
 def words_of_many(values: Sequence[Value]) -> str:
-    """Return how many values there are, and what each asks for."""
+    """Format several values as their count followed by their contents."""
     return f"{len(values)}: {', '.join(map(_text, values))}"
 
 
@@ -31,13 +31,13 @@ def _text(value: Value) -> str:
 
 
 def brief(value: Value) -> str:
-    """Return a value with who asked for it, as text for a person, clipped."""
+    """Format a value with its client, truncated to 60 characters."""
     text = str(value)
     return text if len(text) <= 60 else f"{text[:57]}..."
 
 
 def places(first: int, last: int | None) -> str:
-    """Return the instances from `first` to `last` as the screen names them."""
+    """Format the instances `first` to `last`; the range is open-ended if `last` is None."""
     if last is None:
         return f"#{first} and later"
     return f"#{first}" if first == last else f"#{first} to #{last}"

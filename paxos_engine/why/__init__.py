@@ -1,1 +1,1 @@
-"""Why something is so: sentences made from recorded events, each with the numbers of its events."""
+"""Explanations of a run: sentences derived from trace events, each citing its evidence."""

@@ -1,4 +1,4 @@
-"""Commands that wait for nodes: too few are up, or the one that has what all others lack."""
+"""Wait causes due to unavailable nodes: no quorum, no leader, full logs or lost history."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from paxos_engine.why.ways import needed
 
 
 def few_acceptors(wait: Wait) -> Cause | None:
-    """Look whether enough acceptors are up."""
+    """Return a cause if fewer than a quorum of acceptors are up."""
     view = wait.view
     away = [node for node in view.acceptors if node.status != "up"]
     leader = next((node for node in wait.up if node.is_primary), None)
@@ -31,7 +31,7 @@ def few_acceptors(wait: Wait) -> Cause | None:
 
 
 def no_leader(wait: Wait) -> Cause | None:
-    """Look whether a leader is up."""
+    """Return a cause if no leader is up."""
     if wait.up:
         return None
     leaders = sorted(wait.view.leaders, key=lambda node: -node.applied_up_to)
@@ -40,7 +40,7 @@ def no_leader(wait: Wait) -> Cause | None:
 
 
 def full_logs(wait: Wait) -> Cause | None:
-    """Look whether leaders take no new command before others have snapshots."""
+    """Return a cause if the logs are full because compaction awaits a leader's snapshot."""
     view = wait.view
     awaited = awaited_snapshots(view)
     if not awaited or view.header is None or kept(view) <= view.header.retain:
@@ -56,7 +56,7 @@ def full_logs(wait: Wait) -> Cause | None:
 
 
 def wait_for_snapshots(leaders: Sequence[str], entries: Iterable[Entry | None] = ()) -> Reason:
-    """Say that the logs are full while these leaders are away."""
+    """Return the sentence that the logs are full while `leaders` are unavailable."""
     them = "it" if len(leaders) == 1 else "them"
     return because("full logs", entries, leaders=leaders, them=them)
 
@@ -70,7 +70,7 @@ def _full_though_all_are_up(wait: Wait, awaited: list[NodeView]) -> Cause:
 
 
 def lost_history(wait: Wait) -> Cause | None:
-    """Look whether who could lead can learn what the acceptors have dropped."""
+    """Return a cause if no candidate leader can fetch the history that acceptors compacted."""
     if wait.leader is not None:
         return None
     dropped = max((node.compacted for node in wait.view.acceptors), default=0)
@@ -84,7 +84,7 @@ def lost_history(wait: Wait) -> Cause | None:
     remedy = bring_back(longest, 1)
     if remedy is None:
         had = [n for n in wait.view.leaders if max(n.once_applied, n.applied_up_to) >= dropped]
-        names = tuple(node.name for node in had or away)  # disks may have gone before this trace
+        names = tuple(node.name for node in had or away)  # the wipe may predate this trace
         return Cause(because("lost", _changed(away), last=dropped, leaders=names), None)
     changed = [node for node in away if node.name == remedy[1]]
     reason = because("one may have", _changed(changed), leader=remedy[1], last=dropped)
@@ -92,7 +92,7 @@ def lost_history(wait: Wait) -> Cause | None:
 
 
 def _standing(nodes: Iterable[NodeView]) -> Iterator[Reason]:
-    """Say of nodes that are away how they stand, those that stand alike together."""
+    """Yield one sentence per status, naming the unavailable nodes that have it."""
     found: dict[str, list[NodeView]] = {}
     for node in nodes:
         found.setdefault(node.standing, []).append(node)

@@ -1,4 +1,4 @@
-"""What leaders and clients took for decided, though it was not."""
+"""Detects values that were wrongly learned, applied or reported to a client as chosen."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from paxos_engine.why.reason import Reason, because
 
 
 def wrong_beliefs(evidence: Evidence, instance: int) -> Iterator[list[Reason]]:
-    """Find what was learned, applied or answered against the rules, each kind once."""
+    """Yield the first invalid learn, apply and reply in `instance`, if any."""
     if evidence.view.skipped:
-        return  # what would justify it may be among what was skipped
+        return  # the justification may be among the skipped events
     for found in (_learned, _applied, _answered):
         reason = next(found(evidence, instance), None)
         if reason is not None:
@@ -21,14 +21,14 @@ def wrong_beliefs(evidence: Evidence, instance: int) -> Iterator[list[Reason]]:
 
 
 def _learned(evidence: Evidence, instance: int) -> Iterator[Reason]:
-    """Find leaders that took a value for chosen on too few votes, or on votes not on disk."""
+    """Find leaders that learned a value without a quorum of synced votes."""
     for entry, learned in evidence.about(instance, ev.Learned):
         if reason := learned_wrongly(evidence, entry, learned):
             yield reason
 
 
 def learned_wrongly(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> Reason | None:
-    """Say why the votes that a leader heard did not choose the value; None if they did."""
+    """Explain why the votes that a leader counted were no durable quorum; else None."""
     if learned.source != "votes" or evidence.view.skipped:
         return None
     needed, voters = evidence.quorum[1], tuple(sorted({*learned.voters}))
@@ -59,7 +59,7 @@ def _unsynced(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> dict[
 
 
 def _applied(evidence: Evidence, instance: int) -> Iterator[Reason]:
-    """Find what was applied before its time, twice, or not at all."""
+    """Find commands that were applied prematurely, twice, or not at all."""
     chosen = [value for _, value in evidence.view.chosen_values(instance)]
     learned = {entry.node for entry, _ in evidence.about(instance, ev.Learned)}
     for entry, applied in evidence.about(instance, ev.Applied):
@@ -75,7 +75,7 @@ def _applied(evidence: Evidence, instance: int) -> Iterator[Reason]:
 
 
 def applied_wrongly(evidence: Evidence, entry: ev.Entry, applied: ev.Applied) -> Reason | None:
-    """Say that a leader did a command twice, or not at all; None if it did it once."""
+    """Report a command that was applied twice or wrongly deduplicated; else None."""
     command = applied.command
     if command is None or command.opens_session or applied.expired or evidence.view.skipped:
         return None  # a client may open one session after the other
@@ -91,7 +91,7 @@ def applied_wrongly(evidence: Evidence, entry: ev.Entry, applied: ev.Applied) ->
 
 
 def _done_before(evidence: Evidence, entry: ev.Entry, command: Command) -> ev.Entry | None:
-    """Return by which entry the same leader had applied a command in another instance."""
+    """Return the entry in which this leader applied `command` in another instance, if any."""
     for found, event in evidence.of_command(command.client, command.sequence, ev.Applied):
         is_earlier = found.node == entry.node and found.seq < entry.seq
         took_effect = event.duplicate_of is None and not event.expired
@@ -101,7 +101,7 @@ def _done_before(evidence: Evidence, entry: ev.Entry, command: Command) -> ev.En
 
 
 def _ever(evidence: Evidence, entry: ev.Entry) -> bool:
-    """Say whether anybody had applied the command of an entry before."""
+    """Return whether any leader applied the command of `entry` earlier."""
     command = getattr(entry.event, "command", None)
     assert isinstance(command, Command), "only commands are applied twice"
     applied = evidence.of_command(command.client, command.sequence, ev.Applied)
@@ -109,14 +109,14 @@ def _ever(evidence: Evidence, entry: ev.Entry) -> bool:
 
 
 def _answered(evidence: Evidence, instance: int) -> Iterator[Reason]:
-    """Find answers that name this instance, which does not hold their command."""
+    """Find replies that cite `instance` although it does not contain their command."""
     for entry, answered in evidence.about(instance, ev.Answered):
         if reason := answered_wrongly(evidence, entry, answered):
             yield reason
 
 
 def answered_wrongly(evidence: Evidence, entry: ev.Entry, answered: ev.Answered) -> Reason | None:
-    """Say that the instance which an answer names does not hold the command; None if it does."""
+    """Report a reply that cites an instance which lacks its command; else None."""
     instance, key = answered.instance, (answered.client, answered.sequence)
     values = [value for _, value in evidence.view.chosen_values(instance)]
     if not values or answered.outcome != "chosen" or evidence.view.skipped:

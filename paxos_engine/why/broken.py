@@ -1,7 +1,7 @@
-"""Which rule was broken in an instance, by whom, and what came of that.
+"""Finds the steps that broke a protocol rule in an instance.
 
-Each step is told as the sentences that belong together: what was wrong, how it could happen, and
-what followed. Under the right rules there is none.
+Each breach is a group of sentences: the wrong step, its cause and its consequence. A correct run
+has none.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ from paxos_engine.why.proposed import reports_of
 from paxos_engine.why.reason import Reason, because
 
 STEPS_TOLD: Final = 3
-"""Steps that are told of one instance: the first ones, since the others follow from them."""
+"""Maximum breaches reported per instance. The earliest are kept, since they cause the others."""
 
 Step: TypeAlias = list[Reason]
-"""What was wrong, and the sentences that explain it."""
+"""A sentence that states a wrong step, followed by the sentences that explain it."""
 
 
 def broken_rules(evidence: Evidence, instance: int) -> list[Reason]:
-    """Return the steps that broke a rule in an instance, as far as the events show them."""
+    """Return the sentences for the earliest rule breaches in `instance`."""
     steps = [
         *_proposals(evidence, instance),
         *_late_votes(evidence, instance),
@@ -41,7 +41,7 @@ def broken_rules(evidence: Evidence, instance: int) -> list[Reason]:
 
 
 def _proposals(evidence: Evidence, instance: int) -> Iterator[Step]:
-    """Find proposals that the promises behind them, or those before them, did not allow."""
+    """Find proposals that lack a phase 1 quorum, ignore a reported vote or reuse a number."""
     needed = evidence.quorum[0]
     kinds: set[str] = set()
     before: dict[ProposalNumber, Proposal] = {}
@@ -68,7 +68,7 @@ def _too_few(evidence: Evidence, proposal: Proposal, needed: int) -> Step:
 
 
 def ignored(evidence: Evidence, proposal: Proposal) -> Step:
-    """Say that a leader proposed something else than the promises left it to; nothing if not."""
+    """Report a proposal that ignores the highest vote in its promises; else return []."""
     entry, proposed = proposal
     reports = reports_of(evidence.promises_behind(proposal))
     if not reports or reports[0].value == proposed.value:
@@ -97,9 +97,9 @@ def _same_number(evidence: Evidence, first: Proposal, proposal: Proposal) -> Ste
 
 
 def _late_votes(evidence: Evidence, instance: int) -> Iterator[Step]:
-    """Find a vote under a number that its acceptor had promised away before.
+    """Find a vote for a number below the acceptor's earlier promise.
 
-    Of several it is the one by which a second value is chosen.
+    If there are several, prefer one that helped to choose a value.
     """
     chosen = evidence.view.chosen_values(instance)
     found = [
@@ -131,7 +131,7 @@ def _late_votes(evidence: Evidence, instance: int) -> Iterator[Step]:
 
 
 def broken_promise(evidence: Evidence, entry: ev.Entry, vote: ev.AcceptedValue) -> Reason | None:
-    """Say of a vote which promise it broke; None if it broke none."""
+    """Report the promise that `vote` broke, or return None."""
     earlier, promised = _bound_by(evidence, vote.instance, entry, vote.number)
     return _late_vote(entry, vote, earlier, promised) if earlier is not None else None
 
@@ -157,7 +157,7 @@ def _refusals(evidence: Evidence, instance: int) -> Iterator[Step]:
 def refused_wrongly(
     entry: ev.Entry, instance: int, number: ProposalNumber, promised: ProposalNumber
 ) -> Reason:
-    """Say that an acceptor refuses a number which its promise allows."""
+    """Return the sentence that an acceptor rejected a number that its promise allows."""
     told = {"acceptor": entry.node, "number": number, "promised": promised}
     return because("refused wrongly", [entry], instance=instance, **told)
 
@@ -165,7 +165,7 @@ def refused_wrongly(
 def _bound_by(
     evidence: Evidence, instance: int, entry: ev.Entry, number: ProposalNumber
 ) -> tuple[ev.Entry | None, ProposalNumber]:
-    """Return what forbade an acceptor to accept a number: a promise, or a vote for a higher one."""
+    """Return the earlier promise or vote above `number`, and its number; or (None, number)."""
     promises = [
         (found, event.number)
         for found, event in evidence.of_node(entry.node, ev.Promised)
@@ -188,7 +188,7 @@ def _bound_by(
 
 
 def _hidden_votes(evidence: Evidence, instance: int) -> Iterator[Step]:
-    """Find a promise that kept a vote back, and misled the leader that relied on it."""
+    """Find a promise that omitted a vote, and so misled the leader."""
     for proposal in evidence.proposals(instance):
         entry, proposed = proposal
         for heard in evidence.promises_behind(proposal):
@@ -206,7 +206,7 @@ def _hidden_votes(evidence: Evidence, instance: int) -> Iterator[Step]:
 
 
 def kept_back(evidence: Evidence, instance: int, heard: Heard, promised: ProposalNumber) -> Step:
-    """Say which vote a promise kept back, and how that came; nothing if it told of all."""
+    """Report the vote that `promise` omitted and the cause; return [] if it omitted none."""
     vote = _hidden(evidence, instance, heard, promised)
     if vote is None or heard.entry is None:
         return []
@@ -221,7 +221,7 @@ def kept_back(evidence: Evidence, instance: int, heard: Heard, promised: Proposa
 def _hidden(
     evidence: Evidence, instance: int, heard: Heard, promised: ProposalNumber
 ) -> CountedVote | None:
-    """Return the highest vote that a promise should have told of, and did not."""
+    """Return the acceptor's highest synced vote if `promise` failed to report it."""
     votes = [
         vote
         for vote in evidence.votes(instance)
@@ -248,7 +248,7 @@ def _why_hidden(
 def _forgotten(
     evidence: Evidence, node: str, before: ev.Entry, after: ev.Entry
 ) -> Iterator[Reason]:
-    """Say that a node came back in between, which is how it could forget."""
+    """Yield a sentence if `node` restarted between the entries, which explains lost state."""
     for entry, _ in evidence.of_node(node, ev.Restarted):
         if before.seq < entry.seq < after.seq:
             yield because("had forgotten", [entry], node=node, t=entry.t)

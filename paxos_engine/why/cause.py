@@ -1,4 +1,4 @@
-"""A command that waits, and one cause of that."""
+"""The causes that can keep a command waiting, and their remedies."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from paxos_engine.why.ways import Ways
 
 
 class Cause(NamedTuple):
-    """What a command waits for.
+    """The reason why a command is still pending, with its remedy.
 
     Args:
-        reason: the cause.
-        remedy: see `Explanation`; None where nothing helps any more.
-        more: what else a person wants to know of it.
+        reason: the sentence that states the cause.
+        remedy: see `Explanation`; None if the cluster cannot recover.
+        details: further sentences about the cause.
     """
 
     reason: Reason
@@ -29,7 +29,7 @@ class Cause(NamedTuple):
 
     @property
     def lines(self) -> tuple[Reason, ...]:
-        """All that is said of it, what to do last."""
+        """All sentences: the cause, the details, then the remedy."""
         if self.remedy is None:
             return (self.reason, *self.more, because("no help"))
         kind, *nodes = self.remedy or ("wait",)
@@ -37,7 +37,7 @@ class Cause(NamedTuple):
 
 
 class Wait:
-    """A command without an answer, and the cluster that it waits for.
+    """A pending command, and the cluster state needed to diagnose it.
 
     Args:
         view: the cluster.
@@ -55,13 +55,13 @@ class Wait:
         self.leader = max(leading, key=lambda node: node.number or ZERO, default=None)
 
     def by_faults(self, kind: str, entries: Iterable[Entry | None] = (), /, **given: Any) -> Reason:
-        """Return a sentence that rests on the fault plan, and on entries."""
+        """Return a sentence that cites `entries` and the last change of the fault plan."""
         reason = because(kind, entries, **given)
         return reason._replace(events=tuple(sorted({*reason.events, self.view.faults_at})))
 
 
 def bring_back(nodes: Iterable[NodeView], count: int) -> tuple[str, ...] | None:
-    """Return the remedy that brings `count` of these nodes back; None if too few can come back."""
+    """Return the remedy that recovers `count` of `nodes`; None if too few can recover."""
     able = [node for node in nodes if node.status != "broken" and node.standing != "wiped"][:count]
     if len(able) < count:
         return None

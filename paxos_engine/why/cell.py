@@ -1,4 +1,4 @@
-"""Why a node holds what it holds of an instance: its vote, or what it learned, and from whom."""
+"""Explains one node's state in one instance: an acceptor's vote, or a leader's learned value."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.unseen import noting_missing_events
 
 GONE: Final = ("crashed", "broken")
-"""How a node stands that has lost its memory: only a restart tells what is on its disk."""
+"""Statuses in which a node has lost its memory; only a restart reveals its disk's contents."""
 
 
 @noting_missing_events
 def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
-    """Explain what a node holds for an instance, and how it got there.
+    """Explain a node's state in `instance`, and how it arose.
 
     Args:
         evidence: the run up to the moment that is asked about.
@@ -70,7 +70,7 @@ def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]
 def _what_came_of_it(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Reason:
-    """Say whether the value of a vote is chosen, or can still be."""
+    """State whether the value of a vote is chosen, or still can be."""
     counted = evidence.voters(instance, number).values()
     chosen = [other for _, other in evidence.view.chosen_values(instance)]
     others = [other for other in chosen if other != value]
@@ -86,7 +86,7 @@ def _what_came_of_it(
 
 
 def _why_not(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
-    """Say why an acceptor holds no vote, as far as that is at hand."""
+    """Explain why an acceptor has no vote, as far as the evidence shows."""
     refusals = evidence.about(instance, ev.Rejected)
     refused = [(entry, event) for entry, event in refusals if entry.node == node.name]
     if node.status != "up":
@@ -106,7 +106,7 @@ def _why_not(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reas
 
 
 def _broken_promise(evidence: Evidence, name: str, instance: int) -> Reason | None:
-    """Say that the vote of an acceptor broke a promise, if it did."""
+    """Report the promise that the acceptor's last vote broke, if any."""
     votes = [found for found in evidence.about(instance, ev.AcceptedValue) if found[0].node == name]
     return broken_promise(evidence, *votes[-1]) if votes else None
 
@@ -117,7 +117,7 @@ def _accepted(evidence: Evidence, name: str, instance: int) -> list[ev.Entry]:
 
 
 def _knowledge(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
-    # The view says of a leader that it knows what it has applied: not so once that is forgotten.
+    # The view infers "learned" from the applied index, which no longer holds after a crash.
     told = evidence.view.matrix if node.status in GONE else evidence.view
     cell = told.cell(node.name, instance)
     if cell.state in (CellState.CHOSEN, CellState.NOOP) and cell.value is not None:
@@ -141,7 +141,7 @@ def _knowledge(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Re
 
 
 def _learned(evidence: Evidence, node: NodeView, instance: int, cell: Cell) -> Reason:
-    """Say from whom a leader knows what is chosen, or that it does not know it."""
+    """Explain how a leader learned the value, or that it did so wrongly."""
     value = cell.value
     told = {"node": node.name, "value": value, "instance": instance}
     for entry, event in reversed([*evidence.about(instance, ev.Learned)]):
@@ -152,7 +152,7 @@ def _learned(evidence: Evidence, node: NodeView, instance: int, cell: Cell) -> R
         if event.source == "votes":
             return because("learned by votes", [entry], acceptors=event.voters, **told)
         return because("was told", [entry], other=event.peer or "a leader", **told)
-    if cell.number is None:  # under no number: nobody has told it
+    if cell.number is None:  # no proposal number: the leader never learned the value
         done = [e for e, _ in evidence.about(instance, ev.Applied) if e.node == node.name]
         return because("applied too early", done, leader=node.name, value=value, instance=instance)
     return because("knows it", **told)

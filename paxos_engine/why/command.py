@@ -1,4 +1,4 @@
-"""What became of a command: chosen, applied once, answered, or nobody knows."""
+"""Explains the outcome of a command: pending, chosen, applied, answered or unknown."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from paxos_engine.why.waits import first_cause, named
 
 @noting_missing_events
 def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanation:
-    """Explain what became of a command, and what that means for whoever submitted it.
+    """Explain the outcome of a command, and its meaning for the client.
 
     Args:
         evidence: the run up to the moment that is asked about.
@@ -63,7 +63,7 @@ def _find_in_history(evidence: Evidence, client: str, sequence: int) -> Reason:
 
 
 def _value(evidence: Evidence, client: str, sequence: int) -> Command | str | None:
-    """Return what was asked for; None if nothing at hand names the command."""
+    """Return the command or a label for it; None if the evidence never mentions it."""
     for _, asked in evidence.of_command(client, sequence, ev.Submitted):
         return asked.command
     for _, applied in _applied(evidence, client, sequence):
@@ -75,7 +75,7 @@ def _value(evidence: Evidence, client: str, sequence: int) -> Command | str | No
 
 
 def _answer(evidence: Evidence, client: str, sequence: int) -> ev.Answered | AnswerLine | None:
-    """Return the answer to a command; the view remembers some that came before the entries."""
+    """Return the command's reply, from the entries or else from the view's recent replies."""
     for _, answered in evidence.of_command(client, sequence, ev.Answered):
         return answered
     known = [a for a in evidence.view.answers if (a.client, a.sequence) == (client, sequence)]
@@ -89,7 +89,7 @@ def _answered(
     told: dict[str, Any],
     reasons: list[Reason],
 ) -> Explanation:
-    """Say what a client was told, and what it can rely on if that is nothing."""
+    """Explain a reply, including the guarantees that remain if the outcome is unknown."""
     if answer.outcome == "chosen":
         result = {"result": _result(answer.result), "instance": answer.instance}
         title = because("answered", entries, seconds=answer.seconds, **result, **told)
@@ -107,7 +107,7 @@ def _answered(
 def _session(
     evidence: Evidence, asked: list[ev.Entry], told: dict[str, Any], reasons: list[Reason]
 ) -> Explanation:
-    """Say whether a client has the session that it asked for last."""
+    """Explain the state of the client's latest request for a session."""
     since = asked[-1].seq if asked else 0
     for node in evidence.view.nodes:
         for entry, opened in evidence.of_node(node, ev.SessionOpened):
@@ -119,7 +119,8 @@ def _session(
     pending = [each for each in evidence.view.pending.values() if each.client == told["client"]]
     if not (asked and pending):
         return Explanation(title, (*reasons,))
-    cause = first_cause(evidence.view, pending[0])  # what holds up the command behind it
+    # diagnose the command that awaits the session
+    cause = first_cause(evidence.view, pending[0])
     reasons = [*_way(evidence, told["client"], 0, in_short=cause.remedy != ())]
     return Explanation(title, (*reasons, *cause.lines), cause.remedy or ())
 
@@ -127,15 +128,15 @@ def _session(
 def _way(
     evidence: Evidence, client: str, sequence: int, in_short: bool = False
 ) -> Iterator[Reason]:
-    """Tell the way of a command: asked, asked again, found, applied, perhaps chosen twice.
+    """Describe a command's history: submission, retries, application and duplicates.
 
-    In short, without why a leader had to propose it again: what holds it up now comes after this.
+    `in_short` omits why a leader had to re-propose it, to leave space for the wait cause.
     """
     asked = [entry for entry, _ in evidence.of_command(client, sequence, ev.Submitted)]
     if asked:
         yield because("submitted", asked, t=asked[0].t)
     again = [*evidence.of_command(client, sequence, ev.Retried)]
-    if asked and again:  # else some of it is not at hand
+    if asked and again:  # without the submission, the retry count may be incomplete
         entries = [entry for entry, _ in again]
         times = "once" if len(again) == 1 else f"{len(again)} times"
         yield because("asked again", entries, client=client, times=times)

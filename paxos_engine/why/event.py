@@ -1,4 +1,4 @@
-"""Why one thing happened: the explanation of whatever an event is about."""
+"""Explains an event by dispatching to the explanation of its instance, command or node."""
 
 from __future__ import annotations
 
@@ -111,7 +111,7 @@ def _inquiry(
     to: str,
     body: msg.PreVote | msg.PreVoteReply | msg.CatchUpRequest | msg.CatchUpReply,
 ) -> Explanation:
-    """Say why a leader asks who leads, or what was chosen."""
+    """Explain a pre-vote or catch-up message."""
     match body:
         case msg.PreVote():
             title = because("asks who leads", [entry], leader=entry.node)
@@ -131,7 +131,7 @@ def _inquiry(
 def _redirect(
     evidence: Evidence, entry: ev.Entry, command: tuple[str, int], primary: str | None
 ) -> Explanation:
-    """Say why a leader sends a client on to another."""
+    """Explain why a leader redirects a client."""
     led = led_at(evidence, entry)
     if primary not in (None, entry.node):
         kind = "redirect"
@@ -145,7 +145,7 @@ def _redirect(
 
 
 def _who_agrees(evidence: Evidence, plan: dict[str, Any]) -> Iterator[Reason]:
-    """Say which side of a network can choose anything."""
+    """State for each side of a partition whether it has a quorum and a leader."""
     view = evidence.view
     acceptors = {node.name for node in view.acceptors}
     leaders = {node.name for node in view.leaders}

@@ -1,4 +1,4 @@
-"""What has happened in a run so far, found by what it is about."""
+"""An index of trace entries by instance, node and command, for building explanations."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ from paxos_engine.trace.view import ClusterView
 E = TypeVar("E", bound=ev.Event)
 
 Proposal: TypeAlias = tuple[ev.Entry, ev.Proposed]
-"""How a value was proposed."""
+"""A `Proposed` event with its entry."""
 
 
 class CountedVote(NamedTuple):
-    """A vote that is on disk.
+    """A vote that has been fsynced, and so counts towards a quorum.
 
     Args:
-        acceptor: whose.
-        number: for which proposal.
-        value: for which value.
-        accepted: the entry by which it was cast.
-        since: the entry since which it is on disk, and counts.
+        acceptor: the voter.
+        number: the proposal number.
+        value: the accepted value.
+        accepted: the entry in which the vote was cast.
+        since: the entry in which the vote became durable.
     """
 
     acceptor: str
@@ -37,12 +37,12 @@ class CountedVote(NamedTuple):
 
 
 class Heard(NamedTuple):
-    """A promise that a proposal rests on.
+    """One promise in the phase 1 quorum of a proposal.
 
     Args:
-        acceptor: who promised.
-        entry: the entry that tells what it reported; None if that is not at hand.
-        report: what it had accepted for the instance; None for nothing.
+        acceptor: the sender.
+        entry: the entry with the promise's content; None if it is not in the evidence.
+        report: the acceptor's earlier vote in the instance, if any.
     """
 
     acceptor: str
@@ -51,11 +51,11 @@ class Heard(NamedTuple):
 
 
 class Evidence:
-    """The cluster at some moment, and what had happened until then.
+    """A cluster view together with an index of the entries that led to it.
 
     Args:
-        view: the cluster as it was after the last of the entries.
-        entries: what happened, in order; the end of a run is enough for what happened there.
+        view: the cluster after the last entry.
+        entries: trace entries in order; a suffix of the run suffices for recent events.
     """
 
     def __init__(self, view: ClusterView, entries: Iterable[ev.Entry]) -> None:
@@ -63,12 +63,13 @@ class Evidence:
         self.last: ev.Entry | None = None
         self._from_the_start = False  # whether the entries begin where the trace does
         self._count = 0
-        self.lost: set[int] = set()  # promises and votes that a power cut took before their sync
+        self.lost: set[int] = set()  # `seq` of unsynced promises and votes lost in a power cut
         self._votes: defaultdict[int, list[CountedVote]] = defaultdict(list)
         self._about: defaultdict[tuple[int, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
         self._of_node: defaultdict[tuple[str, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
         self._of_command: defaultdict[tuple[str, int], list[ev.Entry]] = defaultdict(list)
-        self._pages: dict[str, ev.Entry] = {}  # message -> the sending of a promise
+        # message id -> the `Sent` entry of a promise page
+        self._pages: dict[str, ev.Entry] = {}
         self._written: defaultdict[str, list[tuple[int, ev.Entry]]] = defaultdict(list)
         for entry in entries:
             self._take(entry)
@@ -105,7 +106,7 @@ class Evidence:
         self._of_node[entry.node, type(event)].append(entry)
 
     def _sync(self, entry: ev.Entry, mark: int) -> None:
-        """Count what is on disk now; a restart finds what a power cut has left."""
+        """Mark records up to `mark` as durable; on a restart, discard the later ones."""
         written = self._written.pop(entry.node, [])
         if not isinstance(entry.event, ev.Restarted):
             self._written[entry.node] = [each for each in written if each[0] > mark]
@@ -116,29 +117,29 @@ class Evidence:
                     counted = CountedVote(vote.node, number, value, vote, entry)
                     self._votes[instance].append(counted)
 
-    # --- asking it -----------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def is_whole(self) -> bool:
-        """Whether `entries` is the whole run, so that what is missing there never happened."""
+        """Whether the entries cover the entire run, so that an absent event never happened."""
         has_all = self._from_the_start and self._count >= self.view.version
         return has_all and not (self.view.before_trace or self.view.skipped)
 
     @property
     def quorum(self) -> tuple[int, int]:
-        """How many acceptors have to promise, and how many to accept."""
+        """The quorum sizes of phase 1 and phase 2."""
         return self.view.header.quorum if self.view.header is not None else (1, 1)
 
     def about(self, instance: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
-        """Yield what happened to an instance, of one kind, in order."""
+        """Yield (entry, event) for each event of type `kind` in `instance`, in order."""
         yield from _of_kind(self._about.get((instance, kind), ()), kind)
 
     def of_node(self, node: str, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
-        """Yield what happened on a node, of one kind, in order."""
+        """Yield (entry, event) for each event of type `kind` on `node`, in order."""
         yield from _of_kind(self._of_node.get((node, kind), ()), kind)
 
     def of_command(self, client: str, sequence: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
-        """Yield what happened to a command, of one kind, in order."""
+        """Yield (entry, event) for each event of type `kind` about a command, in order."""
         yield from _of_kind(self._of_command.get((client, sequence), ()), kind)
 
     @property
@@ -147,11 +148,11 @@ class Evidence:
         return sorted(self._votes)
 
     def votes(self, instance: int) -> list[CountedVote]:
-        """Return the votes for an instance that are on disk, in the order in which they counted."""
+        """Return the durable votes in `instance`, in the order in which they were synced."""
         return self._votes.get(instance, [])
 
     def voters(self, instance: int, number: ProposalNumber) -> dict[str, ev.Entry]:
-        """Return who has accepted a proposal for good, and the entry since which that counts."""
+        """Map each acceptor with a durable vote for `number` to the entry of its sync."""
         found: dict[str, ev.Entry] = {}
         for vote in self.votes(instance):
             if vote.number == number:
@@ -161,9 +162,9 @@ class Evidence:
     def votes_for(
         self, instance: int, number: ProposalNumber, value: Value
     ) -> dict[str, CountedVote]:
-        """Return the votes for a proposal by their acceptors, in the order in which they counted.
+        """Return the durable votes for a proposal by acceptor, in sync order.
 
-        One number has one value, but where a leader breaks that rule.
+        `value` matters only if a faulty leader proposed several values under one number.
         """
         found: dict[str, CountedVote] = {}
         for vote in self.votes(instance):
@@ -172,7 +173,7 @@ class Evidence:
         return found
 
     def accepted_by(self, instance: int, number: ProposalNumber, value: Value) -> tuple[str, ...]:
-        """Return who has accepted a proposal for good, also before all that is at hand."""
+        """Return the acceptors that durably accepted a proposal, even before the entries."""
         holding = [
             node.name
             for node in self.view.acceptors
@@ -197,29 +198,29 @@ class Evidence:
         return max(numbers, default=ZERO)
 
     def chosen_at(self, instance: int, number: ProposalNumber, value: Value) -> ev.Entry | None:
-        """Return the entry since which a value is chosen under a number, if it is at hand."""
+        """Return the entry at which `value` became chosen under `number`; None if unknown."""
         for entry, event in self.about(instance, ev.ValueChosen):
             if event.number == number:
                 return entry
         if self.proposal(instance, number, value) is None:
-            return None  # there may be votes that are older than all that is at hand
+            return None  # some votes may predate the entries
         votes = [*self.votes_for(instance, number, value).values()]
         needed = self.quorum[1]
         return votes[needed - 1].since if len(votes) >= needed else None
 
     def proposals(self, instance: int) -> list[Proposal]:
-        """Return what was proposed for an instance, in order."""
+        """Return the proposals for `instance`, in order."""
         return [*self.about(instance, ev.Proposed)]
 
     def proposal(
         self, instance: int, number: ProposalNumber, value: Value | None = None
     ) -> Proposal | None:
-        """Return how a value was proposed under a number; None if that is not at hand.
+        """Return the proposal made under `number`, or None if it is not in the entries.
 
         Args:
-            instance: for which it was proposed.
-            number: under which.
-            value: which one, where a leader that breaks a rule has proposed several.
+            instance: the instance number.
+            number: the proposal number.
+            value: selects one of several values that a faulty leader proposed under `number`.
         """
         for found in self.proposals(instance):
             if found[1].number == number and value in (None, found[1].value):
@@ -227,7 +228,7 @@ class Evidence:
         return None
 
     def promises_behind(self, proposal: Proposal) -> list[Heard]:
-        """Return the promises that a proposal rests on, each acceptor once."""
+        """Return the promises that `proposal` is based on, one per acceptor."""
         found: dict[str, Heard] = {}
         for message in proposal[1].promises:
             acceptor = message.partition(".")[0]
@@ -237,7 +238,7 @@ class Evidence:
         return [*found.values()]
 
     def _heard(self, acceptor: str, message: str, proposal: Proposal) -> Heard:
-        """Return what an acceptor reported: by its message, or else by what it says it promised."""
+        """Find an acceptor's report in its promise message, or else its `Promised` event."""
         entry, proposed = proposal
         sent = self._pages.get(message)
         if sent is not None:
@@ -262,7 +263,7 @@ def _of_kind(entries: Iterable[ev.Entry], kind: type[E]) -> Iterator[tuple[ev.En
 
 
 def speaks_of(instance: int, first: int, last: int | None) -> bool:
-    """Say whether a range of instances has one in it; without a last one it has no end."""
+    """Return whether `first <= instance <= last`; None for `last` means unbounded."""
     return first <= instance and (last is None or instance <= last)
 
 

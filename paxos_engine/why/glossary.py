@@ -1,4 +1,4 @@
-"""The words of the field that the screen uses, each in one or two short sentences."""
+"""Short definitions of the Paxos terms that the console uses."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ GLOSSARY: Final = {
     "snapshot": "The state after an instance. It replaces the history before that.",
     "vote": "An acceptor's yes to a proposal. It counts once it is on the acceptor's disk.",
 }
-"""By word, in its plainest form."""
+"""Definitions, by the base form of each term."""
 
 _FORMS: Final = {
     "acceptors": "acceptor", "accepted": "accept", "accepts": "accept", "apply": "applied",
@@ -40,16 +40,16 @@ _FORMS: Final = {
     "promised": "promise", "proposed": "proposal", "propose": "proposal", "proposes": "proposal",
     "quorums": "quorum", "sessions": "session", "votes": "vote", "voted": "vote",
 }  # fmt: skip
-"""Other forms of these words."""
+"""Inflected form -> its key in `GLOSSARY`."""
 
 
 def meaning(word: str) -> str:
-    """Return what a word means; empty if it is none of ours."""
+    """Return the definition of `word`, or "" if it is not in the glossary."""
     plain = word.lower()
     return GLOSSARY.get(_FORMS.get(plain, plain), "")
 
 
 def words_in(text: str) -> list[str]:
-    """Return the words of the glossary that a text uses, in the order in which they come."""
+    """Return the glossary terms in `text`, in order of first use."""
     found = (_FORMS.get(word, word) for word in re.findall(r"[a-z]+(?:-[a-z]+)?", text.lower()))
     return [word for word in dict.fromkeys(found) if word in GLOSSARY]

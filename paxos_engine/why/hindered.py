@@ -1,4 +1,4 @@
-"""Commands that wait though all nodes are there: for the network, for disks, or for a gap."""
+"""Wait causes while enough nodes are up: network faults, slow disks and gaps."""
 
 from __future__ import annotations
 
@@ -11,18 +11,17 @@ from paxos_engine.why.reason import because
 from paxos_engine.why.ways import LOSSY, Ways, needed
 
 LONG: Final = 1.0
-"""Seconds from which on a command waits for something unusual: under load something else is under
-way at every moment, and nothing for long."""
+"""A command counts as stalled after this long. Under load, shorter waits are normal."""
 
 LEADERLESS: Final = 3.0
-"""Seconds after which somebody has taken over, unless the network hinders it."""
+"""Time within which an election completes, unless the network hinders it."""
 
 SLOW_SYNC: Final = 0.1
-"""Seconds that a sync of a slow disk takes at the least."""
+"""The fsync delay, in seconds, from which a disk counts as slow."""
 
 
 def cut_off(wait: Wait) -> Cause | None:
-    """Look whether any leader reaches enough acceptors."""
+    """Return a cause if no leader reaches a quorum of acceptors."""
     if wait.able:
         return None
     view, ways = wait.view, wait.ways
@@ -33,7 +32,7 @@ def cut_off(wait: Wait) -> Cause | None:
 
 
 def client_cut_off(wait: Wait) -> Cause | None:
-    """Look whether the client reaches who leads, or could lead, and is answered."""
+    """Return a cause if the client has no round trip to the primary or any candidate."""
     client, ways = wait.client, wait.ways
     leaders = [wait.leader] if wait.leader is not None else wait.able
     if any(ways.serve(client, node.name) for node in leaders):
@@ -45,7 +44,7 @@ def client_cut_off(wait: Wait) -> Cause | None:
 
 
 def slow_disks(wait: Wait) -> Cause | None:
-    """Look whether disks hold back the votes or promises that are needed."""
+    """Return a cause if slow fsyncs delay the votes or promises needed for a quorum."""
     asking = [node for node in wait.able if node.phase == "preparing"]
     leader = wait.leader or next(iter(asking), None)
     if leader is None:
@@ -53,7 +52,7 @@ def slow_disks(wait: Wait) -> Cause | None:
     voters = wait.ways.acceptors(leader)
     slow = [node for node in voters if _holds_back(wait, node)]
     if leader is not wait.leader and _holds_back(wait, leader):
-        slow = [leader]  # its number has to be on disk before it asks anybody
+        slow = [leader]  # a leader must sync its new round before it sends a prepare
     elif len(voters) - len(slow) >= needed(wait.view, leader):
         return None
     names = tuple(node.name for node in slow)
@@ -65,7 +64,7 @@ def slow_disks(wait: Wait) -> Cause | None:
 
 
 def bad_network(wait: Wait) -> Cause | None:
-    """Look whether a command needs links that lose or delay much."""
+    """Return a cause if a stalled command depends on lossy or slow links."""
     if wait.seconds < (LONG if wait.leader is not None else LEADERLESS):
         return None
     good = Ways(wait.view, only_good=True)
@@ -82,7 +81,7 @@ def bad_network(wait: Wait) -> Cause | None:
 
 
 def gap(wait: Wait) -> Cause | None:
-    """Look whether the leader lacks an instance, and cannot apply what is chosen after it."""
+    """Return a cause if a gap keeps the primary from applying later chosen instances."""
     leader, view = wait.leader, wait.view
     if leader is None or wait.seconds < LONG:
         return None
@@ -95,7 +94,7 @@ def gap(wait: Wait) -> Cause | None:
 
 
 def _is_missing(wait: Wait, leader: NodeView, instance: int) -> bool:
-    """Say whether a leader is seen to lack an instance: a trace that began later does not tell."""
+    """Return whether `leader` has not learned `instance`; False if the view cannot show it."""
     view = wait.view
     if instance <= view.before_trace or not view.is_kept(instance):
         return False

@@ -1,4 +1,4 @@
-"""What an instance holds, why it is this value and no other, or what it still lacks."""
+"""Explains an instance: why its value was chosen, or which votes it still lacks."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from paxos_engine.why.unseen import noting_missing_events, unseen_instance
 
 @noting_missing_events
 def explain_instance(evidence: Evidence, instance: int) -> Explanation:
-    """Explain what an instance holds, how that value got there, and why no other can.
+    """Explain the value of `instance`, how it was chosen, and why no other can be.
 
     Args:
         evidence: the run up to the moment that is asked about.
@@ -58,7 +58,7 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
 def _why_chosen(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
-    """Say why a value was proposed, and who accepted it."""
+    """Explain why `value` was proposed, and name the acceptors that voted for it."""
     proposal = evidence.proposal(instance, number, value)
     if proposal is None:
         yield because("kept in part", instance=instance, value=value)
@@ -70,7 +70,7 @@ def _why_chosen(
 def _why_for_ever(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
-    """Say why no other value can be chosen any more, and show it where a later leader came."""
+    """Explain why the choice is final, citing a later leader's re-proposal if there is one."""
     yield because("for ever", instance=instance, value=value, number=number)
     later = [found for found in evidence.proposals(instance) if found[1].number > number]
     for again in later[:1]:
@@ -78,7 +78,7 @@ def _why_for_ever(
 
 
 def _done_before(evidence: Evidence, instance: int) -> Iterator[Reason]:
-    """Name the commands that have no effect here, since they had been done before."""
+    """Name the commands in `instance` that were deduplicated, having been applied earlier."""
     for command, earlier in evidence.view.done_before(instance).items():
         if earlier:
             applied = [e for e, a in evidence.about(instance, ev.Applied) if a.command == command]
@@ -89,12 +89,12 @@ def _done_before(evidence: Evidence, instance: int) -> Iterator[Reason]:
 def _votes(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
-    """Say whose votes chose a value, and since when."""
+    """Name the quorum that chose `value`, and the time if it is known."""
     view, needed = evidence.view, evidence.quorum[1]
     votes = evidence.votes_for(instance, number, value)
     names = evidence.accepted_by(instance, number, value)
     if len(names) < needed:
-        return  # their votes are older than what is at hand
+        return  # the votes predate the evidence
     told = {"instance": instance, "value": value, "number": number, "acceptors": names}
     since = evidence.chosen_at(instance, number, value)
     entries = [v.accepted for v in votes.values() if since is None or v.since.seq <= since.seq]
@@ -108,7 +108,7 @@ def _votes(
 def _outvoted(
     evidence: Evidence, instance: int, chosen: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
-    """Say what became of the value that was proposed before, and never chosen."""
+    """Explain why the last competing proposal was not chosen."""
     others = [
         event
         for _, event in evidence.proposals(instance)
@@ -155,12 +155,12 @@ def _who_knows(
         yield because("known", learned.values(), leaders=names, instance=instance, value=value)
     elif evidence.view.is_incomplete(instance):
         return
-    elif evidence.chosen_at(instance, number, value) is not None:  # so is whatever came of it
+    elif evidence.chosen_at(instance, number, value) is not None:  # the evidence is complete
         yield because("unknown", instance=instance, value=value)
 
 
 def _leaders_differ(evidence: Evidence, instance: int) -> Reason | None:
-    """Say that two leaders have learned different values, which is the end of agreement."""
+    """Report two leaders that learned different values, which violates agreement."""
     learned = [*evidence.about(instance, ev.Learned)]
     for entry, event in learned[1:]:
         first, earlier = learned[0]

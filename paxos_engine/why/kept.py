@@ -1,4 +1,4 @@
-"""What the logs keep, whose snapshots they wait for, and what nobody has kept."""
+"""Explains log retention: the leaders whose snapshots compaction is waiting for."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from paxos_engine.why.reason import because
 
 
 def why_kept(view: ClusterView) -> str:
-    """Say why nothing can be dropped from the logs; empty if it can."""
+    """Return the reason why log compaction is blocked, or "" if it is not."""
     awaited = awaited_snapshots(view)
     if not awaited or view.header is None:
         return ""
@@ -18,7 +18,7 @@ def why_kept(view: ClusterView) -> str:
 
 
 def awaited_snapshots(view: ClusterView) -> list[NodeView]:
-    """Return the leaders without whose snapshot nothing can be dropped."""
+    """Return the leaders whose missing snapshots block compaction."""
     leaders = [node for node in view.leaders if node.name not in view.written_off]
     ahead = max((node.snapshot for node in leaders), default=0)
     lagging = [
@@ -31,5 +31,5 @@ def awaited_snapshots(view: ClusterView) -> list[NodeView]:
 
 
 def kept(view: ClusterView) -> int:
-    """Return how many instances the leader keeps that keeps most."""
+    """Return the length of the longest uncompacted leader log, in instances."""
     return max((node.chosen_up_to - node.compacted for node in view.leaders), default=0)

@@ -1,4 +1,4 @@
-"""What an instance lacks in which nothing is chosen yet."""
+"""Explains an instance in which no value is chosen yet."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from paxos_engine.why.reason import Explanation, because
 
 
 def explain_open(evidence: Evidence, instance: int) -> Explanation:
-    """Say which value is nearest to being chosen, and whose votes it lacks."""
+    """Explain an undecided instance: its highest proposal, and the votes that it lacks."""
     view = evidence.view
     best = _newest(evidence, instance)
     if best is None:
@@ -52,7 +52,7 @@ def _newest(evidence: Evidence, instance: int) -> tuple[ProposalNumber, Value] |
 def _standing(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> dict[str, list[str]]:
-    """Return how the acceptors stand to a proposal, by the kind of sentence that says so."""
+    """Group the acceptors by their state towards a proposal, keyed by sentence kind."""
     view = evidence.view
     accepted = evidence.accepted_by(instance, number, value)
     found: defaultdict[str, list[str]] = defaultdict(list)

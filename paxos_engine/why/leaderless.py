@@ -1,4 +1,4 @@
-"""Commands that wait for a leader, though several could lead."""
+"""Wait causes due to leader election: duelling leaders, or no primary yet."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from paxos_engine.why.reason import because
 from paxos_engine.why.ways import needed
 
 LATELY: Final = 3.0
-"""Seconds for which claims count as one duel."""
+"""Seconds of recent phase 1 attempts that are examined for a duel."""
 
 DUEL: Final = 4
-"""Rounds by which numbers climb within that time only if leaders outbid each other."""
+"""A rise of this many rounds within `DUEL_WINDOW` indicates duelling leaders."""
 
 
 def duel(wait: Wait) -> Cause | None:
-    """Look whether leaders outbid each other."""
+    """Return a cause if leaders keep preempting each other with higher numbers."""
     claims = [
         known
         for known in wait.view.takeovers.by_number.values()
@@ -40,7 +40,7 @@ def duel(wait: Wait) -> Cause | None:
 
 
 def nobody_leads(wait: Wait) -> Cause | None:
-    """Say how far the next leader has come."""
+    """Return a cause with the election's progress if there is no working primary."""
     if wait.leader is not None:
         return None
     claims = [*reversed(wait.view.takeovers.by_number.values())]
@@ -59,7 +59,7 @@ def nobody_leads(wait: Wait) -> Cause | None:
 
 
 def _last_one(wait: Wait, leader: NodeView) -> Cause:
-    """Say what became of a leader that has not given way to another one."""
+    """Return the cause for a primary that is down or cut off but has not stepped down."""
     if leader.status != "up":
         return Cause(because("leader gone", [leader.changed], leader=leader.name))
     reached, total = wait.ways.acceptors(leader), len(wait.view.acceptors)

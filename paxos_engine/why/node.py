@@ -1,4 +1,4 @@
-"""Why a node leads, follows, is silent or does not vote, and what a power cut would take."""
+"""Explains a node's role and status, and the state that it would lose in a power cut."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def _away(node: NodeView) -> Reason:
 
 
 def _votes(evidence: Evidence, node: NodeView) -> Reason:
-    """Say what an acceptor has promised for all instances that are still open."""
+    """Describe an acceptor's promise for all open instances."""
     view = evidence.view
     made = evidence.of_node(node.name, ev.Promised)
     if view.skipped and not any(e.seq > view.skipped_at and p.to_instance is None for e, p in made):
@@ -64,13 +64,13 @@ def _votes(evidence: Evidence, node: NodeView) -> Reason:
         promises = [entry for entry in known.promises if entry.node == node.name] if known else []
         return because("votes", promises[-1:], node=node.name, number=number)
     if node.number not in (None, ZERO):
-        # That was for single instances, or before the trace began.
+        # The promise covered only single instances, or predates the trace.
         return because("has promised", node=node.name, number=node.number)
     return because("votes first", node=node.name)
 
 
 def _forgotten(evidence: Evidence, node: NodeView) -> Reason | None:
-    """Say that an acceptor came back without a promise that it had on its disk."""
+    """Report a durable promise that the acceptor lost in a restart, if any."""
     back = [entry for entry, _ in evidence.of_node(node.name, ev.Restarted)][-1:]
     made = [
         (event.number, entry)
@@ -107,12 +107,12 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
 
 
 def _leads(evidence: Evidence, node: NodeView, claims: list[Takeover]) -> Iterator[Reason]:
-    """Say since when a leader leads, by whose promises, and whether it is heard."""
+    """Describe a primary: its election, its phase 1 quorum and any suspended heartbeats."""
     won = next((claim for claim in reversed(claims) if claim.leads is not None), None)
     if won is None or won.leads is None:
         yield because("leads for long", leader=node.name, number=node.number)
     else:
-        # It asks for promises again to close a gap, and keeps the lead meanwhile.
+        # A primary reruns phase 1 to fill a gap, and stays primary meanwhile.
         kind = "leads" if won is claims[-1] else "leads on"
         told = {"leader": node.name, "number": node.number, "t": won.leads.t}
         yield because(kind, [won.leads, claims[-1].prepared], **told)
@@ -148,7 +148,7 @@ def _promised_so_far(evidence: Evidence, claim: Takeover) -> Reason:
 
 
 def missed(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
-    """Say whom a leader had missed before it tried to lead, and for how long."""
+    """Describe the heartbeat timeout that made leader `name` start an election."""
     beats = [
         (entry, beat)
         for entry, beat in evidence.of_node(name, ev.HeartbeatHeard)
@@ -171,13 +171,13 @@ def _follows(evidence: Evidence, node: NodeView) -> Reason:
     beats = [*evidence.of_node(node.name, ev.HeartbeatHeard)][-1:]
     for entry, beat in beats:
         sender, t = beat.from_, entry.t
-    if sender == node.name:  # it led itself, and has heard nobody since
+    if sender == node.name:  # a former primary that has received no heartbeat since
         return because("does not lead", leader=node.name)
     return because("follows", [entry for entry, _ in beats], leader=node.name, other=sender, t=t)
 
 
 def _disk(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
-    """Say what a power cut would take, and what that would mean."""
+    """Describe the unsynced records that a power cut would lose, and the consequence."""
     syncs = evidence.of_node(node.name, ev.Synced)
     if evidence.view.skipped and all(entry.seq < evidence.view.skipped_at for entry, _ in syncs):
         return

@@ -1,4 +1,4 @@
-"""Why a leader proposed this value: whether promises bound it, or left it free."""
+"""Explains a leader's choice of value: forced by a vote reported in phase 1, or free."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from paxos_engine.why.evidence import Evidence, Heard, Proposal
 from paxos_engine.why.reason import Reason, because
 
 LOWER_TOLD: Final = 2
-"""Reports of lower numbers that are told, the highest first."""
+"""Maximum number of lower-numbered votes mentioned, highest first."""
 
 
 class Report(NamedTuple):
-    """What promises reported under one number.
+    """A vote that one or more promises reported.
 
     Args:
-        number: under which the value had been accepted.
-        value: that.
-        entries: the promises that say so.
-        acceptors: whose they are.
+        number: the proposal number of the vote.
+        value: the accepted value.
+        entries: the promises that reported the vote.
+        acceptors: the senders of those promises.
     """
 
     number: ProposalNumber
@@ -31,7 +31,7 @@ class Report(NamedTuple):
 
 
 def reports_of(heard: Iterable[Heard]) -> list[Report]:
-    """Return what promises reported for an instance, the highest number first."""
+    """Group the votes reported in promises by proposal number, highest first."""
     found: dict[ProposalNumber, Report] = {}
     for acceptor, entry, report in sorted(heard, key=lambda each: each.acceptor):
         if report is not None:
@@ -43,7 +43,7 @@ def reports_of(heard: Iterable[Heard]) -> list[Report]:
 
 
 def why_proposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
-    """Say why a leader proposed a value, as far as it kept the rules."""
+    """Explain why a leader proposed its value; rule breaches are reported elsewhere."""
     entry, proposed = proposal
     heard = evidence.promises_behind(proposal)
     promises = [each.entry for each in heard]
@@ -51,7 +51,7 @@ def why_proposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
         yield because("kept in part", value=proposed.value, instance=proposed.instance)
         return
     if len(heard) < evidence.quorum[0]:
-        return  # that is a rule that was broken, and told as such
+        return  # a breach, which `broken_rules` reports
     there = {**_of(proposal), "acceptors": tuple(sorted(each.acceptor for each in heard))}
     yield because("quorum promised", [_prepared(evidence, proposal), *promises], **there)
     reports = reports_of(heard)
@@ -68,7 +68,7 @@ def why_proposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
 
 
 def why_again(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
-    """Say in short why a leader proposed a chosen value once more."""
+    """Explain briefly why a leader re-proposed a chosen value."""
     entry, proposed = proposal
     reports = reports_of(evidence.promises_behind(proposal))
     if reports and reports[0].value == proposed.value:
@@ -79,7 +79,7 @@ def why_again(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
 
 
 def why_found(evidence: Evidence, instance: int, command: Command) -> Iterator[Reason]:
-    """Say why the last leader that proposed a command had to; nothing if no promise reported it."""
+    """Explain the last proposal of `command`, if its promises reported an earlier vote."""
     for proposal in reversed([*evidence.proposals(instance)]):
         if command in commands_of(proposal[1].value):
             if reports_of(evidence.promises_behind(proposal)):
@@ -90,7 +90,7 @@ def why_found(evidence: Evidence, instance: int, command: Command) -> Iterator[R
 def _bound(
     evidence: Evidence, proposal: Proposal, reports: list[Report], heard: tuple[str, ...]
 ) -> Iterator[Reason]:
-    """Say which reported value a leader had to propose again, and why not a lower one."""
+    """Explain why the leader had to re-propose the highest-numbered reported value."""
     entry, proposed = proposal
     best = reports[0]
     yield because(
@@ -99,7 +99,7 @@ def _bound(
         instance=proposed.instance, promised=proposed.number,
     )  # fmt: skip
     if best.value != proposed.value:
-        return  # that is a rule that was broken, and told as such
+        return  # a breach, which `broken_rules` reports
     yield from lower_reports(proposed.instance, reports)
     others = tuple(a.name for a in evidence.view.acceptors if a.name not in heard)
     may_be_chosen = others and len(best.acceptors) + len(others) >= evidence.quorum[1]
@@ -109,7 +109,7 @@ def _bound(
 
 
 def lower_reports(instance: int, reports: list[Report]) -> Iterator[Reason]:
-    """Say why other values that were reported under lower numbers cannot have been chosen."""
+    """Explain why values reported under lower numbers cannot have been chosen."""
     best, *others = reports
     for lower in [each for each in others if each.value != best.value][:LOWER_TOLD]:
         yield because(
@@ -120,7 +120,7 @@ def lower_reports(instance: int, reports: list[Report]) -> Iterator[Reason]:
 
 
 def _as_it_was(evidence: Evidence, proposal: Proposal, best: Report) -> Iterator[Reason]:
-    """Say whether the value that was proposed again was chosen before, as far as that is known."""
+    """State whether the re-proposed value was already chosen, if the evidence shows it."""
     again, instance = proposal[0].seq, proposal[1].instance
     told = {"instance": instance, "value": best.value}
     earlier = [
@@ -135,7 +135,7 @@ def _as_it_was(evidence: Evidence, proposal: Proposal, best: Report) -> Iterator
                 yield because("chosen indeed", [since], number=number, t=since.t, **told)
             return
     if earlier:
-        return  # it was chosen, and when is not at hand
+        return  # chosen, but the evidence does not show when
     if evidence.proposal(instance, best.number, best.value) is not None:  # else votes may be older
         votes = evidence.votes_for(instance, best.number, best.value)
         yield because(
@@ -151,7 +151,7 @@ def _of(proposal: Proposal) -> dict[str, Any]:
 
 
 def _prepared(evidence: Evidence, proposal: Proposal) -> ev.Entry | None:
-    """Return the entry by which the leader asked for the promises, if it is at hand."""
+    """Return the `Prepared` entry that began phase 1 for `proposal`, if known."""
     entry, proposed = proposal
     known = evidence.view.takeovers.by_number.get(proposed.number)
     asked = [

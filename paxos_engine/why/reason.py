@@ -1,4 +1,4 @@
-"""What an explanation is made of: sentences as data, and the events that each rests on."""
+"""The data types of explanations: templated sentences with their supporting events."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from paxos_engine.trace.words import words
 from paxos_engine.why.sentences import IN_SHORT, SENTENCES
 
 VALUE_SHOWN: Final = 40
-"""Characters of a value that a sentence names."""
+"""Maximum length of a value quoted in a sentence."""
 
 IDENTIFIERS: Final = frozenset({"instance", "first", "last", "again", "earlier", "sequence"})
 """Fields whose numbers name something, as in #3774. Only counts get thousands separators."""
 
 
 class Reason(NamedTuple):
-    """A sentence.
+    """One sentence of an explanation.
 
     Args:
-        kind: which of the `SENTENCES`.
-        given: what it speaks of, by the names in its braces.
-        events: the numbers of the entries that show it, in order.
+        kind: the key of the template in `SENTENCES`.
+        given: the values for the template's placeholders.
+        events: the sequence numbers of the supporting entries, in order.
     """
 
     kind: str
@@ -32,12 +32,12 @@ class Reason(NamedTuple):
 
     @property
     def text(self) -> str:
-        """The sentence in words."""
+        """The formatted sentence."""
         return self._filled(SENTENCES)
 
     @property
     def in_short(self) -> str:
-        """The same in a few words, for a line that goes on; only some kinds have them."""
+        """The short form, for status lines; only the kinds in `IN_SHORT` have one."""
         return self._filled(IN_SHORT)
 
     def _filled(self, table: Mapping[str, str]) -> str:
@@ -45,13 +45,12 @@ class Reason(NamedTuple):
 
 
 class Explanation(NamedTuple):
-    """What something is, and why it is so.
+    """A statement about a run, with its reasons.
 
     Args:
-        title: what it is, in one sentence.
-        reasons: why, in the order of telling.
-        remedy: what would help, as the name of an action and the nodes that it needs; empty where
-            nothing has to be done.
+        title: the statement, in one sentence.
+        reasons: the supporting sentences, in reading order.
+        remedy: the name of a corrective action followed by its nodes; empty if there is none.
     """
 
     title: Reason
@@ -76,19 +75,19 @@ class Explanation(NamedTuple):
 
 
 def because(kind: str, events: Iterable[Entry | None] = (), /, **given: Any) -> Reason:
-    """Return a sentence that rests on entries; those that are not there any more are left out."""
+    """Build a `Reason` from template `kind` that cites `events`, ignoring any None."""
     numbers = sorted({entry.seq for entry in events if entry is not None})
     return Reason(kind, given, tuple(numbers))
 
 
 class Outside(str):
-    """Words that came from outside: a sentence has them in quotes."""
+    """Marks user-supplied text, which a sentence puts in quotes."""
 
     __slots__ = ()
 
 
 def short(value: Value) -> str:
-    """Return what a value asks for, in one line that is not long; words from outside in quotes."""
+    """Return a short one-line label for `value`, with user-supplied text in quotes."""
     match value:
         case NoOp():
             return "a no-op"
@@ -100,7 +99,7 @@ def short(value: Value) -> str:
 
 
 def quoted(said: str | bytes) -> str:
-    """Return words from outside in one line that is not long, and in quotes."""
+    """Return user-supplied text on one line, truncated and in quotes."""
     text = said.decode("utf-8", "backslashreplace") if isinstance(said, bytes) else said
     text = " ".join(text.split()) or text
     text = text if len(text) <= VALUE_SHOWN else f"{text[: VALUE_SHOWN - 1]}…"
@@ -109,7 +108,7 @@ def quoted(said: str | bytes) -> str:
 
 
 def _some(commands: Iterable[Command]) -> str:
-    """Return as many commands as have room."""
+    """Return the first few commands of a batch, quoted."""
     shown = ""
     for command in commands:
         if len(shown) > VALUE_SHOWN // 2:
@@ -119,7 +118,7 @@ def _some(commands: Iterable[Command]) -> str:
 
 
 def listed(names: Iterable[str]) -> str:
-    """Return names as a sentence has them: "A1, A2 and A4"."""
+    """Join names as in "A1, A2 and A4"."""
     *most, last = [*names] or ["nobody"]
     return f"{', '.join(most)} and {last}" if most else last
 

@@ -1,4 +1,4 @@
-"""What a leader learns from promises, and why an acceptor refuses others from then on."""
+"""Explains phase 1 of a takeover, and an acceptor's rejection of a lower number."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ REPORTS_TOLD = 4
 Promises: TypeAlias = list[tuple[ev.Entry, ev.Promised]]
 
 Reports: TypeAlias = dict[int, tuple[AcceptedReport, list[ev.Entry]]]
-"""By instance: the report with the highest number, and the promises that make it."""
+"""Instance -> the highest-numbered reported vote, and the promises that report it."""
 
 
 def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation | None:
-    """Say what the promises for a number report, and what their leader has to do about it.
+    """Explain the votes reported in phase 1, and the values that the leader must propose.
 
     Args:
-        evidence: the run up to the moment that is asked about.
-        number: under which the leader asks; None is returned if that was not seen.
+        evidence: the run up to the moment to explain.
+        number: the takeover's proposal number; the result is None if it is unknown.
     """
     takeover = evidence.view.takeovers.by_number.get(number)
     if takeover is None:
@@ -42,7 +42,7 @@ def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation 
 
 
 def _title(evidence: Evidence, takeover: Takeover) -> Reason:
-    """Say what a leader asked for, and whether it leads for that."""
+    """State which leader ran phase 1, and whether it became primary."""
     asked, leads = takeover.prepared, takeover.leads
     told = {"leader": asked.node, "number": takeover.number}
     goes_on = takeover.ended is None and evidence.view.nodes[asked.node].status == "up"
@@ -55,13 +55,13 @@ def _title(evidence: Evidence, takeover: Takeover) -> Reason:
 
 
 def used_before(takeover: Takeover, before: ev.Entry) -> Reason:
-    """Say that a leader had used its number already."""
+    """Return the sentence that a leader reused a proposal number."""
     told = {"leader": before.node, "number": takeover.number, "t": before.t}
     return because("number used before", [before, takeover.prepared], **told)
 
 
 def led_at(evidence: Evidence, entry: ev.Entry) -> bool:
-    """Say whether the node of an entry led when that happened."""
+    """Return whether the node of `entry` was primary at that entry."""
     view = evidence.view
     claims = [c for c in view.takeovers.by_number.values() if c.prepared.node == entry.node]
     if 0 <= view.skipped_at < entry.seq and not any(
@@ -75,7 +75,7 @@ def led_at(evidence: Evidence, entry: ev.Entry) -> bool:
         led = led or (claim.leads is not None and claim.leads.seq < entry.seq)
         over = claim.ended
         if over is not None and over.seq < entry.seq and not isinstance(over.event, ev.Prepared):
-            led = False  # whoever asks again while it leads goes on leading
+            led = False  # any end except a rerun of phase 1 ends the primacy
     return led
 
 
@@ -95,7 +95,7 @@ def _answers(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
         wrong = [used_before(takeover, takeover.before)]
     if wrong:
         yield from wrong
-        return  # so nothing follows from what they report
+        return  # invalid promises allow no conclusions
     reports = _highest_reports(takeover.number, promises)
     for instance, (report, entries) in [*reports.items()][:REPORTS_TOLD]:
         whose = tuple(sorted({entry.node for entry in entries}))
@@ -109,7 +109,7 @@ def _answers(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
         yield because("more reports", count=len(reports) - REPORTS_TOLD)
     if len(names) >= needed:
         least = min((len({e.node for e in found}) for _, found in reports.values()), default=0)
-        if not reports or len(names) - least < needed:  # else it may do without a report
+        if not reports or len(names) - least < needed:  # else a quorum may lack it
             yield from _what_follows(takeover, promises, reports)
     yield from islice(_broken_since(evidence, takeover.number, promises, reports), 1)
 
@@ -117,7 +117,7 @@ def _answers(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
 def _broken_since(
     evidence: Evidence, number: ProposalNumber, promises: Promises, reports: Reports
 ) -> Iterator[Reason]:
-    """Say what a leader or an acceptor did afterwards though the promises forbade it."""
+    """Yield later proposals and votes that contradict `promises`."""
     for instance in reports:
         proposal = evidence.proposal(instance, number)
         if proposal is not None:
@@ -130,7 +130,7 @@ def _broken_since(
 
 
 def _hidden(evidence: Evidence, takeover: Takeover, promises: Promises) -> list[Reason]:
-    """Say that a promise kept a vote back, if one did."""
+    """Report the first promise that omitted a vote, if any."""
     voted_on = evidence.voted_on
     for entry, promise in promises:
         reports = {report.instance: report for report in promise.reported}
@@ -143,7 +143,7 @@ def _hidden(evidence: Evidence, takeover: Takeover, promises: Promises) -> list[
 
 
 def relied_on(evidence: Evidence, takeover: Takeover) -> Promises:
-    """Return the promises that the leader relies on, or, before it proposes, may rely on."""
+    """Return the promises that the leader used or, before its first proposal, could use."""
     until = takeover.leads.seq if takeover.leads is not None else None
     made = [
         (entry, entry.event)
@@ -162,7 +162,7 @@ def relied_on(evidence: Evidence, takeover: Takeover) -> Promises:
 
 
 def _what_follows(takeover: Takeover, promises: Promises, reports: Reports) -> Iterator[Reason]:
-    """Say what a leader has to do about the reports of a quorum."""
+    """State the values that the leader must propose, given the quorum's reports."""
     leader, asked = takeover.prepared.node, takeover.prepared.event
     first = asked.from_instance if isinstance(asked, ev.Prepared) else 1
     dropped = max((promise.compacted for _, promise in promises), default=0)
@@ -190,7 +190,7 @@ def _what_follows(takeover: Takeover, promises: Promises, reports: Reports) -> I
 
 
 def _all_reports(number: ProposalNumber, promises: Promises, instance: int) -> list[Report]:
-    """Return all that promises report for one instance, the highest number first."""
+    """Return all votes that `promises` report for `instance`, highest number first."""
     return reports_of(
         Heard(entry.node, entry, report)
         for entry, promise in promises
@@ -200,12 +200,12 @@ def _all_reports(number: ProposalNumber, promises: Promises, instance: int) -> l
 
 
 def _highest_reports(number: ProposalNumber, promises: Promises) -> Reports:
-    """Return for each instance the report with the highest number, and who made it."""
+    """Return each instance's highest-numbered reported vote, with its promises."""
     found: Reports = {}
     for entry, promise in promises:
         for report in promise.reported:
             if report.number >= number:
-                continue  # a late promise reports what came of this very takeover
+                continue  # a late promise can report votes from this same takeover
             known = found.get(report.instance)
             if known is None or known[0].number < report.number:
                 found[report.instance] = (report, [entry])
@@ -221,14 +221,14 @@ def explain_refusal(
     number: ProposalNumber,
     promised: ProposalNumber,
 ) -> Explanation:
-    """Say why an acceptor refuses a number.
+    """Explain why an acceptor rejected a proposal number.
 
     Args:
-        evidence: the run up to the moment that is asked about.
-        entry: the refusal, or the message that tells of it.
-        instance: for which instance.
-        number: which number is refused.
-        promised: what the acceptor had promised.
+        evidence: the run up to the moment to explain.
+        entry: the `Rejected` event, or the sending of the nack.
+        instance: the instance number.
+        number: the rejected number.
+        promised: the number that the acceptor had promised.
     """
     made = evidence.of_node(entry.node, ev.Promised)
     promises = [found for found, event in made if event.number == promised][:1]

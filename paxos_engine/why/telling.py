@@ -1,4 +1,4 @@
-"""One event as the rest of a sentence that begins with the name of its node."""
+"""Formats an event as the rest of a sentence whose subject is the event's node."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ CRASH_CAUSES: Final = {"crash": "a crash", "power cut": "a power cut", "wipe": "
 
 
 def tell(event: ev.Event, about: int | None = None) -> str:
-    """Return what the node did, or what happened to it.
+    """Describe `event` in one line, to follow the name of its node.
 
     Args:
         event: the event.
-        about: the instance that the reader asks about; of a long report only that is told.
+        about: the instance of interest; a long list of reported votes is reduced to it.
     """
     told = _phases(event, about) or _history(event) or _circumstances(event) or ev.describe(event)
     return " ".join(told.splitlines())
@@ -150,7 +150,7 @@ def _circumstances(event: ev.Event) -> str:
 
 
 def counted(number: int, noun: str) -> str:
-    """Return a number with its noun, which has an "s" unless there is one of it."""
+    """Return `number` and `noun`, pluralised unless the number is 1."""
     return f"{number} {noun}{'' if number == 1 else 's'}"
 
 

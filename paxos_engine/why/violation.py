@@ -1,6 +1,6 @@
-"""A violation in plain words: the rule, what happened here, and the events that show it.
+"""Formats a violation as text: the invariant, the failure and the evidence.
 
-For a person who knows Paxos and has never seen this program.
+The text is for a reader who knows Paxos but not this program.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from paxos_engine.checks.base import Invariant
 
 MOST_LINES: Final = 12
-"""An explanation fits a screen, and one look."""
+"""Maximum length of an explanation, so that it fits on one screen."""
 
 MAX_CAUSES: Final = 3
 """Sentences about what led to a violation; the other lines are left for its events."""
@@ -31,7 +31,7 @@ def explain_violation(
     hole: str = "",
     causes: Sequence[str] = (),
 ) -> list[str]:
-    """Return at most `MOST_LINES` lines that say what was broken and what shows it.
+    """Describe a violation and its evidence in at most `MAX_LINES` lines.
 
     Args:
         violation: what a check found.
@@ -89,7 +89,7 @@ def _line(entry: Entry, about: int | None) -> str:
 
 
 def _clipped(lines: list[str], most: int) -> list[str]:
-    """Leave out the middle of what does not fit."""
+    """Shorten `lines` to `max_lines` by eliding the middle."""
     if len(lines) <= most:
         return lines
     head = (most - 1) // 2

@@ -1,4 +1,4 @@
-"""What a command waits for: one cause, the events that show it, and what would help."""
+"""Diagnoses a pending command: the main cause, its evidence and a remedy."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ CAUSES: Final[tuple[Callable[[Wait], Cause | None], ...]] = (
     leaderless.nobody_leads,
     hindered.gap,
 )
-"""In this order: what comes first has to be removed, whatever else there is."""
+"""The cause detectors, by priority: an earlier cause must be removed before later ones matter."""
 
 
 def explain_wait(view: ClusterView) -> Explanation | None:
-    """Say what the oldest command without an answer waits for; None if none waits.
+    """Explain why the oldest pending command is waiting; None if there is none.
 
-    The first reason is the cause. Without the remedy, or some time where there is none, the command
-    is not answered.
+    The first reason is the cause. The command is answered only after the remedy is applied or, if
+    none is needed, after some time.
     """
     if not view.pending:
         return None
@@ -47,23 +47,23 @@ def explain_wait(view: ClusterView) -> Explanation | None:
 
 
 def named(asked: PendingCommand | AnswerLine) -> Command | str:
-    """Return a command as a sentence names it: by its number where nothing else was seen."""
+    """Return the command for use in a sentence, or "command N" if its value is unknown."""
     if asked.value == NOT_SEEN:
         return f"command {asked.sequence}"
     return Command(asked.client, asked.sequence, asked.value)
 
 
 def why_pending(view: ClusterView) -> str:
-    """Say in a few words what commands without an answer wait for; empty if there are none."""
+    """Return a short cause for the oldest pending command, or "" if there is none."""
     if not view.pending:
         return ""
     return first_cause(view, next(iter(view.pending.values()))).reason.in_short
 
 
 def first_cause(view: ClusterView, asked: PendingCommand) -> Cause:
-    """Return what a command waits for: what has to be removed before anything else helps."""
+    """Return the highest-priority cause that keeps `command` waiting."""
     wait = Wait(view, asked)
-    known = CAUSES if view.header is not None else ()  # without it nobody knows the nodes
+    known = CAUSES if view.header is not None else ()  # the header lists the nodes
     found = (look(wait) for look in known)
     cause = next((cause for cause in found if cause), Cause(because("goes on")))
     return Cause(because("cause unseen")) if view.skipped and _is_guess(view, cause) else cause
@@ -87,9 +87,10 @@ def _is_guess(view: ClusterView, cause: Cause) -> bool:
 
 
 def why_waiting(cluster: Cluster) -> str:
-    """Say in a few words why commands get no answer; empty if nothing is seen to hold them up.
+    """Return a short reason why commands are stalled, or "" if none is found.
 
-    It needs no trace, and so it sees only nodes and logs. `why_pending` knows more causes.
+    This needs no trace, so it checks only node statuses and log sizes. `why_pending` detects more
+    causes.
     """
     up = [name for name in cluster.leaders if cluster.status(name) == "up"]
     away = [name for name in cluster.leaders if name not in {*up, *cluster.written_off}]

@@ -1,4 +1,4 @@
-"""Who reaches whom, as far as the known faults of the network tell."""
+"""Computes which nodes can reach each other under the current network faults."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from paxos_engine.trace.nodeview import NodeView
 from paxos_engine.trace.view import ClusterView
 
 LOSSY: Final = 0.05
-"""The part of its messages that a link loses at the least to be called bad."""
+"""The loss rate from which a link counts as bad."""
 
 SLOW: Final = 0.1
-"""Seconds by which a link delays messages at the least to be called bad."""
+"""The delay, in seconds, from which a link counts as bad."""
 
 
 class Ways:
-    """The ways that messages find in a cluster at a moment.
+    """The connectivity of a cluster at one moment.
 
     Args:
         view: the cluster.
-        only_good: whether a link that loses or delays much counts as none.
+        only_good: whether to treat lossy or slow links as cut.
     """
 
     def __init__(self, view: ClusterView, *, only_good: bool = False) -> None:
@@ -36,7 +36,7 @@ class Ways:
         self._only_good = only_good
 
     def reach(self, sender: str, to: str) -> bool:
-        """Say whether messages of `sender` get to another node."""
+        """Return whether messages from `sender` can reach `to`."""
         if (sender, to) in self._blocked:
             return False
         sides = self._sides.get(sender), self._sides.get(to)
@@ -46,7 +46,7 @@ class Ways:
         return not (self._usual if own is None else self._only_good and _is_bad(own))
 
     def join(self, one: str, other: str) -> bool:
-        """Say whether two nodes reach each other."""
+        """Return whether two nodes can reach each other in both directions."""
         return one == other or (self.reach(one, other) and self.reach(other, one))
 
     def acceptors(self, leader: NodeView) -> list[NodeView]:
@@ -55,13 +55,13 @@ class Ways:
         return [node for node in up if self.join(leader.name, node.name)]
 
     def can_lead(self, leader: NodeView) -> bool:
-        """Say whether a leader reaches as many acceptors as it needs."""
+        """Return whether `leader` is connected to a quorum of acceptors."""
         return len(self.acceptors(leader)) >= needed(self._view, leader)
 
     def serve(self, client: str, leader: str) -> bool:
-        """Say whether a client can be answered while `leader` leads.
+        """Return whether `client` can get a reply while `leader` is primary.
 
-        Other leaders ask that one for a client, and answer once they have learned what is chosen.
+        Other leaders forward requests to the primary, and reply once they learn the chosen value.
         """
         up = [node.name for node in self._view.leaders if node.status == "up"]
         asks = any(
@@ -70,7 +70,7 @@ class Ways:
         return asks and any(self.join(client, name) for name in self._learn(leader, up))
 
     def _learn(self, leader: str, up: Iterable[str]) -> set[str]:
-        """Return who learns what `leader` has chosen: by votes, or from another that knows it."""
+        """Return the leaders that learn `leader`'s decisions, from votes or by catch-up."""
         votes = needed(self._view, self._view.nodes[leader])
         know = {leader, *(name for name in up if self._hears(name, leader) >= votes)}
         while more := {n for n in up if n not in know and any(self.join(n, k) for k in know)}:
@@ -78,13 +78,13 @@ class Ways:
         return know
 
     def _hears(self, name: str, leader: str) -> int:
-        """Return how many votes another leader hears for what `leader` proposes."""
+        """Return how many votes for `leader`'s proposals can reach the leader `name`."""
         up = [node.name for node in self._view.acceptors if node.status == "up"]
         return sum(self.reach(acceptor, name) for acceptor in up) if self.reach(leader, name) else 0
 
 
 def needed(view: ClusterView, leader: NodeView | None) -> int:
-    """Return how many acceptors a leader needs: to go on, or, if it does not lead, to begin."""
+    """Return the quorum size for `leader`: phase 2 if primary, else the larger of both."""
     phase1, phase2 = view.header.quorum if view.header is not None else (1, 1)
     return phase2 if leader is not None and leader.is_primary else max(phase1, phase2)
 

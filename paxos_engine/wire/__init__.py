@@ -1,1 +1,1 @@
-"""The wire: messages to bytes and back, and the pumps that carry them."""
+"""The network layer: the datagram codec, and the pumps that send and receive over UDP."""

@@ -1,15 +1,15 @@
-"""Datagrams: a version byte, a keyed MAC, a head, and messages in msgpack.
+"""The datagram codec: a version byte, a keyed MAC, a header, and messages in msgpack.
 
     version | MAC | number of the first message | length of the head | head | [message, ...]
     head: [cluster, sender, [receiver, ...]]
 
-Whoever lacks the cluster's key cannot make a node look further than the MAC; and whatever is
-behind it is still only believed field by field (`reading.py`). Nothing is ever unpickled.
+No content is decoded unless the MAC is valid, and even then every field is validated (`fields.py`).
+Nothing is ever unpickled.
 
-What is said to several is one datagram that names them all, and each of them reads the ids of its
-own messages from its place among them. So it is packed and sealed once; and since all nodes of a
-cluster live in one process, it is proved and read once, too. They share the messages, which nobody
-may change. The same few heads come again with every command, and are written and read once.
+Messages for several receivers share one datagram that lists them all; each receiver derives its
+message ids from its index in the list. The datagram is thus encoded and signed once and, because
+all nodes share a process, verified and decoded once. Receivers share the immutable messages. The
+few distinct headers are cached.
 """
 
 from __future__ import annotations
@@ -41,50 +41,52 @@ MAX_DATAGRAM: Final = 65_507
 _VERSION_BYTE: Final = bytes([VERSION])
 
 COALESCE_BYTES: Final = 32_000
-"""Messages share a datagram up to about this size, in bytes, unless another one is asked for."""
+"""The default size in bytes up to which messages share a datagram."""
 
 MOST_COALESCED: Final = 65_000
-"""The largest size that may be asked for: the rest of a datagram is for what is around them."""
+"""The upper limit for `coalesce_bytes`, which leaves space for the MAC and header."""
 
 MOST_RECEIVERS: Final = 32
-"""Receivers that a datagram may name: they share with the rest of the head what `MOST_COALESCED`
-leaves of a datagram."""
+"""The maximum receivers per datagram, so that the header fits beside `MAX_COALESCE_BYTES`."""
 
 _FIRST: Final = slice(1 + MAC_BYTES, 7 + MAC_BYTES)
-"""Where a datagram says the number of its first message."""
+"""The datagram field that holds the id number of the first message."""
 
 _HEAD_LENGTH: Final = slice(_FIRST.stop, _FIRST.stop + 2)
-"""Where it says how many bytes its head has."""
+"""The datagram field that holds the header length, in bytes."""
 
 _HEAD_BEGINS: Final = _HEAD_LENGTH.stop
 
 _LONG: Final = 512
-"""Bytes from which on the MAC covers a digest of the messages in their place."""
+"""For messages of at least this many bytes, the MAC covers their SHA-256 digest instead."""
 
 _NOTHING: Final = sha256()
-"""The digest of nothing, to begin with: OpenSSL takes longer to make one than to copy it."""
+"""A template hash object: OpenSSL copies one faster than it creates one."""
 
 _READ_AT_ONCE: Final = 256
-"""Datagrams that were read lately and may be heard by another node: of a window of long values
-each command has one of its own, and a node reads all of them before the next does."""
+"""The number of decoded datagrams cached for their other receivers.
+
+With long values each command of a window has its own datagram, and one node reads all of them
+before the next node does.
+"""
 
 
 class _Secret(NamedTuple):
-    """What the nodes of a cluster share, and nobody else knows."""
+    """The cluster id and MAC key that the nodes of a cluster share."""
 
     cluster_id: str
     key: bytes
 
 
 class _Head(NamedTuple):
-    """Who says something to whom."""
+    """The sender and receivers of a datagram."""
 
     sender: str
     receivers: tuple[str, ...]
 
 
 class _Said(NamedTuple):
-    """What stands in a datagram."""
+    """The decoded contents of a datagram."""
 
     head: _Head
     first: int
@@ -92,7 +94,7 @@ class _Said(NamedTuple):
 
 
 class Codec:
-    """Turns messages into datagrams and back, for one node of a cluster; of one thread only.
+    """Encodes and decodes the datagrams of one node; not thread-safe.
 
     Args:
         cluster_id: which cluster; datagrams of another are refused.
@@ -109,20 +111,20 @@ class Codec:
     def encode(
         self, sender: str, first: int, receivers: Sequence[str], messages: Sequence[Message]
     ) -> list[tuple[bytes, int]]:
-        """Return datagrams, each with how many of `messages` it carries, in order.
+        """Encode `messages`, in order; return each datagram with its message count.
 
-        The ids of the messages are `sender`.`first` and following, datagram for datagram, and
-        within one receiver for receiver. A message that alone is too large for a datagram gets one
-        beyond `MAX_DATAGRAM`, which the pump then gives up.
+        Message ids count up from `sender`.`first`: datagram by datagram, and within a datagram
+        receiver by receiver. An oversized message yields a datagram above `MAX_DATAGRAM`, which the
+        pump drops.
 
         Args:
-            sender: the node that says it.
-            first: the number of the first message.
-            receivers: whom it says it to, `MOST_RECEIVERS` of them at most.
-            messages: what it says to each of them.
+            sender: the sending node.
+            first: the id number of the first message.
+            receivers: the receiving nodes, at most `MAX_RECEIVERS`.
+            messages: the messages, which go to every receiver.
 
         Raises:
-            TypeError: a message carries what msgpack does not know; a defect of ours.
+            TypeError: msgpack cannot encode a field, which is a bug.
         """
         head = _head(self._secret.cluster_id, sender, tuple(receivers))
         datagrams: list[tuple[bytes, int]] = []
@@ -132,16 +134,15 @@ class Codec:
         return datagrams
 
     def decode(self, data: bytes, to: str) -> list[Envelope]:
-        """Return the messages of a datagram that `to` received.
+        """Verify and decode a datagram that node `to` received.
 
         Raises:
-            WireError: it is not a whole, authentic and sensible datagram of this cluster, or for
-                others.
+            WireError: the datagram is malformed, forged, or for another cluster or node.
         """
         return _addressed(_said(self._secret, data), to)
 
     def _packed(self, messages: Sequence[Message]) -> list[list[bytes]]:
-        """Return the messages of each datagram, each as bytes."""
+        """Encode each message, and group the results by datagram."""
         pack = self._packer.pack
         if len(messages) == 1:
             return [[pack(to_plain(messages[0]))]]
@@ -163,15 +164,15 @@ class Codec:
 
 
 def letter_of(datagram: bytes) -> bytes:
-    """Return what a datagram says and to whom, without the proof that it is true."""
+    """Return a datagram without its version byte and MAC."""
     return datagram[1 + MAC_BYTES :]
 
 
 def open_letter(letter: bytes, to: str) -> list[Envelope]:
-    """Return the messages of a letter that `to` received, whatever cluster it was written in.
+    """Decode a payload that node `to` received, without checking a MAC or the cluster id.
 
     Raises:
-        WireError: it is no sensible letter, or for others.
+        WireError: the payload is malformed, or for another node.
     """
     return _addressed(_read_letter(memoryview(letter), None), to)
 
@@ -189,14 +190,14 @@ def _addressed(said: _Said, to: str) -> list[Envelope]:
 
 @lru_cache(1_024)
 def _head(cluster_id: str, sender: str, receivers: tuple[str, ...]) -> bytes:
-    """Return the head of what `sender` says to `receivers`, with its length before it."""
+    """Encode a length-prefixed datagram header."""
     said: bytes = msgpack.packb((cluster_id, sender, receivers), unicode_errors="surrogatepass")
     return len(said).to_bytes(_HEAD_LENGTH.stop - _HEAD_LENGTH.start) + said
 
 
 @lru_cache(1_024)
 def _read_head(cluster_id: str | None, said: bytes) -> _Head:
-    """Return who says something to whom, or raise WireError."""
+    """Decode a datagram header, or raise WireError."""
     cluster, sender, receivers = read_list(_unpack(said), 3)
     if cluster_id not in (None, cluster):
         raise WireError(f"cluster {shown(cluster)} is not ours")
@@ -204,7 +205,7 @@ def _read_head(cluster_id: str | None, said: bytes) -> _Head:
 
 
 class _Proved(NamedTuple):
-    """A datagram that was proved and read, and by which secret."""
+    """A decode cache entry: a datagram, its contents, and the secret that verified it."""
 
     secret: _Secret
     data: bytes
@@ -212,15 +213,15 @@ class _Proved(NamedTuple):
 
 
 _lately: Final[OrderedDict[bytes, _Proved]] = OrderedDict()
-"""What was first read lately, by its MAC: to hash a long datagram takes as long as to copy it."""
+"""A FIFO cache of decoded datagrams, keyed by MAC to avoid hashing long datagrams."""
 
 
 def _said(secret: _Secret, data: bytes) -> _Said:
-    """Return what stands in a datagram, or raise WireError."""
+    """Verify and decode a datagram through the cache, or raise WireError."""
     mac = data[1 : 1 + MAC_BYTES]
     known = _lately.get(mac)
-    # Only what is proved is remembered, whole, and by the secret that proved it: one with the same
-    # MAC that says something else, or another cluster of this process, would else be believed.
+    # A hit must match all bytes and the secret. Otherwise a forged datagram with a copied MAC, or
+    # one from another cluster in this process, would be accepted.
     if known is not None and known.data == data and known.secret == secret:
         return known.said
     said = _read(secret, data)
@@ -231,7 +232,7 @@ def _said(secret: _Secret, data: bytes) -> _Said:
 
 
 def _read(secret: _Secret, data: bytes) -> _Said:
-    """Prove a datagram and read it, or raise WireError."""
+    """Check a datagram's version and MAC and decode it, or raise WireError."""
     if len(data) <= _HEAD_BEGINS:
         raise WireError(f"truncated: {len(data)} bytes hold no message")
     if data[0] != VERSION:
@@ -245,7 +246,7 @@ def _read(secret: _Secret, data: bytes) -> _Said:
 
 
 def _read_letter(letter: memoryview, cluster_id: str | None) -> _Said:
-    """Read what a datagram has behind its MAC, or raise WireError."""
+    """Decode the part of a datagram after the MAC, or raise WireError."""
     begins = _HEAD_BEGINS - 1 - MAC_BYTES
     ends = begins + int.from_bytes(letter[begins - 2 : begins])
     return _Said(
@@ -256,18 +257,17 @@ def _read_letter(letter: memoryview, cluster_id: str | None) -> _Said:
 
 
 def mac_of(key: bytes, head: bytes, *content: bytes | memoryview) -> bytes:
-    """Return the MAC of a datagram: of its head with all that is before it, and its messages.
+    """Return the MAC of a datagram's version, first id, header and messages.
 
-    The messages may come in pieces, which are never joined for this: long ones are copied often
-    enough on their way.
+    `content` may be in several pieces. Long content is hashed without joining them, to save a copy.
     """
-    # Two kinds of MAC that never agree: else short messages could pose as the digest of others.
-    # Both cover how long the head is, so that no byte can change sides.
+    # Domain separation: otherwise short content could pose as the digest of long content. Both
+    # variants cover the header length, so no byte can move between header and content.
     if sum(map(len, content)) < _LONG:
         mac = _keyed(key, b"whole").copy()
         mac.update(b"".join((head, *content)))
     else:
-        # Processors have instructions for this one: it takes half the time of BLAKE2.
+        # SHA-256 is hardware-accelerated, and takes half the time of BLAKE2.
         mac = _keyed(key, b"digest").copy()
         digest = _NOTHING.copy()
         for piece in content:

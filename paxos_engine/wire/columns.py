@@ -1,7 +1,7 @@
-"""Commands and answers by the hundred: said column by column, since most of them are alike.
+"""Columnar encoding for long lists of commands and replies.
 
-One client's commands, of one session, are five columns for all of them. What is alike is written
-once, and a column is most often seen to be right at one look.
+A run of commands from one client session takes five fields: the two shared values, written once,
+and three columns. A column can usually be validated in bulk.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from paxos_engine.wire.reading import (
 
 
 def read_commands(raw: Any) -> tuple[Command, ...]:
-    """Return several commands, which come in columns; or raise WireError."""
+    """Decode commands from columns, or raise WireError."""
     return tuple(
         chain.from_iterable(
             map(Command, repeat(client), sequences, values, oldest, repeat(session))
@@ -40,7 +40,7 @@ def read_commands(raw: Any) -> tuple[Command, ...]:
 
 
 def read_replies(raw: Any) -> tuple[Reply, ...]:
-    """Return the answers to many commands, which come in columns; or raise WireError."""
+    """Decode replies from columns, or raise WireError."""
     return tuple(
         chain.from_iterable(
             map(Reply, repeat(client), sequences, instances, results, repeat(outcome))
@@ -52,12 +52,12 @@ def read_replies(raw: Any) -> tuple[Reply, ...]:
 
 
 def columns_of_commands(commands: Iterable[Command]) -> list[Any]:
-    """Return commands as columns, for each run of one session: most are of a single one."""
+    """Encode commands as columns, one set per run with the same client and session."""
     return _columns(commands, ("client", "session"), ("sequence", "oldest", "value"))
 
 
 def columns_of_replies(replies: Iterable[Reply]) -> list[Any]:
-    """Return answers as columns, for each run to one client: most are to a single one."""
+    """Encode replies as columns, one set per run with the same client and outcome."""
     return _columns(replies, ("client", "outcome"), ("sequence", "instance", "result"))
 
 
@@ -72,16 +72,16 @@ def _columns(said: Iterable[Any], alike: tuple[str, str], names: tuple[str, ...]
 def _runs(
     raw: Any, alike: Read, number: Read, content: Read
 ) -> Iterator[tuple[str, Any, list[int], list[int], list[Any]]]:
-    """Yield what each run is alike in, the client and one thing more, and its columns.
+    """Validate each run; yield its client, its other shared field and its three columns.
 
     Args:
-        raw: the runs, as they came.
-        alike: reads what a run has in common beside its client.
-        number: reads the number that a row has beside its sequence.
-        content: reads the text of a row.
+        raw: the unvalidated runs.
+        shared: the reader for the shared field other than the client.
+        number: the reader for the numeric column other than the sequence numbers.
+        content: the reader for the text column.
 
     Raises:
-        WireError: anything about it is not as it must be.
+        WireError: a run is malformed.
     """
     runs = [read_list(run, 5) for run in read_some(raw)]
     count = sum(len(read_some(run[-1])) for run in runs)
@@ -99,9 +99,9 @@ def _runs(
 
 
 def _column(raw: Any, count: int, usual: type, check: Read) -> list[Any]:
-    """Return a column of `count` items, or raise WireError; `usual` is the type of most of them.
+    """Validate a column of `count` items, or raise WireError.
 
-    Most columns are seen to be right at one look: of one type, and numbers far from every bound.
+    The fast path skips `check` if all items are of `common_type` and numbers are within bounds.
     """
     column = read_list(raw, count)
     if {*map(type, column)} == {usual} and (

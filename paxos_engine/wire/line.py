@@ -1,4 +1,4 @@
-"""How messages leave a node where there are no datagrams: in the simulator."""
+"""The simulator's transport, which passes messages as objects instead of datagrams."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from paxos_engine.roles.messages import Envelope
 from paxos_engine.wire.sender import Tell
 
 Carry: TypeAlias = Callable[[str, str, list[Envelope]], None]
-"""Takes what was sent together: (sender, receiver, envelopes)."""
+"""The callback for one simulated datagram: (sender, receiver, envelopes)."""
 
 
 class Line:
-    """How one node's messages leave: stamped, told to the trace, and handed to whoever carries.
+    """Assigns ids to one node's messages, traces them and passes them to the simulated network.
 
     Args:
-        name: the node.
-        publish: how the trace is told.
-        carry: takes each datagram.
+        name: the node id.
+        publish: publishes events to the trace.
+        deliver: called with each simulated datagram.
     """
 
     def __init__(self, name: str, publish: Tell, carry: Carry) -> None:

@@ -1,7 +1,7 @@
-"""Splits datagrams that are too long for the system, and puts them together again.
+"""Fragmentation and reassembly of datagrams that exceed the socket's send buffer.
 
-The parts of a datagram are sent one after the other and arrive in that order. If one is lost, the
-whole datagram is. The MAC is checked once the datagram is whole.
+Fragments are sent back to back and arrive in order. Losing one loses the datagram. The MAC is
+checked after reassembly.
 """
 
 from __future__ import annotations
@@ -15,21 +15,21 @@ from paxos_engine.wire.reading import WireError
 Address: TypeAlias = tuple[str, int]
 
 MARK: Final = b"\xff"
-"""What a part begins with; a whole datagram begins with the version of its codec."""
+"""The first byte of a fragment; an unfragmented datagram starts with the codec version."""
 
 _HEAD: Final = struct.Struct(f">cHH{MAC_BYTES}s")
-"""The mark, where the part belongs, how long the datagram is, and its MAC as a name."""
+"""The fragment header: marker, offset, datagram length, and the datagram's MAC as its id."""
 
 
 class _Begun(NamedTuple):
-    """A datagram of which some parts have come."""
+    """A datagram whose reassembly is in progress."""
 
     name: bytes
     data: bytearray
 
 
 def in_parts(datagram: bytes, most: int) -> list[bytes]:
-    """Split a datagram into parts of `most` bytes; one that is no longer stays whole."""
+    """Split a datagram into fragments of at most `max_bytes`, unless it already fits."""
     if len(datagram) <= most:
         return [datagram]
     name = datagram[1 : 1 + MAC_BYTES]
@@ -41,23 +41,23 @@ def in_parts(datagram: bytes, most: int) -> list[bytes]:
 
 
 class Assembly:
-    """Puts datagrams together, one at a time for each sender."""
+    """Reassembles fragmented datagrams, one at a time per sender."""
 
     def __init__(self) -> None:
         self._begun: dict[Address, _Begun] = {}
 
     def take(self, part: bytes, sender: Address) -> bytes | None:
-        """Take a part; return the datagram if this was its last part, else None.
+        """Add a fragment; return the datagram if it is now complete, otherwise None.
 
         Raises:
-            WireError: it is too short for a part.
+            WireError: the fragment is truncated.
         """
         if len(part) <= _HEAD.size:
             raise WireError(f"truncated: {len(part)} bytes hold no part of a datagram")
         _, start, length, name = _HEAD.unpack_from(part)
         begun = self._begun.pop(sender, None) if start else _Begun(name, bytearray())
         if begun is None or begun.name != name or len(begun.data) != start:
-            return None  # one before it was lost
+            return None  # an earlier fragment was lost
         begun.data.extend(memoryview(part)[_HEAD.size :])
         if len(begun.data) < length:
             self._begun[sender] = begun

@@ -1,4 +1,4 @@
-"""Pumps: the one way by which messages enter and leave a node.
+"""Message pumps: the UDP transport through which a node sends and receives all messages.
 
 A `MessagePump` owns a UDP socket and no thread: its loop waits on `fileno`, and
 `receive_all` empties the socket as fast as datagrams come, since the kernel drops what does not
@@ -21,44 +21,46 @@ from paxos_engine.wire.reading import WireError
 from paxos_engine.wire.sender import Sender, Tell
 
 RECEIVE_BUFFER: Final = 4 * 1024 * 1024
-"""Bytes asked of the kernel. Of its default little is left to wait in: see `room_of`."""
+"""The requested `SO_RCVBUF` in bytes; the default is too small (see `receive_capacity`)."""
 
 SEND_BUFFER: Final = 256 * 1024
-"""The same for sending. On macOS and BSD no datagram may be longer than this buffer, which has only
-9,216 bytes by default."""
+"""The requested `SO_SNDBUF` in bytes.
+
+On macOS and BSD it limits the size of a datagram, and defaults to only 9,216 bytes.
+"""
 
 LOOK_EVERY: Final = 0.5
-"""Seconds between two looks at what the system has dropped."""
+"""Seconds between two polls of the kernel's drop counter."""
 
 _SO_MEMINFO: Final = 55
 """Linux's number of the option; Python has no name for it."""
 
 _DROPS: Final = slice(32, 36)
-"""Where the answer has the drops (`SK_MEMINFO_DROPS`)."""
+"""The position of the drop counter (`SK_MEMINFO_DROPS`) in the `SO_MEMINFO` result."""
 
 
 class Copy(Protocol):
-    """One copy of a datagram, kept back for `delay` seconds."""
+    """One copy of a datagram, to be sent after `delay` seconds."""
 
     @property
     def delay(self) -> float:
-        """Seconds."""
+        """The delay in seconds."""
 
     @property
     def why(self) -> str:
-        """The fault that keeps it back."""
+        """The name of the fault that causes the delay."""
 
 
 class Fate(Protocol):
-    """What becomes of a datagram."""
+    """The fault plan's decision for one datagram."""
 
     @property
     def untouched(self) -> bool:
-        """Whether nothing befalls it."""
+        """Whether the datagram is sent once and without delay."""
 
     @property
     def lost(self) -> str:
-        """Why it is lost; empty if it is not."""
+        """The reason for dropping the datagram; empty if it is not dropped."""
 
     @property
     def copies(self) -> Sequence[Copy]:
@@ -66,14 +68,14 @@ class Fate(Protocol):
 
 
 class Plan(Protocol):
-    """What an adversarial pump needs of a fault plan; `faults.FaultPlan` is one."""
+    """The part of `faults.FaultPlan` that an adversarial pump uses."""
 
     def fate(self, sender: str, to: str) -> Fate:
-        """Decide what becomes of one datagram."""
+        """Decide whether to drop, duplicate or delay one datagram."""
 
 
 class PortInUse(OSError):
-    """A port that was asked for is taken; the text names it and says what to do."""
+    """A requested port cannot be bound; the message names the port and a remedy."""
 
 
 def bind_ports(count: int, base_port: int | None = None) -> list[socket.socket]:
@@ -113,7 +115,7 @@ def bind_ports(count: int, base_port: int | None = None) -> list[socket.socket]:
 
 
 def _ask_for(sock: socket.socket, buffer: int, size: int) -> None:
-    """Ask for a buffer, and for half of it each time the system refuses."""
+    """Set a socket buffer to `size` bytes, halving the size until the kernel accepts it."""
     while size:
         try:
             sock.setsockopt(socket.SOL_SOCKET, buffer, size)
@@ -124,17 +126,17 @@ def _ask_for(sock: socket.socket, buffer: int, size: int) -> None:
 
 
 def room_of(sockets: Iterable[socket.socket]) -> int:
-    """Return how many bytes may be under way to any of these sockets without loss.
+    """Return how many bytes a client may have in flight without overflowing these sockets.
 
-    The kernel grants what `net.core.rmem_max` allows, and says twice that: one half is for what it
-    keeps beside each datagram. Of the other, a third is left for what is sent again, and for all
-    that is not asked for by a client.
+    The kernel grants up to `net.core.rmem_max` and reports twice that, half being for its
+    per-datagram overhead. A third of the usable half is reserved for retransmissions and for other
+    traffic.
     """
     return min(sock.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF) for sock in sockets) // 3
 
 
 def drops_of(sock: socket.socket) -> int:
-    """Return how many datagrams the system has dropped at a full buffer; 0 if it does not tell."""
+    """Return the count of datagrams dropped on receive buffer overflow; 0 if unavailable."""
     if not sys.platform.startswith("linux"):
         return 0
     try:
@@ -145,15 +147,14 @@ def drops_of(sock: socket.socket) -> int:
 
 
 class MessagePump(Sender):
-    """The socket of one node.
+    """Sends and receives one node's messages on its UDP socket.
 
     Args:
-        name: the node.
-        sock: a bound, non-blocking UDP socket; the pump owns it from now on.
-        codec: how messages become datagrams.
-        peers: where every node is.
-        publish: how the trace is told; None where it does not tell of messages: they are counted
-            then as ever, and no event is made.
+        name: the node id.
+        sock: a bound, non-blocking UDP socket; the pump takes ownership.
+        codec: the datagram codec.
+        peers: the address of every node.
+        publish: publishes message events to the trace; with None, messages are only counted.
     """
 
     def __init__(
@@ -166,17 +167,18 @@ class MessagePump(Sender):
     ) -> None:
         super().__init__(name, codec, publish)
         self.bytes_sent = 0
-        self._drops = 0  # datagrams that the system dropped, as far as we know
+        self._drops = 0  # the kernel's drop counter at the last poll
         self._look_at = 0.0
-        self.letters: list[bytes] | None = None  # gets what came, if somebody writes it down
+        # if set, collects received payloads for the journal
+        self.letters: list[bytes] | None = None
         self._sock = sock
         self._peers = peers
-        self._longest = sock.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF)  # that may be sent
+        self._longest = sock.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF)  # per datagram
         self._assembly = Assembly()
 
     @property
     def deadline(self) -> float | None:
-        """When something delayed is due: never, in a pump that delays nothing."""
+        """When the next delayed datagram is due: always None, as this pump delays nothing."""
         return None
 
     def fileno(self) -> int:
@@ -184,10 +186,10 @@ class MessagePump(Sender):
         return self._sock.fileno()
 
     def receive_all(self, limit: int) -> list[Envelope]:
-        """Take off the socket what is there, up to about `limit` messages.
+        """Drain the socket without blocking, up to about `limit` messages.
 
-        What cannot be decoded, or comes from nobody we know, is counted, told to the trace, and
-        dropped. A closed socket has nothing.
+        Undecodable datagrams and those from unknown senders are counted, traced and dropped. A
+        closed socket yields no messages.
         """
         envelopes: list[Envelope] = []
         # Refused datagrams and errors count too: no flood of garbage and no broken socket may keep
@@ -217,7 +219,7 @@ class MessagePump(Sender):
         return envelopes
 
     def tick(self, now: float) -> None:
-        """Send what is due, and say what the system has dropped."""
+        """Poll the kernel's drop counter if due, and report new drops."""
         if now >= self._look_at:
             self._look_at = now + LOOK_EVERY
             drops = drops_of(self._sock)
@@ -232,7 +234,7 @@ class MessagePump(Sender):
         self._sock.close()
 
     def _whole(self, data: bytes, sender: Address) -> bytes | None:
-        """Return the datagram that `data` is or completes; None if parts are still missing."""
+        """Return the datagram that `data` is or completes; None if fragments are missing."""
         if not data.startswith(MARK):
             return data
         if sender not in self._peers.values():
@@ -262,17 +264,17 @@ class MessagePump(Sender):
 
 
 class AdversarialMessagePump(MessagePump):
-    """The pump that obeys a fault plan: it loses, doubles, delays and reorders datagrams.
+    """A pump that injects faults: it drops, duplicates, delays and reorders datagrams.
 
-    Delayed datagrams wait in a heap of the node's own loop; `deadline` says when the next is due.
+    Delayed datagrams wait in a heap until the node's loop calls `tick`; see `deadline`.
 
     Args:
-        name: the node.
+        name: the node id.
         sock: a bound, non-blocking UDP socket.
-        codec: how messages become datagrams.
-        peers: where every node is.
-        publish: how the trace is told; see `MessagePump`.
-        plan: what the network does to whom; may change at any time.
+        codec: the datagram codec.
+        peers: the address of every node.
+        publish: see `MessagePump`.
+        plan: the fault plan, which may change at any time.
     """
 
     def __init__(
@@ -320,7 +322,7 @@ class AdversarialMessagePump(MessagePump):
                 self._transmit(to, data, ids)
 
     def _count_copy(self, to: str, ids: range, copy: Copy, *, again: bool) -> None:
-        """Count what a copy undergoes, and say so."""
+        """Count and trace a duplicated or delayed copy."""
         self.counts["duplicated"] += len(ids) * again
         self.counts["delayed"] += len(ids) * (copy.delay > 0)
         if self._publish is None:

@@ -1,7 +1,7 @@
-"""Single fields from the wire: strict, bounded, and with one clear line for what is wrong.
+"""Strict validation of the individual fields of a decoded datagram.
 
-Nothing that comes from the wire is believed: types are compared exactly (a bool is no number),
-numbers are bounded, and what does not fit raises `WireError` before anything is built from it.
+Network input is untrusted: types are compared exactly (a bool is not an int), numbers are bounded,
+and an invalid field raises `WireError` before any object is built from it.
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ MAX_RANK: Final = 1_000
 MAX_NAME: Final = 64
 _NO_NAME: Final = f"is no name: 1 to {MAX_NAME} printable characters"
 MAX_ITEMS: Final = 4_096
-"""Reports, rows, intervals, or messages in one list: several times what a page ever holds."""
+"""The maximum length of any list in a datagram: several times the size of the largest page."""
 
 
 class WireError(ValueError):
-    """A datagram, or a message in it, that makes no sense; the text is one line."""
+    """A datagram, or a message in it, is invalid; the error text is one line."""
 
 
 Read: TypeAlias = Callable[[Any], Any]
 
 
 def shown(raw: Any) -> str:
-    """Return a few words for something that came from the wire, however long or deep it is."""
+    """Describe untrusted input briefly for an error message, whatever its size or depth."""
     match raw:
         case str() | bytes():
             return repr(raw[:40])
@@ -38,7 +38,7 @@ def shown(raw: Any) -> str:
 
 
 def read_int(raw: Any, most: int) -> int:
-    """Return a whole number from 0 to `most`, or raise WireError."""
+    """Return an integer from 0 to `maximum`, or raise WireError."""
     if type(raw) is not int or not 0 <= raw <= most:
         raise WireError(f"{shown(raw)} is no whole number from 0 to {most}")
     return raw
@@ -46,7 +46,7 @@ def read_int(raw: Any, most: int) -> int:
 
 def read_instance(raw: Any) -> int:
     """Return an instance (or 0), or raise WireError."""
-    if type(raw) is int and 0 <= raw < MAX_INSTANCE:  # most numbers are: spare them the call
+    if type(raw) is int and 0 <= raw < MAX_INSTANCE:  # fast path: saves a call
         return raw
     return read_int(raw, MAX_INSTANCE - 1)
 
@@ -65,7 +65,7 @@ def read_name(raw: Any) -> str:
 
 @lru_cache(1_024)
 def _name(text: str) -> str:
-    """Return the one text for a name: every command names its client, and is kept."""
+    """Validate and intern a name, to save memory: every stored command has a client name."""
     if not text or not text.isprintable():
         raise WireError(f"{shown(text)} {_NO_NAME}")
     return text
@@ -95,7 +95,7 @@ def read_number(raw: Any) -> ProposalNumber:
 
 @lru_cache(64)
 def _number(round_: int, rank: int) -> ProposalNumber:
-    """Return the one object for a number: all that one primacy says bears the same."""
+    """Validate and intern a proposal number, which all messages of a primary repeat."""
     return ProposalNumber(read_int(round_, MAX_ROUND - 1), read_int(rank, MAX_RANK))
 
 
@@ -121,7 +121,7 @@ def read_bytes(raw: Any) -> bytes:
 
 
 def read_first(raw: Any) -> int:
-    """Return an instance, which 0 is not, or raise WireError."""
+    """Return an instance of at least 1, or raise WireError."""
     instance = read_instance(raw)
     if instance < 1:
         raise WireError("instances begin at 1")
@@ -137,7 +137,7 @@ def read_state(raw: Any) -> str:
 
 
 def read_content(raw: Any) -> str | bytes:
-    """Return what a client asks for, text or bytes, or raise WireError."""
+    """Return a command's value, text or bytes, or raise WireError."""
     if type(raw) is not str and type(raw) is not bytes:
         raise WireError(f"{shown(raw)} is neither text nor bytes")
     return raw

@@ -1,6 +1,6 @@
-"""Messages as plain lists and back: which kinds there are, and how each field is read.
+"""The wire schema: each message type's tag and field readers, and conversion to and from lists.
 
-How a single field is read is in `reading.py`, and how many commands or answers are in `columns.py`.
+The field readers are in `fields.py`; the columnar form of commands and replies is in `columns.py`.
 """
 
 from __future__ import annotations
@@ -101,7 +101,7 @@ def read_command(raw: Any) -> Command:
 
 
 def read_reports(raw: Any) -> tuple[AcceptedReport, ...]:
-    """Return the lines of a promise in ascending instances, or raise WireError."""
+    """Return the votes of a promise, in ascending order of instance, or raise WireError."""
     reports = []
     before = 0
     for item in read_list(raw):
@@ -129,7 +129,7 @@ def read_intervals(raw: Any) -> tuple[tuple[int, int], ...]:
 
 
 def read_rows(raw: Any) -> tuple[tuple[ProposalNumber, Value], ...]:
-    """Return rows of the history, or raise WireError."""
+    """Return the log entries of a catch-up reply, or raise WireError."""
     return tuple(
         (read_number(number), read_value(value))
         for number, value in (read_list(item, 2) for item in read_list(raw))
@@ -137,14 +137,14 @@ def read_rows(raw: Any) -> tuple[tuple[ProposalNumber, Value], ...]:
 
 
 def read_values(raw: Any) -> tuple[Value, ...]:
-    """Return what is proposed for several instances: commands in columns, or value for value.
+    """Return the values of an `Accepts`, encoded either as command columns or one by one.
 
     Raises:
         WireError: it is neither, or too many.
     """
     items = read_some(raw)
     match items[0]:
-        case [str(), _, _, _, list()]:  # a run of commands; of a lone one the last is its text
+        case [str(), _, _, _, list()]:  # columns; a single command would end in its value
             values: tuple[Value, ...] = read_commands(items)
         case _:
             values = tuple(map(read_value, items))
@@ -191,13 +191,13 @@ SCHEMA: Final[tuple[tuple[type[Message], tuple[Read, ...]], ...]] = (
     (PreVote, (read_number,)),
     (PreVoteReply, (read_number, read_instance)),
 )
-"""Kind number (the position) -> message class, and how each of its fields is read."""
+"""The message class and field readers for each tag; the tag is the position in this tuple."""
 
 _FIRST_BEFORE: Final = ("last", "cursor")
 
 
 def to_plain(message: Message) -> tuple[Any, ...]:
-    """Return a message as msgpack takes it, with the help of `plain`: its kind, then its fields."""
+    """Return a message as (tag, *fields), for msgpack with the `encode_value` hook."""
     kind = _POSITION[type(message)]
     match message:
         case Requests(commands):
@@ -211,11 +211,11 @@ def to_plain(message: Message) -> tuple[Any, ...]:
 
 
 def plain(value: Any) -> Any:
-    """Return a value as what msgpack knows; it asks for what it does not know by itself.
+    """Convert a `Value` to msgpack types; this is the packer's `default` hook.
 
     Raises:
-        TypeError: it is neither a value nor known to msgpack. Sending a no-op in its place would
-            have the cluster agree on what nobody said.
+        TypeError: the object is not a `Value`. Sending a no-op instead would make the cluster
+            choose a value that was never proposed.
     """
     match value:
         case Command(client, sequence, content, oldest, session):
@@ -229,7 +229,7 @@ def plain(value: Any) -> Any:
 
 
 class _Kind:
-    """One kind of message, with all that can be known of it before one is read."""
+    """The precomputed checks for decoding one message type."""
 
     def __init__(self, message: type[Message], checks: tuple[Read, ...]) -> None:
         names = message.__struct_fields__
@@ -243,7 +243,7 @@ class _Kind:
         ]
 
     def read(self, items: list[Any]) -> Message:
-        """Return the message that a list stands for, or raise WireError."""
+        """Validate `items` and build the message, or raise WireError."""
         if len(items) != self.items:
             raise WireError(f"a list of {len(items)} items where {self.items} belong")
         read = [*map(call, self.checks, items[1:])]
@@ -258,10 +258,10 @@ _POSITION: Final = {message: at for at, (message, _) in enumerate(SCHEMA)}
 
 
 def from_plain(raw: Any) -> Message:
-    """Return the message that a list stands for.
+    """Build a message from a decoded list of its tag and fields.
 
     Raises:
-        WireError: anything about it is not as it must be.
+        WireError: the tag or a field is invalid.
     """
     items = read_list(raw)
     if not items:

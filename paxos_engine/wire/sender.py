@@ -1,4 +1,4 @@
-"""How a node's messages leave: numbered, told to the trace, and as few datagrams as they fit."""
+"""The send path: numbers a node's messages, traces them and packs them into datagrams."""
 
 from __future__ import annotations
 
@@ -14,27 +14,26 @@ Tell: TypeAlias = Callable[[str, Event], None]
 
 
 class Sender:
-    """The sending half of a pump; what becomes of a datagram is a subclass's business.
+    """The sending half of a pump; subclasses transmit the datagrams in `_dispatch`.
 
     Args:
-        name: the node.
-        codec: how messages become datagrams.
-        publish: how the trace is told; None where it does not tell of messages: they are counted
-            then as ever, and no event is made.
+        name: the node id.
+        codec: the datagram codec.
+        publish: publishes message events to the trace; with None, messages are only counted.
     """
 
     def __init__(self, name: str, codec: Codec, publish: Tell | None) -> None:
         self.name = name
-        self.counts: Counter[str] = Counter()  # messages by what became of them here
+        self.counts: Counter[str] = Counter()  # messages by outcome: sent, lost, ...
         self._codec = codec
         self._publish = publish
         self.next_id = 1
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
-        """Send the messages for each peer, as few datagrams as they fit.
+        """Send the messages for each peer, in as few datagrams as possible.
 
-        What goes to several is one datagram that names them all. `Sent` is published before the
-        system call, so that no delivery precedes its sending.
+        Peers with identical batches get the same datagram. `Sent` is published before the system
+        call, so that the trace never shows a delivery before its send.
         """
         for receivers in _alike(batches):
             messages = [outgoing.message for outgoing in batches[receivers[0]]]
@@ -56,7 +55,7 @@ class Sender:
                 done += count
 
     def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
-        """Send a datagram that carries the messages of these numbers."""
+        """Transmit a datagram that carries the messages numbered `ids`."""
         raise NotImplementedError
 
     def _id(self, number: int) -> str:
@@ -70,7 +69,7 @@ class Sender:
 
 
 def _alike(batches: Mapping[str, Sequence[Outgoing]]) -> Iterator[list[str]]:
-    """Return the receivers of `batches`, together who are to hear the same."""
+    """Yield groups of receivers whose batches hold the same message objects."""
     if len(batches) == 1:
         yield [*batches]
         return

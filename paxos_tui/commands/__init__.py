@@ -1,1 +1,1 @@
-"""What `paxos-tui COMMAND` does without a screen, and the options of all commands."""
+"""The headless subcommands, and the options of all commands."""

@@ -1,4 +1,4 @@
-"""`paxos-tui check`: every safety rule over a recorded trace, also one of another program."""
+"""`paxos-tui check`: checks all safety invariants on a recording, from any program."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from paxos_engine import LINEARIZABLE, Judgement, SafetyChecker, judge_trace, wa
 from paxos_tui.telling.text import counted, each_chosen, watched
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}
-"""What the program leaves with; 2 is for what is no trace at all, as for any bad input."""
+"""The exit code for each verdict. Code 2 is for bad input, such as a file that is no trace."""
 
 ALL_RULES: Final = (*SafetyChecker.INVARIANTS, LINEARIZABLE)
 OTHERS_NAMED: Final = 5
@@ -27,7 +27,7 @@ WIDTH: Final = 100
 
 
 def judged(path: Path) -> Judgement:
-    """Return the judgement of a trace; a terminal shows how far it is.
+    """Check the trace at `path`, showing progress on a terminal.
 
     Raises:
         TraceFormatError: it is no trace.
@@ -38,14 +38,14 @@ def judged(path: Path) -> Judgement:
 
 
 def show(path: Path, judgement: Judgement, *, as_json: bool) -> None:
-    """Print a judgement, for a person or for a program."""
+    """Print the result as text or JSON."""
     said = [json.dumps(as_data(path, judgement))] if as_json else lines(path, judgement)
     for line in said:
         click.echo(line)
 
 
 def lines(path: Path, judgement: Judgement) -> Iterator[str]:
-    """Yield the judgement for a person."""
+    """Yield the lines of the text report."""
     header = judgement.header
     yield f"recording  {path}"
     if header.command:
@@ -71,7 +71,7 @@ def _checks(judgement: Judgement) -> str:
 
 
 def _unasked(judgement: Judgement) -> Iterator[str]:
-    """Yield which rules this trace does not tell enough for, and why."""
+    """Yield a line for each kind of check that this trace does not support, with the reason."""
     if unwatched := _unwatched(judgement):
         level, named = judgement.header.level, "; ".join(unwatched)
         yield f"not checked, because a recording of level {level} has no messages: {named}."
@@ -81,7 +81,7 @@ def _unasked(judgement: Judgement) -> Iterator[str]:
 
 
 def _unwatched(judgement: Judgement) -> list[str]:
-    """Return the names of the invariants that need messages, where there are none."""
+    """Return the names of the invariants skipped because the trace has no messages."""
     return [rule.name for rule in SafetyChecker.INVARIANTS if rule not in judgement.rules]
 
 
@@ -131,7 +131,7 @@ def _wrapped(text: str, indent: str = "") -> list[str]:
 
 
 def as_data(path: Path, judgement: Judgement) -> dict[str, Any]:
-    """Return the judgement as what JSON can hold."""
+    """Return the result as JSON-serialisable data."""
     first = judgement.violations[0] if judgement.violations else None
     return {
         "trace": str(path),
@@ -156,7 +156,7 @@ def as_data(path: Path, judgement: Judgement) -> dict[str, Any]:
 
 @contextlib.contextmanager
 def _progress() -> Iterator[Callable[[int], None]]:
-    """Show on a terminal how far the reading is, while this lasts."""
+    """Show a spinner on a terminal; yield a callback that takes the number of events read."""
     if not sys.stderr.isatty():
         yield lambda entries: None
         return

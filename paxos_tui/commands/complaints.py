@@ -1,4 +1,4 @@
-"""What is wrong with what was typed, in the words of who typed it."""
+"""Rewrites configuration and click errors in terms of the command line."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from typing import Final
 import click
 
 _FORMS: Final = {"integer": "a whole number", "float": "a number"}
-"""What the parser calls a form, and what a person does."""
+"""Plain wording for click's type names."""
 
 
 def in_flags(error: Exception, command: click.Command) -> str:
-    """Return what is wrong with a configuration, with the flag for the field.
+    """Return the message of a configuration error, with the field name replaced by its flag.
 
     Args:
-        error: of the library, whose text begins with the name of a field if it is about one.
-        command: whose parameters carry these names.
+        error: an engine error; its message starts with the field's name if it concerns one.
+        command: the click command whose parameters are named after the fields.
     """
     field, blank, rest = str(error).partition(" ")
     return f"{_flags(command).get(field, field)}{blank}{rest}"
 
 
 def plain(message: str) -> str:
-    """Return a complaint of the parser of the command line without its words for types."""
+    """Replace click's type names and range notation in `message` with plain words."""
     message = re.sub(
         r"is not a valid (integer|float)(?: range)?\b",
         lambda found: f"is not {_FORMS[found[1]]}",

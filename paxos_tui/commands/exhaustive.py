@@ -20,7 +20,7 @@ from paxos_engine.simulation import Bounds, Search, Searched, play_path, tell_pa
 from paxos_tui.telling.text import counted
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not whole": 3}
-"""What the program leaves with; 2 is for what cannot be asked, as for any bad input."""
+"""The exit code for each verdict. Code 2 is for bad input."""
 
 WIDTH: Final = 80
 
@@ -38,22 +38,22 @@ def exhaustive_command(
     command: str,
     as_json: bool,
 ) -> int:
-    """Carry out `paxos-tui explore --exhaustive`; return the exit code.
+    """Run `paxos-tui explore --exhaustive`; return the exit code.
 
     Args:
-        rule: a wrong rule, one that there is; empty for the right ones.
-        acceptors: how many.
-        leaders: how many.
+        rule: the name of an existing wrong rule, or "" for the correct protocol.
+        acceptors: the number of acceptors.
+        leaders: the number of leaders.
         rounds: proposal numbers that each leader may use.
         mode: "multi" or "classic".
-        crashes: whether nodes crash; None lets the rule decide.
-        max_states: where to give up.
-        record: the trace of the path to a violation is written here.
+        crashes: whether nodes crash; None enables crashes only if the rule needs them.
+        max_states: the number of states after which the search stops.
+        record: the file for the trace of a counterexample.
         command: the command line, for the header of that trace.
         as_json: print one JSON object.
 
     Raises:
-        click.ClickException: it cannot be done; the text is one line.
+        click.ClickException: the search cannot find this rule, or the trace cannot be written.
     """
     if rule in BEYOND:
         raise click.UsageError(
@@ -83,7 +83,7 @@ def exhaustive_command(
 
 
 def as_data(rule: str, searched: Searched) -> dict[str, Any]:
-    """Return the result of a search as what JSON can hold."""
+    """Return the result of a search as JSON-serialisable data."""
     bounds = searched.bounds
     return {
         "rule": rule,
@@ -103,7 +103,7 @@ def as_data(rule: str, searched: Searched) -> dict[str, Any]:
 
 
 def lines(data: dict[str, Any]) -> Iterator[str]:
-    """Yield the report for a person."""
+    """Yield the lines of the text report."""
     crashes = "any node may crash" if data["crashes"] else "no node crashes"
     yield (
         f"cluster    {counted(data['acceptors'], 'acceptor')},"
@@ -148,7 +148,7 @@ def _wrapped(text: str, indent: str) -> list[str]:
 
 @contextlib.contextmanager
 def _progress() -> Iterator[Callable[[int, int], None]]:
-    """Show on a terminal how far the search is, while this lasts."""
+    """Show a spinner on a terminal; yield a callback that takes the state count and depth."""
     if not sys.stderr.isatty():
         yield lambda states, depth: None
         return

@@ -1,4 +1,4 @@
-"""`paxos-tui explain`: why something in a recording is so, as text or JSON."""
+"""`paxos-tui explain`: explains an instance, node, command or event of a recording."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from paxos_tui.picture.legend import meanings
 from paxos_tui.telling.text import visible
 
 LOOKED_AT: Final = 50_000
-"""Entries that are looked at closely, from where the thing that is asked about begins."""
+"""Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
 
 INCOMPLETE: Final = 3
 """The exit code if the answer needs events that were not seen; `check` uses the same."""
@@ -46,7 +46,7 @@ _COMMAND: Final = re.compile(
 
 
 class Question(NamedTuple):
-    """What is asked about; `at` is the event up to which a recording counts, None for its end."""
+    """The subject to explain; `at` is the last event to read, or None to read to the end."""
 
     instance: int | None = None
     node: str = ""
@@ -56,11 +56,11 @@ class Question(NamedTuple):
 
     @property
     def last(self) -> int | None:
-        """The last event that counts."""
+        """The `seq` of the last event to read, or None for all."""
         return self.event if self.event is not None else self.at
 
     def begins_with(self, entry: Entry) -> bool:
-        """Say whether the thing that is asked about begins with an entry."""
+        """Return whether `entry` concerns the instance or command in question."""
         if self.instance is not None:
             return instance_of(entry) == self.instance
         event = entry.event
@@ -121,7 +121,7 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
 def question_of(
     instance: int | None, node: str, asked: str | None, event: int | None, at: int | None
 ) -> Question:
-    """Return what is asked about. ClickException if that is nothing, or several things."""
+    """Build a `Question`; raise ClickException unless exactly one subject is given."""
     if sum(each is not None for each in (instance or node or None, asked, event)) != 1:
         raise click.ClickException("ask about one thing: --instance, --node, --command or --event")
     return Question(
@@ -136,7 +136,7 @@ def _normalise_name(name: str) -> str:
 
 
 def command_of(text: str) -> tuple[str, int]:
-    """Return client and number of a command that a person names, as C1#5."""
+    """Parse a command reference such as "C1#5" into (client, sequence number)."""
     found = _COMMAND.fullmatch(text.strip())
     if found is None:
         raise click.ClickException(
@@ -146,16 +146,16 @@ def command_of(text: str) -> tuple[str, int]:
 
 
 def answer_from(file: Path, question: Question) -> Answer:
-    """Return why something in a recording is so.
+    """Read a recording and explain the subject of `question`.
 
     Args:
         file: the recording.
-        question: what is asked about.
+        question: the subject to explain.
 
     Raises:
-        ClickException: it is not in the recording.
-        TraceFormatError: the file is no trace.
-        OSError: it cannot be read.
+        ClickException: the node or event is not in the recording.
+        TraceFormatError: the file is not a trace.
+        OSError: the file cannot be read.
     """
     view, recording = ClusterView(), read_trace(file)
     entries, reached = _closely(view, recording.with_skips(), question)
@@ -192,7 +192,7 @@ def _explain(evidence: Evidence, question: Question) -> Explanation:
 
 
 def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) -> None:
-    """Print an explanation: each sentence with the events that it rests on."""
+    """Print each sentence of an explanation with its supporting events."""
     if as_json:
         extra = {"not_seen": notes} if notes else {}
         click.echo(json.dumps({**explanation.to_plain(), **extra}))

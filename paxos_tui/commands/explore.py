@@ -45,33 +45,33 @@ from paxos_tui.commands.explore_text import lines
 from paxos_tui.signals import handle_signals
 
 MOST_SAVED: Final = 8
-"""Failing runs that are saved: the first of each rule, the most often broken rules first."""
+"""Maximum failing runs saved: one per violated rule, the most frequent rules first."""
 
 LOOK_AFTER: Final = 0.1
-"""Seconds between two looks at whether somebody wants to end this."""
+"""Interval between checks for a stop signal."""
 
 
 class NothingToShrink(ValueError):
-    """The run that should be made small is good, or cannot be played to its end."""
+    """The run to shrink does not fail, or cannot be run to completion."""
 
 
 class Stop:
-    """Whether somebody wants to end this, as `play_campaign` asks it."""
+    """A campaign's stop predicate; `number` is the signal received, or 0."""
 
     number = 0
 
     def __call__(self) -> bool:
-        """Say whether a signal has come."""
+        """Return whether a signal has been received."""
         return self.number != 0
 
 
 def explore(asked: Asked, jobs: int, scheduler: str, save: Path) -> Report:
-    """Play a campaign and save the first run of each way to fail.
+    """Run a campaign and save one run for each kind of failure.
 
     Args:
-        asked: what is played.
-        jobs: processes of this machine.
-        scheduler: of the Dask cluster that plays instead; empty if none does.
+        request: the seeds and rules to run.
+        jobs: the number of local worker processes.
+        scheduler: the address of a Dask scheduler to use instead, or "".
         save: the directory that failing runs are saved in.
 
     Raises:
@@ -79,7 +79,7 @@ def explore(asked: Asked, jobs: int, scheduler: str, save: Path) -> Report:
     """
     report = Report(asked, Tally())
     if asked.runs == 1 and not scheduler:
-        with player_here() as players:  # Ctrl-C ends it right where it is
+        with player_here() as players:  # in this process, so Ctrl-C interrupts it directly
             _play(report, players, save, Stop())
         return report
     making = (
@@ -94,7 +94,7 @@ def explore(asked: Asked, jobs: int, scheduler: str, save: Path) -> Report:
 
 
 def _play(report: Report, players: Players, save: Path, stop: Stop) -> None:
-    """Play what the report was asked for, and fill it in."""
+    """Run the campaign of `report.request`, and store the results in `report`."""
     asked, report.players = report.asked, players.words
     began = time.monotonic()
     try:
@@ -113,7 +113,7 @@ def _play(report: Report, players: Players, save: Path, stop: Stop) -> None:
 
 
 def explore_one(asked: Asked, file: Path) -> Report:
-    """Play one run and write its trace, whatever it comes to.
+    """Simulate one run and write its trace, whether or not it fails.
 
     Args:
         asked: which run.
@@ -129,15 +129,15 @@ def explore_one(asked: Asked, file: Path) -> Report:
 
 
 def explore_shrunk(asked: Asked, file: Path | None, save: Path) -> Report:
-    """Play one run, make it small and write that trace.
+    """Simulate one failing run, shrink it and write the shrunk trace.
 
     Args:
-        asked: which run.
-        file: for the trace; None for one in `save` that is named after the run.
-        save: the directory for it.
+        request: the seed and rules to run.
+        file: the trace file; None for a file in `save` that is named after the run.
+        save: the default directory for the trace.
 
     Raises:
-        NothingToShrink: the run is good, or cannot be played to its end.
+        NothingToShrink: the run does not fail, or cannot be run to completion.
         OSError: the trace cannot be written.
     """
     began = time.monotonic()
@@ -164,7 +164,7 @@ def file_name(asked: Asked, seed: int) -> str:
 def _save_failures(
     report: Report, players: Players, directory: Path, stop: Stop
 ) -> Iterator[Saved]:
-    """Yield a short run of each way to fail, once it is saved: made small, if it can be."""
+    """Shrink if possible, save and yield one run for each kind of failure."""
     asked = report.asked
     for broken, failures in report.tally.sorted_failures()[:MOST_SAVED]:
         seeds = [seed for _, seed in failures.shortest]
@@ -180,14 +180,15 @@ def _save_failures(
 def make_small(
     broken: str, seeds: Sequence[int], rules: Rules
 ) -> tuple[int, Shrunk | Stuck | None]:
-    """Return which run is the smallest, and what is left of it.
+    """Shrink failing runs; return the seed of the smallest and its shrunk form.
 
-    That is steps, or a plan if it does not end; None if it is neither.
+    The form is a list of steps for a safety violation, a fault plan for a run that does not
+    complete, or None if shrinking fails.
 
     Args:
-        broken: what the runs break.
-        seeds: of the runs, the shortest first.
-        rules: which classes play the roles.
+        broken: the rule that the runs violate.
+        seeds: the seeds of the runs, shortest run first.
+        rules: the classes that implement the roles.
     """
     if broken in (LIVENESS, BREAKS_OFF):
         return seeds[0], shrunken_plan(seeds[0], rules)
@@ -195,7 +196,7 @@ def make_small(
 
 
 def _save(asked: Asked, seed: int, broken: str, path: Path, small: Shrunk | Stuck | None) -> Saved:
-    """Write a run into a file: what was made small, or the whole run if that is None."""
+    """Write the trace of `shrunk_run` to `path`, or of the full run if that is None."""
     command = asked.command(seed, shrunk=small is not None)
     again = f"{command} --record {shlex.quote(path.name)}"
     saved = partial(Saved, broken, seed, str(path), again)
@@ -211,12 +212,12 @@ def _save(asked: Asked, seed: int, broken: str, path: Path, small: Shrunk | Stuc
             return saved(small.size, small.deliveries, small.between_servers)
 
 
-# --- while it lasts --------------------------------------------------------------------------
+# --- signals and progress --------------------------------------------------------------------
 
 
 @contextlib.contextmanager
 def _stopping() -> Iterator[Stop]:
-    """Take note of Ctrl-C and the like while this lasts; a second one ends the program at once."""
+    """Record the first SIGINT, SIGTERM or SIGHUP; a second one ends the program at once."""
     stop = Stop()
 
     def note(number: int) -> None:
@@ -230,7 +231,7 @@ def _stopping() -> Iterator[Stop]:
 
 @contextlib.contextmanager
 def _progress(runs: int) -> Iterator[Callable[[Tally], None]]:
-    """Show on a terminal how far the campaign is, while this lasts."""
+    """Show a progress bar on a terminal; yield a callback that updates it."""
     if not sys.stderr.isatty():
         yield lambda tally: None
         return
@@ -267,7 +268,7 @@ def explore_command(
     save: Path,
     as_json: bool,
 ) -> int:
-    """Carry out `paxos-tui explore`; return the exit code.
+    """Run `paxos-tui explore`; return the exit code.
 
     Raises:
         click.ClickException: it cannot be done; the text is one line.

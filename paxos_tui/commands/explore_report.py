@@ -1,4 +1,4 @@
-"""What a campaign was asked to do, and its results."""
+"""The parameters and results of a simulation campaign."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from paxos_engine.simulation import Tally
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """What a person asked for.
+    """The parameters of a campaign.
 
     Args:
-        runs: how many.
-        seed: of the first; the others follow it.
-        rule: the name of a wrong rule that is played; empty for the right ones.
+        runs: the number of runs.
+        seed: the first of the consecutive seeds.
+        rule: the name of a wrong rule, or "" for the correct protocol.
     """
 
     runs: int
@@ -27,16 +27,16 @@ class Asked:
 
     @property
     def seeds(self) -> range:
-        """The seeds that are played."""
+        """The seeds to run."""
         return range(self.seed, self.seed + self.runs)
 
     @property
     def rules(self) -> Rules:
-        """The classes that play the roles."""
+        """The classes that implement the roles."""
         return WRONG_RULES[self.rule].rules if self.rule else RIGHT
 
     def command(self, seed: int, *, shrunk: bool = False) -> str:
-        """Return the command that plays one of the runs again, in its shortest form."""
+        """Return the shortest command line that reproduces the run of `seed`."""
         words = ["paxos-tui", "explore", "--runs", "1", "--seed", str(seed)]
         words += ["--rule", self.rule] if self.rule else []
         return shlex.join([*words, "--shrunk"] if shrunk else words)
@@ -44,17 +44,17 @@ class Asked:
 
 @dataclass(frozen=True, slots=True)
 class Saved:
-    """A failing run in a file.
+    """A failing run that was written to a file.
 
     Args:
-        broken: what it breaks.
-        seed: of the run.
-        file: its trace.
-        command: what writes the same file again, to the byte.
-        size: in words, what was left when it was made small; empty if it was kept whole.
-        deliveries: how many messages are delivered in it; None where these are not counted, since
-            the plan was made small, or nothing.
-        between_servers: how many of these no client sends or gets.
+        broken: the violated rule.
+        seed: the run's seed.
+        file: the path of the trace.
+        command: the command line that reproduces the file byte for byte.
+        size: a description of the size after shrinking; empty if the run was not shrunk.
+        deliveries: messages delivered in the shrunk run; None if only its fault plan was
+            shrunk, or nothing.
+        between_servers: the number of those deliveries that involve no client.
     """
 
     broken: str
@@ -68,17 +68,17 @@ class Saved:
 
 @dataclass(slots=True)
 class Report:
-    """What a campaign came to.
+    """The results of a campaign.
 
     Args:
-        asked: what was asked for.
-        tally: what the runs came to.
-        seconds: that they took here.
-        players: what played them, in words.
-        signal: the number of the signal that ended it before its time; 0 if none did.
-        broken: why it could not go on; empty if it could.
+        request: the campaign's parameters.
+        tally: the aggregated results of the runs.
+        seconds: the wall-clock duration.
+        workers: a description of the workers.
+        signal: the signal that interrupted the campaign, or 0.
+        abort_reason: the error that aborted the campaign, or "".
         saved: the failing runs that were saved.
-        recorded: the file that holds the only run, where that was asked for.
+        recorded: the trace file of a single run, if one was requested.
     """
 
     asked: Asked
@@ -92,7 +92,7 @@ class Report:
 
     @property
     def exit_code(self) -> int:
-        """What the program leaves with."""
+        """The process exit code."""
         if self.signal:
             return 128 + self.signal
         if self.tally.failed:
@@ -100,7 +100,7 @@ class Report:
         return 2 if self.broken else 0
 
     def as_data(self) -> dict[str, Any]:
-        """Return everything as what JSON can hold."""
+        """Return the report as JSON-serialisable data."""
         tally = self.tally.as_data()
         coverage = tally.pop("coverage")
         return {

@@ -1,4 +1,4 @@
-"""The report of a campaign for a person, in 80 columns."""
+"""Formats a campaign report as text, in 80 columns."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from paxos_tui.telling.text import counted
 WIDTH: Final = 80
 
 UNSEEN_NAMED: Final = 12
-"""Of what was never seen of one sort, how many are named."""
+"""Maximum number of uncovered items listed per coverage category."""
 
 
 def lines(report: Report) -> Iterator[str]:
-    """Yield the report; what matters most comes last, where a terminal still shows it."""
+    """Yield the report's lines, with the verdict last so that it stays on screen."""
     if report.tally.runs:
         yield from _coverage(report.tally.coverage)
         yield ""
@@ -67,7 +67,7 @@ def _verdict(report: Report) -> Iterator[str]:
 
 
 def _command(command: str) -> Iterator[str]:
-    """Yield a command so that it can be copied as it stands."""
+    """Yield `command` on two lines that can be pasted into a shell."""
     words, file = command.rsplit(" --record ", 1)
     yield f"  again    {words} \\"
     yield f"             --record {file}"

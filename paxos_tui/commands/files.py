@@ -24,15 +24,15 @@ def trace_argument(*, required: bool = True) -> Callable[[F], F]:
 
 
 def source(name: str) -> Path:
-    """Return the path of what is read."""
+    """Return the input path for `name`, where `-` means standard input."""
     return Path("/dev/stdin" if name == "-" else name)
 
 
 def record_option(what: str) -> Callable[[F], F]:
-    """Return the option to write a trace.
+    """Return the `--record` option.
 
     Args:
-        what: is written to the file: a sentence for the help.
+        description: the first sentence of the option's help.
     """
     return click.option(
         "--record",

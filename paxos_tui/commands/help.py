@@ -62,7 +62,7 @@ def laid_out(text: str) -> str:
     from rich.table import Table  # noqa: PLC0415
 
     class WholeWords(TableElement):
-        """A table that breaks a word which is too long for its column, where Rich cuts it off."""
+        """A table that wraps overlong words, which Rich would truncate."""
 
         def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
             for part in super().__rich_console__(console, options):

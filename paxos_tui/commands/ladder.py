@@ -1,4 +1,4 @@
-"""`paxos-tui replay FILE --ladder` and `--mermaid`: what happened, as text."""
+"""`paxos-tui replay FILE --ladder` and `--mermaid`: prints a recording's message diagram."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
 
 WIDTH: Final = 120
-"""Cells where nobody says how wide the text may be."""
+"""The line width if neither `--width` nor the terminal gives one."""
 
 
 def show(
@@ -27,7 +27,7 @@ def show(
     instances: Span | None = None,
     events: Span | None = None,
 ) -> None:
-    """Print the rows of a recording.
+    """Print the ladder rows of a recording.
 
     Args:
         file: the recording.

@@ -1,4 +1,4 @@
-"""The options of the command line that belong together: of a cluster, its disks, and exploring."""
+"""Reusable groups of click options: cluster, storage, performance, search and console."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 def disk_options() -> list[Callable[[Any], Any]]:
-    """Return the options about what is kept on disk."""
+    """Return the options for storage, snapshots and log compaction."""
     return [
         click.option(
             "--data-dir",
@@ -60,7 +60,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
 
 
 def speed_options() -> list[Callable[[F], F]]:
-    """Return the options that make a cluster faster or slower, and nothing else."""
+    """Return the options that affect only performance."""
     return [
         click.option(
             "--batch",
@@ -96,7 +96,7 @@ def node_names(lists: Sequence[str]) -> tuple[str, ...]:
 
 
 def known_rule(name: str) -> str:
-    """Return the name of a wrong rule, or the empty one.
+    """Validate and return the name of a wrong rule; "" is allowed.
 
     Raises:
         click.UsageError: there is no such rule.
@@ -111,7 +111,7 @@ def known_rule(name: str) -> str:
 
 
 def cluster_options(command: F) -> F:
-    """Add the options that both commands share."""
+    """Add the cluster options that the console and `run` share."""
     options = [
         click.option("--leaders", default=2, show_default=True, help="How many leaders."),
         click.option("--acceptors", default=5, show_default=True, help="How many acceptors."),
@@ -224,7 +224,7 @@ def campaign_options(command: F) -> F:
 
 OF_EXHAUSTIVE: Final = ("acceptors", "leaders", "rounds", "mode", "crashes", "max_states")
 OF_BOTH: Final = ("rule", "record", "as_json")
-"""Options of `explore` for an exhaustive search, and for both kinds of exploring."""
+"""The `explore` options for the exhaustive search only, and those for both kinds of search."""
 
 
 def exhaustive_options(command: F) -> F:
@@ -292,7 +292,7 @@ def console_options(command: F) -> F:
 
 
 def _with(options: Sequence[Callable[[F], F]], command: F) -> F:
-    """Return a command with options, which its help lists in this order."""
+    """Add `options` to `command`, so that its help lists them in the given order."""
     for option in reversed(options):
         command = option(command)
     return command

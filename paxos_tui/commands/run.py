@@ -1,4 +1,7 @@
-"""The seed's demo without a console: many commands, some nodes failed, histories compared."""
+"""`paxos-tui run`: submits commands with some nodes failed, and compares the histories.
+
+This is the demo of Robinson's toy Paxos, without a console.
+"""
 
 from __future__ import annotations
 
@@ -29,22 +32,22 @@ TAIL = 5
 """Instances of each history that are printed, unless all are asked for."""
 
 HISTORY_KEPT = 100_000
-"""Instances of each history that a report holds at the most: the newest."""
+"""Maximum instances of each history in a report; the newest are kept."""
 
 OUTSTANDING = 4_096
-"""Commands under way at once."""
+"""Maximum number of commands in flight."""
 
 LATENCIES_KEPT = 100_000
 
 TELL_AFTER = 3.0
-"""Seconds without any answer after which it is said why."""
+"""Seconds without any reply after which the cause is printed."""
 
 History = list[tuple[int, str | bytes | None]]
 
 
 @dataclass(frozen=True, slots=True)
 class Size:
-    """How large the process, and its data directory if it has one, is after so many commands."""
+    """The resident memory and WAL size after `commands` commands."""
 
     commands: int
     memory_mib: float
@@ -86,7 +89,7 @@ class Report:
 
     @property
     def measured(self) -> str:
-        """What a latency is measured from: most of it is waiting behind the others."""
+        """A note on how latency was measured; most of it is queueing behind other commands."""
         at_once = min(self.commands, OUTSTANDING)
         return (
             f"from submission to answer, {at_once:,} submitted at once"
@@ -102,7 +105,7 @@ class Report:
         )
 
     def print(self, *, as_json: bool, full: bool) -> None:
-        """Print the report, for a person or for a program."""
+        """Print the report as text or JSON."""
         if as_json:
             click.echo(json.dumps(self.as_data()))
             return
@@ -133,7 +136,7 @@ class Report:
             click.echo(line)
 
     def _checked(self) -> Iterator[str]:
-        """Yield what was checked; in its place what was counted, where nothing else was."""
+        """Yield the summary of the safety check, or the node counters if there was none."""
         if self.unchecked:
             yield f"safety            not checked ({self.unchecked})"
             for node, counts in self.counters.items():
@@ -145,7 +148,7 @@ class Report:
         yield f"safety            {watched(self.rules)} checked over {events}"
 
     def _wrong(self) -> Iterator[str]:
-        """Yield what is not as it should be."""
+        """Yield lines on missing commands, recording errors and violations."""
         if self.missing:
             yield f"missing           {', '.join(self.missing[:10])}"
         if self.recording_error:
@@ -159,7 +162,7 @@ class Report:
             yield from self.explanation
 
     def as_data(self) -> dict[str, Any]:
-        """Return the report as what JSON can hold; bytes become text with escapes."""
+        """Return the report as JSON-serialisable data; bytes become escaped text."""
         data = asdict(self)
         data["good"] = self.good
         data["histories"] = {
@@ -183,11 +186,11 @@ def run_demo(
     """Submit `commands` commands with the nodes of `failing` failed, and compare histories.
 
     Args:
-        cluster: not started yet.
-        commands: how many.
-        failing: nodes that are failed before the first command.
-        timeout: seconds without any answer after which what is not chosen is called missing.
-        workload: what is submitted.
+        cluster: an unstarted cluster.
+        commands: the number of commands.
+        failing: nodes to fail before the first command.
+        timeout: seconds without any reply after which the remaining commands count as missing.
+        workload: generates the value of each command.
     """
     cluster.start()
     _tell_found(cluster)
@@ -200,7 +203,7 @@ def run_demo(
     with _progress(commands, tally) as say:
         silent = _Reason(cluster, say)
         for number in range(1, commands + 1):
-            # What is under way is bounded, and so is our memory, however many commands there are.
+            # Limiting the commands in flight bounds memory, however long the run is.
             if not tally.room(OUTSTANDING, timeout, silent.tell):
                 break
             tally.add(workload(number), cluster)
@@ -214,7 +217,7 @@ def run_demo(
     up = [name for name in cluster.leaders if not cluster.is_failed(name)]
     reached = _settled(cluster, up, time.monotonic() + timeout)
     histories = {name: _history(cluster, name, reached[name][0]) for name in up}
-    # The checker looks at the last votes a moment after the answers: stopping lets it finish.
+    # The checker lags the replies slightly; stopping the cluster lets it finish.
     cluster.stop()
     return Report(
         commands=commands,
@@ -245,7 +248,7 @@ def run_demo(
 
 
 def _tell_found(cluster: Cluster) -> None:
-    """Say, beside the report, that the data directory holds a history already."""
+    """Print a note to standard error if the data directory already holds a history."""
     found = max(cluster.applied(name)[0] for name in cluster.leaders)
     if cluster.config.data_dir is not None and found:
         text = f"{cluster.config.data_dir} holds a history up to instance {found:,}"
@@ -253,7 +256,7 @@ def _tell_found(cluster: Cluster) -> None:
 
 
 class _Tally:
-    """What is under way, what was answered, and how long that took."""
+    """Tracks the commands in flight, the replies and their latencies."""
 
     def __init__(self) -> None:
         self.answered = 0
@@ -264,7 +267,7 @@ class _Tally:
         self._change = threading.Condition()
 
     def add(self, value: str, cluster: Cluster) -> None:
-        """Submit a value and follow it."""
+        """Submit `value` and track its reply."""
         since = time.monotonic()
         future = cluster.submit(value)
         self._submitted += 1
@@ -285,15 +288,15 @@ class _Tally:
         future.add_done_callback(note)
 
     def room(self, most: int, patience: float, silent: Callable[[], None]) -> bool:
-        """Wait until fewer than `most` are under way.
+        """Block until fewer than `limit` commands are in flight.
 
         Args:
-            most: how many would be too many.
-            patience: seconds without any answer after which it is given up.
-            silent: called each time that `TELL_AFTER` seconds have brought no answer.
+            limit: the exclusive upper bound.
+            timeout: seconds without any reply after which to give up.
+            on_stall: called after every `STALL_SECONDS` without a reply.
 
         Returns:
-            False once it is given up.
+            False on timeout.
         """
         waited = 0.0
         while waited < patience:
@@ -315,11 +318,11 @@ class _Tally:
 
 
 class _Reason:
-    """Says why nothing is answered: once, and again when the reason is another.
+    """Reports why commands are stalled, each time that the reason changes.
 
     Args:
-        cluster: whose commands wait.
-        say: shows a line.
+        cluster: the cluster to diagnose.
+        emit: prints a line.
     """
 
     def __init__(self, cluster: Cluster, say: Callable[[str], None]) -> None:
@@ -328,7 +331,7 @@ class _Reason:
         self._told = ""
 
     def tell(self) -> None:
-        """Say it, unless that was said last."""
+        """Print the current reason, unless it was the last one printed."""
         reason = why_waiting(self._cluster) or f"no answer for {TELL_AFTER:g} s"
         if reason != self._told:
             self._told = reason
@@ -340,14 +343,14 @@ def _size(commands: int, data_dir: Path | None) -> Size:
     if data_dir is not None:
         written = 0
         for path in data_dir.glob("*/log-*"):
-            with contextlib.suppress(FileNotFoundError):  # a shorter log has taken its place
+            with contextlib.suppress(FileNotFoundError):  # compaction has replaced the file
                 written += path.stat().st_size
         disk = round(written / 2**20, 1)
     return Size(commands, round(_resident_bytes() / 2**20, 1), disk)
 
 
 def _resident_bytes() -> int:
-    """Return the memory that this process has now; where the system does not tell, the most."""
+    """Return the process's current RSS, or its peak RSS if /proc is unavailable."""
     try:
         pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1])
     except OSError:
@@ -366,7 +369,7 @@ def percentiles(seconds: list[float]) -> dict[str, float]:
 
 @contextlib.contextmanager
 def _progress(commands: int, tally: _Tally) -> Iterator[Callable[[str], None]]:
-    """Show a progress bar while this lasts, on a terminal; yield what shows a line beside it."""
+    """Show a progress bar on a terminal; yield a function that prints a line above it."""
     if not sys.stderr.isatty():
         yield partial(click.echo, err=True)
         return
@@ -390,12 +393,12 @@ def _progress(commands: int, tally: _Tally) -> Iterator[Callable[[str], None]]:
 
 
 def _history(cluster: Cluster, leader: str, up_to: int) -> History:
-    """Return what was compared: a retried command may be chosen once more at any moment."""
+    """Return a leader's history up to `up_to`; a retried command may extend it at any time."""
     return [row for row in cluster.history(leader) if row[0] <= up_to][-HISTORY_KEPT:]
 
 
 def _settled(cluster: Cluster, leaders: list[str], end: float) -> dict[str, tuple[int, str]]:
-    """Return how far each leader is and its state's hash, once all are equal or time is up."""
+    """Wait until the leaders agree or `end` passes; return their (applied index, hash)."""
     while True:
         reached = {name: cluster.applied(name) for name in leaders}
         if len(set(reached.values())) <= 1 or time.monotonic() > end:

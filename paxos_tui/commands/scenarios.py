@@ -1,4 +1,4 @@
-"""`paxos-tui scenarios` and `paxos-tui play --headless`: situations played and told in text."""
+"""`paxos-tui scenarios` and `paxos-tui play --headless`: list and run scenarios as text."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ from paxos_tui.telling.text import counted
 
 WIDTH: Final = 100
 LABEL: Final = 12
-"""Columns of the words at the left."""
+"""Width of the label column on the left."""
 
 
 def find_scenario(name: str) -> Scenario:
-    """Return the scenario that ships under an id, or that of a file.
+    """Load a built-in scenario by id, or a scenario file by path.
 
     Args:
         name: S04, or the path of a file: whatever ends in .toml or has a slash, and `-`, which is
@@ -53,7 +53,7 @@ def find_scenario(name: str) -> Scenario:
 
 
 def list_scenarios(*, as_json: bool) -> None:
-    """Print every scenario that ships: id, title, question, wrong rule."""
+    """Print the id, title, question and wrong rule of every built-in scenario."""
     scenarios = shipped_scenarios()
     if as_json:
         keys = ("id", "title", "question", "answer", "wrong_rule")
@@ -71,7 +71,7 @@ def list_scenarios(*, as_json: bool) -> None:
 
 
 def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
-    """Play one scenario, tell it, and return whether everything came as expected.
+    """Run a scenario and print its report; return whether all expectations were met.
 
     Raises:
         RecorderError: the trace cannot be written.
@@ -83,7 +83,7 @@ def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
 
 
 def performed(scenario: Scenario, wrong: bool, record: Path | None) -> Performance:
-    """Play one scenario, and write its trace to a file if there is to be one.
+    """Run a scenario, and write its trace to `record` if given.
 
     Raises:
         RecorderError: the trace cannot be written.
@@ -95,7 +95,7 @@ def performed(scenario: Scenario, wrong: bool, record: Path | None) -> Performan
 
 
 def play_all() -> bool:
-    """Play every scenario that ships, both ways; return whether all came as expected."""
+    """Run all built-in scenarios under right and wrong rules; return whether all passed."""
     good = 0
     performances = [
         perform(scenario, wrong)
@@ -114,7 +114,7 @@ def play_all() -> bool:
 
 
 def told(performance: Performance) -> Iterator[str]:
-    """Yield a performance for a person: the question, the narration, what came of it."""
+    """Yield the text report of a scenario run: question, narration, checks and verdict."""
     scenario = performance.scenario
     yield from _labelled(scenario.id, scenario.title)
     yield from _labelled("question", scenario.question)

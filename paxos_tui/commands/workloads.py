@@ -1,4 +1,4 @@
-"""What `paxos-tui run` submits: the value of each command, by its number."""
+"""Workloads for `paxos-tui run`: functions from a command's number to its value."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ Workload: TypeAlias = Callable[[int], str]
 """Returns the value of the command with this number, from 1 on."""
 
 KEYS: Final = 1_000
-"""Keys that a workload of commands works on: the state has a bound, as real states have."""
+"""Size of the key space, which keeps the state bounded, as in real use."""
 
 
 def opaque(number: int) -> str:
-    """Return a value that has its place in the history and changes nothing, as in the seed."""
+    """Return a value that is logged but changes no state, as in Robinson's toy Paxos."""
     return f"command-{number}"
 
 
 def on_keys(number: int) -> str:
-    """Return a command on the key-value store; every kind comes up, and on every key."""
+    """Return a key-value command, cycling through all operations and keys."""
     turn, kind = divmod(number, 10)
     key = f"k{turn % KEYS}"
     match kind:

@@ -1,1 +1,1 @@
-"""The console: the application, what can be done in it, its screens and its widgets."""
+"""The Textual console: the application, its action handlers, screens and widgets."""

@@ -1,4 +1,4 @@
-"""Everything a person can do, as data: keys, footer, command palette and help are made of it."""
+"""The table of user actions, from which key bindings, footer, palette and help are built."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from textual.binding import Binding
 
 
 class Action(NamedTuple):
-    """One thing to do.
+    """A user action and its key binding.
 
     Args:
-        name: who does it, and what: the method of a part of the console.
-        keys: the keys, as Textual names them, separated by commas.
-        shown: the key as people write it.
-        title: a few words, for the palette, and for the footer if `short` is empty.
-        help: one line, a sentence of its own.
-        given: what the method is given.
-        footer: its place in the footer of a live cluster, from 1; 0 keeps it out.
-        past: the same where nothing can be broken: in recordings and scenarios.
-        short: a word for the footer.
+        name: "handler.method", the method that performs the action.
+        keys: Textual key names, separated by commas.
+        key_label: the key as displayed to the user.
+        title: the label in the palette, and in the footer if `short` is empty.
+        help: a one-line description.
+        args: the arguments for the method.
+        footer_rank: position in the footer of a live cluster, from 1; 0 omits the action.
+        replay_rank: position in the footer of recordings and scenarios, likewise.
+        short: a shorter label for the footer.
     """
 
     name: str
@@ -34,20 +34,20 @@ class Action(NamedTuple):
 
     @property
     def word(self) -> str:
-        """What the footer calls it."""
+        """The label in the footer."""
         return self.short or self.title
 
     @property
     def call(self) -> str:
-        """The action as Textual has it."""
+        """The action string in Textual's syntax."""
         return f"do({', '.join(map(repr, (self.name, *self.given)))})"
 
     @property
     def binding(self) -> Binding:
-        """The binding of this action.
+        """The Textual binding of this action.
 
-        It has priority: what is pressed acts in the order in which it was pressed, before any
-        widget has seen it, so that no key acts on a screen that the one before it has covered.
+        It is a priority binding, so keys are handled in the order pressed, before any widget sees
+        them. Otherwise a key could act on a screen that the previous key has covered.
         """
         return Binding(self.keys, self.call, self.title, show=False, priority=True)
 
@@ -249,7 +249,7 @@ _LOOKING: Final = (
 )
 
 ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LOOKING)
-"""In the order in which help shows them."""
+"""All actions, in the order of the help screen."""
 
 SECTIONS: Final = {
     "submit": "submit",
@@ -259,10 +259,10 @@ SECTIONS: Final = {
     "why": "understand",
     "look": "look around",
 }
-"""The heads over the keys in help, by who does it."""
+"""Section titles of the help screen, by handler name."""
 
 LEAVING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, priority=True)
-"""What leaves from every screen, whatever is open."""
+"""The keys that quit from any screen."""
 
 MOVING: Final = (
     ("up down j k", "Go back and forward in time, row by row; in a list: move the cursor"),
@@ -272,4 +272,4 @@ MOVING: Final = (
     ("ctrl+z", "Return to the shell; fg continues"),
     ("mouse", "Click a node, a row, a tab, or a word of the footer"),
 )
-"""Keys of widgets and screens."""
+"""Help entries for the keys that widgets and screens handle themselves."""

@@ -1,4 +1,4 @@
-"""The application: what it looks at, what can be done in it, and when it paints."""
+"""The Textual application: the current timeline, action dispatch and the frame loop."""
 
 from __future__ import annotations
 
@@ -43,29 +43,29 @@ from paxos_tui.timeline.story import Story
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline, Told
 
 FOLD_SECONDS: Final = 0.01
-"""One step of folding events; while more have come it goes on, and keys come in between."""
+"""Time slice for indexing new events. Keys are handled between slices."""
 
 FOLD_SECONDS_TYPING: Final = 0.0025
-"""The same while somebody types: a key on its way to the screen waits for several steps."""
+"""A shorter slice while the user types, because a key waits for several slices to be painted."""
 
 CHUNK: Final = 250
-"""Entries folded between two looks at the clock."""
+"""Entries indexed between two checks of the clock."""
 
 LONGEST_FRAME: Final = 0.5
-"""Seconds that a frame lets pass at the most: after a stop, time does not jump."""
+"""Cap on the time that one frame advances, so that playback does not jump after a suspend."""
 
 
 class PaxosApp(PaintingApp):
-    """The console over a running cluster, a recording or a scenario.
+    """The console for a running cluster, a recording or a scenario.
 
     Args:
-        cluster: not started yet; the app starts it once it is on screen, and stops it.
-        timeline: what is looked at where there is no cluster.
-        theme: the name of the theme to begin with.
-        extra_themes: themes of the user's own.
-        fps: frames a second; 0 for a still picture.
-        notice: a line to begin with.
-        signs: how things are drawn.
+        cluster: an unstarted cluster; the app starts it on mount and stops it on exit.
+        timeline: the run to display if there is no cluster.
+        theme: the name of the initial theme.
+        extra_themes: the user's own themes.
+        fps: frames per second; 0 disables the frame timer.
+        notice: a warning to show at startup.
+        glyphs: the glyph set to draw with.
     """
 
     CSS = stylesheet()
@@ -95,7 +95,7 @@ class PaxosApp(PaintingApp):
         found = LiveTimeline(cluster) if cluster is not None else timeline
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
-        self.present = self.timeline = found  # what there was first, and what is looked at
+        self.present = self.timeline = found  # the initial and the displayed timeline
         self.talk = Talk(self)
         self.main = MainScreen(lambda: self.talk.saying, signs)
         self.keyboard = Keyboard(self, self._let_act)
@@ -122,21 +122,21 @@ class PaxosApp(PaintingApp):
         self._catching_up = False
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
-        """Give the names of our own colours a value in every theme."""
+        """Return defaults for the console's own colour variables."""
         return DEFAULT_VARIABLES
 
     def get_default_screen(self) -> Screen[None]:
-        """Open the main screen."""
+        """Return the main screen."""
         return self.main
 
     def get_line_filters(self) -> Sequence[LineFilter]:
-        """Have everything drawn in signs that the terminal has, also what Textual draws."""
+        """Add the ASCII filter if needed; it also covers Textual's own drawing."""
         return [*super().get_line_filters(), *self._filters_of_signs]
 
-    # --- life ----------------------------------------------------------------------------
+    # --- lifecycle -----------------------------------------------------------------------
 
     def on_mount(self) -> None:
-        """Begin, and paint at every frame."""
+        """Start the cluster and the frame timer."""
         if self.leaving.has_begun():
             return
         if self.cluster is not None:
@@ -148,7 +148,7 @@ class PaxosApp(PaintingApp):
             self.set_interval(1 / self._fps, self.tick)
 
     def on_unmount(self) -> None:
-        """Stop what was begun."""
+        """Stop the cluster."""
         self.end()
 
     def end(self) -> None:
@@ -157,16 +157,16 @@ class PaxosApp(PaintingApp):
             self.cluster.stop()
 
     def run_on_terminal(self, *, mouse: bool = True) -> int:
-        """Run until the person leaves, a signal asks for it or the terminal is gone.
+        """Run until the user quits, a signal arrives or the terminal closes.
 
-        Return the exit code. What was amiss and cannot be seen on the screen any more is said on
-        standard error, and makes the exit code 1.
+        Return the exit code. A recording error is printed to standard error, because the screen is
+        gone by then, and makes the exit code 1.
         """
         with deferred_log():
             return self.leaving.run(mouse=mouse, last_word=self._last_word)
 
     def leave(self, code: int) -> None:
-        """Leave in order; called from signal handlers and from the threads of the driver."""
+        """Request a clean exit; safe to call from signal handlers and driver threads."""
         self.leaving.leave(code)
 
     def _last_word(self) -> str:
@@ -177,29 +177,29 @@ class PaxosApp(PaintingApp):
             lines.append(f"NOT RECORDED: {self.cluster.recording_error}")
         return "\n".join(lines)
 
-    # --- what is looked at ---------------------------------------------------------------
+    # --- switching timelines -------------------------------------------------------------
 
     def play(self, scenario: Scenario | None) -> None:
-        """Look at a scenario; what there was goes on meanwhile."""
+        """Run and display a scenario; a live cluster keeps running in the background."""
         if scenario is not None:
             self.show_in_place(Told(Story(perform(scenario))))
 
     def show_in_place(self, timeline: Timeline) -> None:
-        """Look at something else from now on."""
+        """Display `timeline` instead of the current one."""
         self.timeline = timeline
         self.talk.hush()
         self.main.activate("ladder")
         self.frame()
 
     def return_from_scenario(self) -> None:
-        """Look again at what there was first."""
+        """Switch back to the timeline that the console started with."""
         if self.timeline is not self.present:
             self.show_in_place(self.present)
 
     # --- keys ----------------------------------------------------------------------------
 
     async def on_event(self, event: events.Event) -> None:
-        """Have what is typed wait its turn, and let it go before what lies behind a prompt."""
+        """Queue keyboard input in order, and give it priority over background repaints."""
         if isinstance(event, events.Key):
             self._pace.typed()
             self.call_after_refresh(self._let_nodes_work)
@@ -207,7 +207,7 @@ class PaxosApp(PaintingApp):
             await super().on_event(event)
 
     async def _let_act(self, event: Typed) -> None:
-        """Let what was typed act, and keep pasted text from acting."""
+        """Dispatch a key or paste event; reject a paste outside an input field."""
         if isinstance(event, events.Key) or isinstance(self.focused, Input):
             await super().on_event(event)
         elif self.screen is self.main:
@@ -218,7 +218,7 @@ class PaxosApp(PaintingApp):
         await self.keyboard.hand_on()
 
     def action_do(self, name: str, *given: int | str) -> None:
-        """Have a part of the console do something; say why where it cannot."""
+        """Call the handler method `name`, or show why the action is unavailable."""
         part, _, method = name.partition(".")
         doer = self.parts.get(part)
         if doer is None:
@@ -229,7 +229,7 @@ class PaxosApp(PaintingApp):
             self.talk.say("This is a scenario. Press escape to return to the cluster.", wrong=True)
         else:
             if part in ("nodes", "network") and not self.timeline.is_now:
-                self.time.now()  # what is done happens now, and has to be seen
+                self.time.now()  # jump to the present, where the effect is visible
             getattr(doer, method)(*given)
 
     @on(Do)
@@ -237,22 +237,22 @@ class PaxosApp(PaintingApp):
         self.action_do(event.name, *event.given)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Let our keys act on the main screen only, and only while it can be read."""
+        """Enable actions only on the main screen, and only if the terminal is large enough."""
         if action != "do":
             return super().check_action(action, parameters)
         if isinstance(self.focused, Input):
-            return False  # what is typed into a filter is text
+            return False  # keys typed into the filter are text
         if parameters[:1] == ("look.picture",):
-            return True  # a window, above all that of a violation, is what people want to keep
+            return True  # users want screenshots of dialogs too, especially of a violation
         leaves = parameters[:1] == ("look.quit",)
         return self.screen is self.main and (leaves or not self.main.is_too_small)
 
     def action_leave_now(self) -> None:
-        """Leave, whatever is open."""
+        """Quit from any screen."""
         self.exit()
 
     def action_command_palette(self) -> None:
-        """Open the command palette: its own key comes here too."""
+        """Open the command palette; Textual's own binding also calls this."""
         self.look.palette()
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
@@ -272,12 +272,12 @@ class PaxosApp(PaintingApp):
     # --- frames --------------------------------------------------------------------------
 
     def frame(self) -> None:
-        """Do what is due, and paint."""
+        """Do the work of one frame, and repaint unconditionally."""
         if self._keep_up():
             self.main.show(self.timeline, self._notes())
 
     def tick(self) -> None:
-        """Do the same, but paint no more often than that is of use, and leaves time for keys."""
+        """Do the work of one frame, and repaint if the frame rate limiter allows it."""
         if not self._keep_up():
             return
         notes = self._notes()
@@ -293,7 +293,7 @@ class PaxosApp(PaintingApp):
         self._let_nodes_work()
 
     def go_first(self) -> None:
-        """Have the nodes rest, until what a person waits for is painted."""
+        """Pause the node threads until the next repaint is complete."""
         if self.cluster is not None:
             self.cluster.right_of_way.take()
 
@@ -302,11 +302,11 @@ class PaxosApp(PaintingApp):
             self.cluster.right_of_way.leave()
 
     def _keep_up(self) -> bool:
-        """Do what is due and fold what has come; return whether there is a screen to paint."""
+        """Advance workload, index and playback; return whether the main screen is mounted."""
         now = time.monotonic()
         passed, self._last_frame = min(now - self._last_frame, LONGEST_FRAME), now
         if not self.main.is_whole:
-            return False  # not composed yet, or being taken down
+            return False  # not composed yet, or being unmounted
         if self.submit is not None:
             self.submit.work()
             self.submit.tell_answers()
@@ -317,7 +317,7 @@ class PaxosApp(PaintingApp):
         return True
 
     def _fold(self) -> None:
-        """Take what the cluster has told since, whatever is looked at."""
+        """Index the live cluster's new events, even while a scenario is displayed."""
         if self.present.is_live:
             survey = self.present.playback.survey
             seconds = FOLD_SECONDS_TYPING if self._pace.is_typing else FOLD_SECONDS
@@ -327,7 +327,7 @@ class PaxosApp(PaintingApp):
                 survey.go(CHUNK)
 
     def _catch_up(self) -> None:
-        """Fold on while the screen is behind, in steps with keys between."""
+        """Schedule another indexing slice while the index lags; keys run in between."""
         is_behind = self.present.is_live and not self.present.playback.survey.at_end
         if is_behind and not self._catching_up:
             self._catching_up = True
@@ -349,7 +349,7 @@ class PaxosApp(PaintingApp):
         return notes
 
     def _watch_violation(self) -> None:
-        """Stop at the moment at which a running cluster breaks a rule, and tell about it once."""
+        """Freeze the view at the live cluster's first violation, and show it once."""
         is_looked_at = self.present.is_live and self.timeline is self.present
         if is_looked_at and not self._told_violation and self.present.violation:
             self._told_violation = True

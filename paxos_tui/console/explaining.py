@@ -1,4 +1,4 @@
-"""The actions that explain: whatever stands under the cursor, the node in focus, what waits."""
+"""Actions that explain the item at the cursor, the selected node or a pending command."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
 
 MOST_LINES: Final = 12
-"""Sentences of an explanation."""
+"""Maximum number of sentences in the explanation of a violation."""
 
 
 class Explaining:
-    """Everything that says why.
+    """Handles the "why" actions.
 
     Args:
         app: the console.
@@ -78,12 +78,12 @@ class Explaining:
             self._app.talk.say("There is nothing to explain here.", wrong=True)
 
     def node(self) -> None:
-        """Explain how the node in focus stands, and what is over its column."""
+        """Explain the selected node's status and its column header."""
         explanation = explain_node(self._evidence(), self._app.main.node_in_focus)
         self._say(explanation, headings="heads")
 
     def wait(self) -> None:
-        """Explain what the oldest command without an answer waits for."""
+        """Explain why the oldest pending command is waiting."""
         view = self._app.timeline.view
         if not view.pending:
             self._app.talk.say("No command is waiting.")
@@ -91,7 +91,7 @@ class Explaining:
         oldest = next(iter(view.pending.values()))
         self._say(explain_command(self._evidence(), oldest.client, oldest.sequence))
 
-    # --- inside --------------------------------------------------------------------------
+    # --- internals -----------------------------------------------------------------------
 
     def _row(self) -> None:
         """Explain the row at the cursor."""
@@ -124,7 +124,7 @@ class Explaining:
             self._say(explain_event(evidence, entry))
 
     def _instance(self, instance: int, node: str = "") -> None:
-        """Explain an instance, or what one node holds of it."""
+        """Explain an instance, or its state on `node` if one is given."""
         evidence, _ = recall(self._app.timeline.playback, instance)
         if node:
             self._say(explain_cell(evidence, node, instance))
@@ -136,7 +136,7 @@ class Explaining:
         return recall(self._app.timeline.playback)[0]
 
     def _say(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
-        """Show an explanation, and what the headings mean: those of the list in use by default."""
+        """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         main = self._app.main
         keys = keys_for(explanation.remedy) if self._app.timeline.is_live else ""
         remedy = f"Press {keys}." if keys else ""
@@ -144,7 +144,7 @@ class Explaining:
 
 
 def keys_for(remedy: Sequence[str]) -> str:
-    """Return the keys that do what an explanation says: "1 or 2"; empty for nothing to do."""
+    """Return the keys that apply `remedy`, such as "1 and 2"; empty if there are none."""
     if not remedy:
         return ""
     what, *nodes = remedy
@@ -163,4 +163,4 @@ REMEDIES: Final = {
     "fast disks": "nodes.slow_disks",
     "fill gaps": "network.fill_gaps",
 }
-"""What would help, and the action that does it."""
+"""The action that applies each remedy."""

@@ -1,7 +1,7 @@
-"""What is typed acts in the order in which it was typed, whatever a prompt does meanwhile.
+"""A type-ahead queue that keeps keyboard input in order while dialogs open and close.
 
-A prompt is on its way before it can be typed into, and an answer before it is taken: what is typed
-in between would go to the wrong screen, or to one that is about to go, and be lost.
+Dialogs open and close asynchronously. Without the queue, keys typed in between would reach the
+wrong screen, or one that is about to close, and be lost.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ from paxos_tui.console.screens.prompt import Asking
 Typed: TypeAlias = events.Key | events.Paste
 
 AT_ONCE = ("ctrl+c", "ctrl+q", "ctrl+z")
-"""Keys that wait for nothing: they leave, for good or for a while."""
+"""Keys that bypass the queue: quit and suspend."""
 
 
 class Keyboard:
-    """Holds what is typed until it can act.
+    """Buffers keyboard input until the top screen can accept it.
 
     Args:
-        app: whose screens are typed into.
-        act: lets a key act, or a paste.
+        app: the application that receives the input.
+        dispatch: delivers one key or paste event.
     """
 
     def __init__(self, app: App[None], act: Callable[[Typed], Awaitable[None]]) -> None:
@@ -35,7 +35,7 @@ class Keyboard:
         self._typed: deque[Typed] = deque()
 
     async def takes(self, event: events.Event) -> bool:
-        """Take what is typed; return whether this was any of it."""
+        """Queue `event` if it is keyboard input; return whether it was queued."""
         if isinstance(event, events.Key) and event.key in AT_ONCE:
             return False
         if not isinstance(event, events.Key | events.Paste) or event.is_forwarded:
@@ -45,7 +45,7 @@ class Keyboard:
         return True
 
     async def hand_on(self) -> None:
-        """Hand on what was typed, up to where a prompt has yet to open or to take its answer."""
+        """Dispatch queued input, stopping while a dialog is opening or handling its answer."""
         while self._typed:
             screen = self._app.screen if self._app.screen_stack else None
             if isinstance(screen, Asking):

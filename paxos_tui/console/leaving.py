@@ -1,4 +1,4 @@
-"""How the console ends: by a key, a signal, or with its terminal; and always in order."""
+"""Clean shutdown of the console on a quit key, a signal or a terminal hang-up."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ if TYPE_CHECKING:
 STEPPING_ASIDE: Final = Binding(
     "ctrl+z", "suspend_process", "To the shell", show=False, priority=True
 )
-"""What gives the shell back for a while, from every screen; `fg` returns."""
+"""The key that suspends the process from any screen; `fg` resumes it."""
 
 LOOK_FOR_TERMINAL: Final = 0.5
-"""Seconds between two looks whether the terminal is still there."""
+"""Interval between checks that the terminal is still open."""
 
 
 class Leaving:
-    """Runs the application on a terminal, and takes it away again.
+    """Runs the application on a terminal and shuts it down cleanly.
 
     Args:
         app: the console.
-        end: stops what it shows; a second time is harmless.
+        stop: stops the cluster; must be idempotent.
     """
 
     def __init__(self, app: PaxosApp, end: Callable[[], None]) -> None:
@@ -43,11 +43,11 @@ class Leaving:
         self._last_resort: LastResort | None = None
 
     def run(self, *, mouse: bool, last_word: Callable[[], str]) -> int:
-        """Run until it ends; return the exit code.
+        """Run the application until it exits; return the exit code.
 
         Args:
-            mouse: whether the mouse is used.
-            last_word: returns what is amiss at the end, which nobody sees once the screen is gone.
+            mouse: whether to enable the mouse.
+            exit_message: returns an error to print once the screen has closed, or "".
         """
         self._last_resort = LastResort(self._end)
         try:
@@ -71,7 +71,7 @@ class Leaving:
         return self._code is not None
 
     def has_begun(self) -> bool:
-        """Say whether the console is to leave before it has opened; else watch the terminal."""
+        """Exit and return True if that was requested before mount; else poll the terminal."""
         self._loop = asyncio.get_running_loop()
         if self._code is not None:
             self._exit_in_order(self._code)
@@ -81,27 +81,27 @@ class Leaving:
         return False
 
     def leave(self, code: int) -> None:
-        """Leave in order; called from signal handlers and from the threads of the driver."""
+        """Request a clean exit; safe to call from signal handlers and driver threads."""
         if self._code is not None:
             return
         self._code = code
         if self._last_resort is not None:
             self._last_resort.ask(code)
         if self._loop is not None:
-            with contextlib.suppress(RuntimeError):  # the loop is closed: we are leaving already
+            with contextlib.suppress(RuntimeError):  # the loop is closed: already exiting
                 self._loop.call_soon_threadsafe(self._exit_in_order, code)
 
     def _on_signal(self, number: int) -> None:
         self.leave(128 + number)
 
     def _exit_in_order(self, code: int) -> None:
-        """Leave, once the screen that is being built is complete and can be taken down."""
+        """Exit as soon as the main screen is fully mounted and can be unmounted safely."""
         if self._app.main.ready or self._loop is None:
             self._app.exit(return_code=code)
         else:
             self._loop.call_later(0.02, self._exit_in_order, code)
 
     def _leave_with_terminal(self) -> None:
-        """Leave when the terminal is gone: one that does not control us dies without a signal."""
+        """Exit if the terminal has closed; a non-controlling terminal sends no SIGHUP."""
         if is_gone(sys.__stdin__.fileno() if sys.__stdin__ else 0):
             self.leave(HUNG_UP)

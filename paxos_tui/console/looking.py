@@ -1,4 +1,4 @@
-"""The actions that change what is seen, and never the cluster."""
+"""Actions that change the display and never affect the cluster."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Looking:
-    """Everything about the view.
+    """Handles the "look" actions.
 
     Args:
         app: the console.
@@ -34,7 +34,7 @@ class Looking:
         self._app = app
 
     def messages(self) -> None:
-        """Open the row at the cursor into its messages, or close it."""
+        """Expand the row at the cursor into its messages, or collapse it."""
         main, timeline = self._app.main, self._app.timeline
         rungs = [rung for rung in main.ladder.rows(timeline) if rung.seq <= timeline.seq]
         if rungs and rungs[-1].is_round:
@@ -44,24 +44,24 @@ class Looking:
             self._app.talk.say("This row has no messages to expand.", wrong=True)
 
     def filter(self) -> None:
-        """Let the person type a filter for the rows."""
+        """Open the input field that filters the rows."""
         self._app.main.open_filter()
 
     def clear(self) -> None:
-        """Leave out the rows so far."""
+        """Hide all rows up to the cursor."""
         self._app.main.ladder.since = self._app.timeline.seq
         self._app.main.show_again()
 
     def zoom(self) -> None:
-        """Give the list in use all the room, or end that."""
+        """Maximise the active pane, or restore the layout."""
         self._app.main.zoom()
 
     def back(self) -> None:
-        """Return from a scenario to what was looked at before."""
+        """Return from a scenario to the initial timeline."""
         self._app.return_from_scenario()
 
     def next_node(self, step: int) -> None:
-        """Put the next or previous node into focus."""
+        """Select the next or previous node."""
         view = self._app.timeline.view
         names = [node.name for node in (*view.leaders, *view.acceptors)]
         now = self._app.main.node_in_focus
@@ -74,7 +74,7 @@ class Looking:
         self._app.push_screen(ScenariosScreen(story.scenario.id if story else ""), self._app.play)
 
     def about(self) -> None:
-        """Tell what runs, or all about a scenario."""
+        """Open the screen that describes the run or scenario."""
         self._app.push_screen(AboutScreen(self._app.timeline))
 
     def take_along(self) -> None:
@@ -111,7 +111,7 @@ class Looking:
 
     def _save_rows(self, rungs: list[Rung], name: str) -> None:
         header = self._app.timeline.playback.source.header
-        # A file has room for the words that a small screen cuts.
+        # Export at least 160 columns, so that a small screen does not truncate the labels.
         width, signs = max(160, self._app.size.width), self._app.main.signs
         opened = self._app.main.ladder.opened
         text = "\n".join(lines(header, rungs, width, signs, opened)) + "\n"
@@ -131,7 +131,7 @@ class Looking:
             self._app.talk.say(saved)
 
     def picture(self) -> None:
-        """Save the screen as an SVG file in the present folder."""
+        """Save the screen as an SVG file, by default in the working directory."""
         path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
         try:
             path.write_text(screenshot(self._app), encoding="utf-8")
@@ -148,7 +148,7 @@ class Looking:
         self._app.talk.say(f"Theme {self._app.theme}.")
 
     def help(self) -> None:
-        """Explain keys and signs."""
+        """Open the help screen."""
         self._app.push_screen(HelpScreen(self._app.main.signs))
 
     def palette(self) -> None:
@@ -157,7 +157,7 @@ class Looking:
             self._app.push_screen(OneCommandPalette(id="--command-palette"))
 
     def quit(self) -> None:
-        """Leave."""
+        """Quit the console."""
         self._app.exit()
 
 

@@ -1,4 +1,4 @@
-"""The event loop of a console that shares its interpreter with a cluster at full speed."""
+"""An asyncio event loop that stays responsive while sharing the GIL with a busy cluster."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from collections.abc import Callable
 from typing import Final
 
 LOOK_EVERY: Final = 0.002
-"""Seconds for which the loop goes on with what is ready before it looks for more."""
+"""Minimum seconds between non-blocking polls for I/O."""
 
 
 class SteadySelector(selectors.DefaultSelector):
-    """A selector that asks the system only now and then while the loop has something to do.
+    """A selector that rate-limits non-blocking polls.
 
-    Between any two rounds of callbacks asyncio asks for input without waiting. Each time that hands
-    the interpreter to the threads of the nodes, and to get it back takes a switch interval or
-    more; a key on its way to the screen passes through a dozen rounds.
+    asyncio polls for I/O between any two rounds of callbacks. Each poll releases the GIL to the
+    node threads, and reacquiring it takes at least one switch interval. A key press needs a dozen
+    rounds to reach the screen.
 
     Args:
         clock: a monotonic clock in seconds.
@@ -29,7 +29,7 @@ class SteadySelector(selectors.DefaultSelector):
         self._next_look = float("-inf")
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        """Return what is ready; nothing, if there is no time to wait and the last look is fresh."""
+        """Return the ready descriptors; skip a non-blocking poll if the last one was recent."""
         if timeout is not None and timeout <= 0 and self._clock() < self._next_look:
             return []
         found = super().select(timeout)
@@ -38,5 +38,5 @@ class SteadySelector(selectors.DefaultSelector):
 
 
 def steady_loop() -> asyncio.AbstractEventLoop:
-    """Return a new event loop that keeps the interpreter while it has something to do."""
+    """Return a new event loop that rarely releases the GIL while callbacks are ready."""
     return asyncio.SelectorEventLoop(SteadySelector())

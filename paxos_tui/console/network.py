@@ -1,4 +1,4 @@
-"""The actions on the network, and the one that fills what it left open."""
+"""Actions that inject and heal network faults, and fill gaps in the log."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from paxos_tui.telling.text import counted, visible
 
 
 class Network(OnCluster):
-    """Everything that is done to links."""
+    """Handles the "network" actions."""
 
     def adversary(self) -> None:
         """Switch between a calm and a hostile network."""
@@ -35,13 +35,13 @@ class Network(OnCluster):
         self._cut([inside, {node for node in cluster.nodes if node not in inside}])
 
     def partition(self) -> None:
-        """Ask for the groups of a partition; who is in none of them is in one more."""
+        """Prompt for the groups of a partition; unnamed nodes form one more group."""
         self.talk.ask(
             "Groups, such as L1,A1,A2 | L2,A3,A4,A5", self._partition, refuse=self._no_groups
         )
 
     def _no_groups(self, text: str) -> str:
-        """Say why nodes cannot be parted so; nothing if they can."""
+        """Return an error message if `text` is not a valid partition, else ""."""
         nodes = self.cluster.nodes
         named = [node for group in groups_of(text) for node in group]
         unknown = sorted(set(named) - set(nodes))
@@ -81,5 +81,5 @@ class Network(OnCluster):
 
 
 def groups_of(text: str) -> list[set[str]]:
-    """Return the groups of nodes that somebody typed, with bars between the groups."""
+    """Parse groups of node names, such as "L1,A1 | L2,A2"."""
     return [{*group.replace(",", " ").upper().split()} for group in text.split("|")]

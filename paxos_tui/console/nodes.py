@@ -1,4 +1,4 @@
-"""The actions that break nodes and bring them back."""
+"""Actions that fail, crash, pause and recover nodes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ SLOW_SYNC = 0.5
 
 
 class Nodes(OnCluster):
-    """Everything that is done to nodes."""
+    """Handles the "nodes" actions."""
 
     def toggle(self, node: str) -> None:
         """Fail a node, or let it recover."""
@@ -26,7 +26,7 @@ class Nodes(OnCluster):
             self.talk.say(f"{node} failed. {standing(cluster, node)}")
 
     def _recover(self, node: str) -> bool:
-        """Bring a node back; say why where that cannot be."""
+        """Recover `node` and return True, or show the error and return False."""
         try:
             self.cluster.recover(node)
         except ValueError as error:
@@ -35,11 +35,11 @@ class Nodes(OnCluster):
         return True
 
     def toggle_focus(self) -> None:
-        """Fail or recover the node in focus."""
+        """Fail or recover the selected node."""
         self.toggle(self.focus)
 
     def toggle_primary(self) -> None:
-        """Fail the primary; let it recover if that was done before."""
+        """Fail the primary, or recover a primary that was failed earlier."""
         primary = failed_primary(self.view) or next(reversed(self.view.primaries), None)
         if primary is None:
             self.talk.say("There is no primary. Press r to recover every failed node.", wrong=True)
@@ -71,7 +71,7 @@ class Nodes(OnCluster):
         return self.cluster.status(node)
 
     def crash(self, kind: str) -> None:
-        """Crash the node in focus, after saying what it will forget."""
+        """Crash the selected node, after a confirmation that lists the state it will lose."""
         cluster, node = self.cluster, self.focus
         if cluster.status(node) in ("crashed", "broken"):
             self.talk.say(f"{node} is already down: {self._why_down(node)}.", wrong=True)
@@ -109,7 +109,7 @@ class Nodes(OnCluster):
         )
 
     def write_off(self) -> None:
-        """Have the logs wait no more for the leader in focus, after saying what that costs."""
+        """Stop compaction from waiting for the selected leader, after a confirmation."""
         cluster, node = self.cluster, self.focus
         if node in cluster.written_off:
             self.talk.say(f"{node} is already written off, and {self._why_down(node)}.", wrong=True)
@@ -131,13 +131,13 @@ class Nodes(OnCluster):
     def _write_off(self, cluster: Cluster, node: str) -> None:
         try:
             cluster.write_off(node)
-        except ValueError as error:  # it came back while the question stood
+        except ValueError as error:  # the leader recovered while the dialog was open
             self.talk.say(sentence(error), wrong=True)
             return
         self.talk.say(f"{node} is written off. Nothing waits for its snapshots any more.")
 
     def pause(self) -> None:
-        """Make the node in focus stand still, or let it go on."""
+        """Pause or resume the selected node."""
         cluster, node = self.cluster, self.focus
         match cluster.status(node):
             case "paused":
@@ -151,7 +151,7 @@ class Nodes(OnCluster):
                 self.talk.say(f"{node} is down ({why}), so it cannot be paused.", wrong=True)
 
     def slow_disks(self) -> None:
-        """Make every sync take half a second, or none."""
+        """Toggle a delay of half a second on every fsync."""
         slow = self.cluster.faults.disk_delay > 0
         self.cluster.faults.set_disk_delay(0.0 if slow else SLOW_SYNC)
         self.talk.say("Disks are fast again." if slow else "Every sync now takes half a second.")
@@ -163,7 +163,7 @@ def failed_primary(view: ClusterView) -> str | None:
 
 
 def standing(cluster: Cluster, node: str) -> str:
-    """Say how many of a node's kind are up: of acceptors also how many are needed."""
+    """Describe how many nodes of `node`'s role are up, and for acceptors the quorum size."""
     if node in cluster.leaders:
         up = sum(not cluster.is_failed(name) for name in cluster.leaders)
         return f"{up} of {len(cluster.leaders)} leaders are up."

@@ -1,4 +1,4 @@
-"""When a running console paints: news at once, the rest seldom, and so that no key waits long."""
+"""Adaptive frame rate: repaint changes promptly, idle views rarely, and keep keys responsive."""
 
 from __future__ import annotations
 
@@ -9,29 +9,31 @@ from typing import Final
 from paxos_engine import ClusterView
 
 AT_REST: Final = 0.5
-"""Seconds between two paintings while nothing but heartbeats happens."""
+"""Seconds between repaints while there are only heartbeats."""
 
 PAINTING: Final = 0.25
-"""The part of the time that may go into painting; a key that comes in then has to wait."""
+"""Maximum fraction of the time spent repainting; a key has to wait during a repaint."""
 
 LONGEST: Final = 0.5
-"""Seconds between two paintings of news, however long each takes; and of what lies behind a prompt,
-since there everything is tinted anew."""
+"""Maximum seconds between repaints of a changing view, however slow they are.
+
+Also the interval while a dialog is open, because the whole background must be tinted again.
+"""
 
 TYPING: Final = 0.3
-"""Seconds after a key for which a person is taken to be typing."""
+"""Seconds after a key press during which the user counts as typing."""
 
 WHILE_TYPING: Final = 2.0
-"""Seconds between two paintings of what lies behind a prompt that a person is typing into."""
+"""Seconds between background repaints while the user types into a dialog."""
 
 Clock = Callable[[], float]
 
 
 class Pace:
-    """Says at each frame whether to paint.
+    """Decides at each frame whether to repaint.
 
-    A painting costs nearly the same whatever has changed, and under load the node threads make it
-    take several times as long: what is spaced out is paintings, by what the last one took.
+    A repaint costs about the same however little has changed, and takes several times longer when
+    the node threads are busy. So the interval scales with the duration of the last repaint.
 
     Args:
         clock: a monotonic clock in seconds.
@@ -46,19 +48,19 @@ class Pace:
 
     @property
     def is_typing(self) -> bool:
-        """Whether a key has come lately."""
+        """Whether a key was pressed in the last `TYPING_SECONDS`."""
         return self._clock() - self._typed_at < TYPING
 
     def typed(self) -> None:
-        """Take note that a key has come."""
+        """Record the time of a key press."""
         self._typed_at = self._clock()
 
     def is_due(self, news: object, *, covered: bool = False) -> bool:
-        """Say whether to paint now; if so, it is taken as begun.
+        """Return whether to repaint now; if so, record the repaint as started.
 
         Args:
-            news: something that is different when more has happened than heartbeats.
-            covered: whether a prompt lies over what is to be painted.
+            fingerprint: a value that changes on any activity other than heartbeats.
+            covered: whether a dialog covers the main screen.
         """
         now = self._clock()
         not_before = self._not_before
@@ -70,13 +72,13 @@ class Pace:
         return True
 
     def painted(self) -> None:
-        """Take note that the last painting has reached the terminal."""
+        """Record that the repaint has reached the terminal, and set the earliest next one."""
         took = self._clock() - self._began
         self._not_before = self._began + min(LONGEST, took / PAINTING)
 
 
 def news(view: ClusterView) -> object:
-    """Return something that stays as it is while nothing but heartbeats happens."""
+    """Return a value that changes on any activity in `view` other than heartbeats."""
     nodes = [
         (
             *(node.standing, node.status_reason, node.phase, node.number, node.is_primary),

@@ -1,4 +1,4 @@
-"""What the parts of the console have in common that act on a running cluster."""
+"""The base class of handlers that act on a running cluster."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ if TYPE_CHECKING:
 
 
 class OnCluster:
-    """A part of the console that acts on its cluster, and never on what is only looked at.
+    """A handler that acts on the live cluster, never on a recording or scenario.
 
     Args:
         app: the console.
-        cluster: what is acted on.
+        cluster: the live cluster.
     """
 
     def __init__(self, app: PaxosApp, cluster: Cluster) -> None:
@@ -25,10 +25,10 @@ class OnCluster:
 
     @property
     def view(self) -> ClusterView:
-        """The cluster as it is now, whatever moment is looked at."""
+        """The latest view of the cluster, regardless of the cursor."""
         return self._app.present.latest
 
     @property
     def focus(self) -> str:
-        """The node that keys act on."""
+        """The name of the selected node."""
         return self._app.main.node_in_focus

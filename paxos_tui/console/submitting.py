@@ -1,4 +1,4 @@
-"""The actions that submit: one value, a burst, a workload; and the answers that come back."""
+"""Actions that submit a value, a burst or a steady workload, and show the replies."""
 
 from __future__ import annotations
 
@@ -19,39 +19,41 @@ if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
 
 BURST_CHUNK = 400
-"""Values of a burst handed over at each frame, so that keys are answered in between."""
+"""Maximum values of a burst submitted per frame, so that keys stay responsive."""
 
 LISTED = 5
-"""Commands of a pasted list that are shown before all of it is submitted."""
+"""Number of pasted commands that the confirmation dialog lists."""
 
 MOST_WAITING = 10_000
-"""Commands without an answer beyond which nothing is submitted by itself: a cluster that is asked
-for more than it can do would only let everybody wait longer and longer."""
+"""Backpressure limit: automatic submission pauses at this many unanswered commands.
+
+Overloading the cluster would only make latency grow without bound.
+"""
 
 
 RATE = "Values per second"
-"""The question for the rate of the workload."""
+"""The prompt for the workload rate."""
 
 
 class Submitting(OnCluster):
-    """Everything that makes commands."""
+    """Handles the "submit" actions."""
 
     def __init__(self, app: PaxosApp, cluster: Cluster) -> None:
         super().__init__(app, cluster)
         self._has_store = cluster.config.machine is KeyValueStore
         self._asked: list[tuple[str, Future[Reply]]] = []
         self._history: list[str] = []
-        self._listed: deque[str] = deque()  # what was pasted line by line, and is yet to go
+        self._listed: deque[str] = deque()  # pasted commands not submitted yet
         self._burst_left = 0
         self._burst_number = 0
         self._a_second = 20.0
         self._working_since: float | None = None
-        self._worked = 0  # over all runs of the workload, so that no value comes twice
+        self._worked = 0  # never reset, so that values are unique
         self._worked_before = 0
-        self._held_back = False  # the workload asks for more than is answered
+        self._held_back = False  # the workload rate exceeds the cluster's throughput
 
     def notes(self) -> list[str]:
-        """Return what is being submitted by itself, in words."""
+        """Return status line notes on the running paste, burst and workload."""
         notes = []
         if self._listed:
             notes.append(f"pasted: {len(self._listed)} to go")
@@ -64,7 +66,7 @@ class Submitting(OnCluster):
         return notes
 
     def work(self) -> None:
-        """Submit what is due by now, as far as the cluster keeps up."""
+        """Submit the paste, burst and workload commands that are due, with backpressure."""
         cluster = self.cluster
         room = max(0, MOST_WAITING - cluster.unanswered)
         for _ in range(min(len(self._listed), BURST_CHUNK, room)):
@@ -81,10 +83,10 @@ class Submitting(OnCluster):
                 cluster.submit(f"work-{self._worked}")
             self._held_back = due > room
             if self._held_back:
-                self._worked_before -= due - room  # left out: it would come at once later
+                self._worked_before -= due - room  # skip the excess, to avoid a later burst
 
     def tell_answers(self) -> None:
-        """Say what came of the values that a person submitted."""
+        """Show the outcomes of completed commands that the user entered."""
         done = [pair for pair in self._asked if pair[1].done()]
         for value, future in done:
             self._asked.remove((value, future))
@@ -126,7 +128,7 @@ class Submitting(OnCluster):
         return ""
 
     def _take(self, text: str) -> None:
-        """Submit what was typed; where several lines were pasted, each is a command."""
+        """Submit `text`; several lines become one command each, after a confirmation."""
         commands = list(numbered_lines(text).values())
         if not commands:
             self.talk.say("Nothing was submitted, because the value is empty.", wrong=True)
@@ -170,7 +172,7 @@ class Submitting(OnCluster):
         self._working_since, self._worked_before = time.monotonic(), self._worked
 
     def give_up(self) -> None:
-        """Stop asking for commands without an answer, and for what is yet to be submitted."""
+        """Abandon unanswered commands, and discard the rest of any paste or burst."""
         to_go = self._listed or self._burst_left
         if not self.view.pending and not self._asked and not to_go:
             self.talk.say("No command is waiting.", wrong=True)
@@ -190,14 +192,14 @@ def numbered_lines(text: str) -> dict[int, str]:
 
 
 def no_count(text: str) -> str:
-    """Say why `text` is no number of values; nothing if it is one."""
+    """Return an error message if `text` is not a valid burst size, else ""."""
     if text.strip().isdecimal() and 1 <= int(text) <= 1_000_000:
         return ""
     return f"{visible(text, 20)!r} is not a number from 1 to 1,000,000."
 
 
 def no_rate(text: str) -> str:
-    """Say why `text` is no rate; nothing if it is one."""
+    """Return an error message if `text` is not a valid workload rate, else ""."""
     try:
         rate = float(text)
     except ValueError:

@@ -1,4 +1,4 @@
-"""How the console says a line, asks for one, and makes sure."""
+"""Status messages, prompts and confirmations."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
 
 SECONDS: Final = 3.0
-"""How long a word about what was done stands in the status line: it covers nothing there."""
+"""How long a message stays in the status line, where it covers no pane."""
 
 WARNING_SECONDS: Final = 5.0
-"""How long a word about what cannot be done stays."""
+"""How long a warning stays in the status line."""
 
 
 class Talk:
-    """What the console says and asks.
+    """Shows status messages and opens dialogs.
 
     Args:
-        app: whose screen it stands on.
+        app: the console.
         clock: a monotonic clock in seconds.
     """
 
@@ -34,12 +34,12 @@ class Talk:
         self._until = 0.0
 
     def say(self, text: str, *, wrong: bool = False, news: bool = False) -> None:
-        """Say one line in place of the last; never read as markup.
+        """Replace the status message.
 
         Args:
-            text: the line.
-            wrong: it tells that something cannot be done.
-            news: nobody has just pressed a key for it: a warning, which answers one, stays.
+            text: one line, never parsed as markup.
+            warning: whether the message reports that an action failed.
+            background: the message is no response to a key, so it must not replace a warning.
         """
         if news and self.saying.paint == "fault":
             return
@@ -49,7 +49,7 @@ class Talk:
 
     @property
     def saying(self) -> Part:
-        """What is being said, with nothing in it when that was long ago."""
+        """The current status message; empty once it has expired."""
         return self._said if self._clock() < self._until else Part("")
 
     def ask(
@@ -61,9 +61,9 @@ class Talk:
         initial: str = "",
         refuse: Callable[[str], str] | None = None,
     ) -> None:
-        """Ask for one line, and go on with it unless the person backs out.
+        """Prompt for one line and pass it to `callback`, unless the user cancels.
 
-        What `refuse` gives a reason against stays in the prompt, to be put right.
+        Input that `validate` rejects stays in the prompt for correction.
         """
 
         def answered(text: str | None) -> None:
@@ -75,7 +75,7 @@ class Talk:
         self._app.push_screen(PromptScreen(question, list(history), initial, refuse), answered)
 
     def confirm(self, tell: Callable[[], str], then: Callable[[], None]) -> None:
-        """Say what is about to happen, as it is by then, and go on if the person presses enter."""
+        """Show the continually updated text of `describe`; call `callback` if confirmed."""
 
         def answered(yes: bool | None) -> None:
             if yes:
@@ -86,5 +86,8 @@ class Talk:
         self._app.push_screen(ConfirmScreen(tell), answered)
 
     def hush(self) -> None:
-        """Say no more what was said: a warning would hold up an answer, or tell of another run."""
+        """Clear the status message.
+
+        A stale warning could hide the next reply, or refer to another run.
+        """
         self._until = 0.0

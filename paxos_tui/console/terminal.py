@@ -1,7 +1,7 @@
-"""A terminal that may go away at any moment, and a console that ends all the same.
+"""Terminal handling that survives hang-ups, signals and job control.
 
-Textual's driver reads and writes on threads of its own. When the terminal dies, their errors would
-fill the queue to the writer, or spin on an end of file that never ends.
+Textual's driver reads and writes on its own threads. If the terminal closes, the writer's queue
+would fill up, or the reader would spin on end of file.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
 PATIENCE: Final = 5.0
-"""Seconds that a console has to leave in order, once it was asked to."""
+"""Seconds allowed for a clean exit before the watchdog forces one."""
 
 HUNG_UP: Final = 128 + signal.SIGHUP
 """The exit code when the terminal is gone, with or without a signal."""
@@ -40,11 +40,11 @@ DEFAULT_SIZE: Final = (80, 24)
 
 
 class Output:
-    """The terminal as a file: what cannot be written any more is dropped.
+    """A file wrapper that discards output after the first write error.
 
     Args:
         file: the terminal.
-        gone: called once, when writing fails.
+        on_hangup: called once, when a write fails.
     """
 
     def __init__(self, file: IO[str], gone: Callable[[], None]) -> None:
@@ -53,7 +53,7 @@ class Output:
         self._dead = False
 
     def write(self, text: str) -> None:
-        """Write, while there is a terminal."""
+        """Write `text`, unless the terminal has hung up."""
         if not self._dead:
             try:
                 self._file.write(text)
@@ -61,7 +61,7 @@ class Output:
                 self._give_up()
 
     def flush(self) -> None:
-        """Flush, while there is a terminal."""
+        """Flush, unless the terminal has hung up."""
         if not self._dead:
             try:
                 self._file.flush()
@@ -74,19 +74,19 @@ class Output:
 
     def _give_up(self) -> None:
         self._dead = True
-        # What is left in buffers would fail once more, with a message, when the process ends.
+        # Otherwise flushing the buffers at process exit would fail again and print an error.
         with contextlib.suppress(OSError), open(os.devnull, "w", encoding="ascii") as nothing:
             os.dup2(nothing.fileno(), self._file.fileno())
         self._gone()
 
 
 class SteadyDriver(LinuxDriver):
-    """Textual's driver, for terminals that die: the app is told once, and leaves."""
+    """A Textual driver that makes the app exit when the terminal hangs up."""
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
         assert isinstance(sys.__stderr__, TextIOWrapper)
-        # As what is typed is read: terminals speak UTF-8, also where the locale is an older one.
+        # Write UTF-8, as the input side reads it: terminals use it even under a legacy locale.
         sys.__stderr__.reconfigure(encoding="utf-8", errors="backslashreplace")
         self._file = Output(sys.__stderr__, self._lost)  # type: ignore[assignment]
         self._size = self._size or self._get_terminal_size()  # or Textual would ask Rich
@@ -137,7 +137,7 @@ class SteadyDriver(LinuxDriver):
             super().write(data)
 
     def send_message(self, message: Message) -> None:
-        """Let a key go first, from the moment that it is read."""
+        """Give the UI priority over the node threads as soon as a key is read."""
         if isinstance(message, events.Key):
             getattr(self._app, "go_first", bool)()
         super().send_message(message)
@@ -168,18 +168,18 @@ class SteadyDriver(LinuxDriver):
         return data
 
     def _sigtstp_application(self, *_: object) -> None:
-        """Give the shell back, once the loop has time for it.
+        """Handle SIGTSTP by scheduling the suspend on the event loop.
 
-        The signal may have come while the loop held the lock of what is written: to stop the
-        writer here would wait for that lock for ever.
+        The signal may interrupt the loop while it holds the output lock, so stopping the writer
+        here could deadlock.
         """
         self._loop.call_soon_threadsafe(self._step_aside)
 
     def _step_aside(self) -> None:
-        """Stand still with the terminal as it was, until somebody has us go on.
+        """Restore the terminal and stop the process group until SIGCONT.
 
-        The signal goes to the whole job, of which `make run` is a part too. It does nothing where
-        there is no shell that could continue us: then we are back at once.
+        The signal goes to the whole job, which may include `make run`. Without a job control shell
+        it has no effect, and the console resumes immediately.
         """
         self.suspend_application_mode()
         self._must_signal_resume = True
@@ -193,18 +193,18 @@ class SteadyDriver(LinuxDriver):
         self._come_back()
 
     def _sigcont_application(self, *_: object) -> None:
-        """Come back after a stop, once the loop has time for it, as above."""
+        """Handle SIGCONT by scheduling the resume on the event loop, to avoid a deadlock."""
         self._loop.call_soon_threadsafe(self._come_back)
 
     def _come_back(self) -> None:
-        """Take the terminal again, with its modes and our threads as before the stop."""
+        """Re-enter application mode, restoring the terminal modes and the I/O threads."""
         if is_gone(self.fileno):
             return  # SIGCONT comes with a hang-up too
-        # Nothing was put in order before a SIGSTOP: what begins anew must not begin twice.
+        # SIGSTOP allows no cleanup, so stop the old threads before starting new ones.
         if self._has_terminal:
             self.suspend_application_mode()
         super()._sigcont_application()
-        self._app.refresh(layout=True)  # the terminal has forgotten what stood there
+        self._app.refresh(layout=True)  # the terminal's contents are lost
 
     def _lost(self) -> None:
         leave = getattr(self._app, "leave", None)
@@ -226,7 +226,7 @@ def is_background(descriptor: int) -> bool:
 
 
 def is_gone(descriptor: int) -> bool:
-    """Say whether a terminal that was there has been closed at its other end."""
+    """Return whether the terminal has been closed at its other end."""
     try:
         os.get_terminal_size(descriptor)
         termios.tcgetattr(descriptor)
@@ -236,14 +236,14 @@ def is_gone(descriptor: int) -> bool:
 
 
 def draws_wide(text: str, patience: float = 0.3) -> bool:
-    """Say whether the terminal takes two cells for signs that take one elsewhere.
+    """Return whether the terminal draws normally narrow glyphs two cells wide.
 
-    It is asked where its cursor stands behind them. Terminals that do not answer in time draw them
-    as most do.
+    Print the glyphs and query the cursor position. A terminal that does not reply in time is
+    assumed to draw them narrow.
 
     Args:
-        text: the signs.
-        patience: seconds in which it may answer.
+        text: the glyphs to test.
+        timeout: seconds to wait for the reply.
     """
     try:
         before = termios.tcgetattr(0)
@@ -258,7 +258,7 @@ def draws_wide(text: str, patience: float = 0.3) -> bool:
                 break
             answer += os.read(0, 1)
         os.write(2, b"\r\x1b[K")
-    except OSError:  # it went away
+    except OSError:  # the terminal hung up
         pass
     finally:
         termios.tcsetattr(0, termios.TCSANOW, before)
@@ -267,11 +267,11 @@ def draws_wide(text: str, patience: float = 0.3) -> bool:
 
 
 class LastResort:
-    """Ends the process when leaving in order takes too long, whatever hangs.
+    """Terminates the process if a clean exit takes too long.
 
     Args:
-        stop: stops the cluster; given up after `patience` as well.
-        patience: seconds to wait before, and seconds that `stop` may take.
+        stop: stops the cluster before the forced exit.
+        timeout: seconds to wait for the clean exit, and again for `stop`.
     """
 
     def __init__(self, stop: Callable[[], None], patience: float = PATIENCE) -> None:
@@ -286,11 +286,11 @@ class LastResort:
         self._thread.start()
 
     def ask(self, code: int) -> None:
-        """Begin to count; may be called from a signal handler."""
+        """Start the countdown to exit with `code`; safe to call from a signal handler."""
         self._asked.put(code)
 
     def close(self) -> None:
-        """Say that everything ended in order."""
+        """Disarm the watchdog after a clean exit, and join its thread."""
         self._over.set()
         self._asked.put(None)
         self._thread.join()

@@ -1,4 +1,4 @@
-"""Themes are data: files that ship with the program, and one that a person may bring.
+"""Loads and validates TOML theme files, built-in or supplied by the user.
 
 A theme is checked completely before Textual sees it, since one bad colour would end the running
 program.
@@ -42,11 +42,11 @@ _COLOURS: Final = (
 
 
 class ThemeError(ValueError):
-    """A theme file that cannot be used; one line: file, key, what is wrong, what to do."""
+    """An invalid theme file. The one-line message names file, key, problem and fix."""
 
 
 def load_shipped() -> list[Theme]:
-    """Return the themes that come with the program, by name."""
+    """Return the built-in themes, sorted by file name."""
     files = [file for file in _data().iterdir() if file.name.endswith(".toml")]
     return [
         parse_theme(file.read_text(encoding="utf-8"), file.name)
@@ -55,7 +55,7 @@ def load_shipped() -> list[Theme]:
 
 
 def load_theme(path: Path) -> Theme:
-    """Return a person's own theme.
+    """Load the user's theme from `path`.
 
     Raises:
         ThemeError: it cannot be read, or something in it is wrong.
@@ -70,10 +70,10 @@ def load_theme(path: Path) -> Theme:
 
 
 def parse_theme(text: str, source: str) -> Theme:
-    """Return the theme that a TOML text describes; ThemeError says what is wrong with it."""
+    """Parse a theme from TOML text; raise ThemeError if it is invalid."""
     try:
         raw = tomllib.loads(text)
-    except (ValueError, RecursionError) as error:  # a number too long is no TOMLDecodeError
+    except (ValueError, RecursionError) as error:  # an overlong integer raises plain ValueError
         raise ThemeError(f"theme {source}: is not valid TOML: {error}") from error
     unknown = sorted(set(raw) - {"name", "dark", "colors", "variables"})
     if unknown:
@@ -103,7 +103,7 @@ def _light_variables() -> dict[str, str]:
 
 
 def stylesheet() -> str:
-    """Return the one stylesheet."""
+    """Return the console's stylesheet."""
     return (_data() / "paxos.tcss").read_text(encoding="utf-8")
 
 

@@ -1,4 +1,4 @@
-"""The actions that move in time, and the work that they need: a far moment is reached by and by."""
+"""Actions that seek and play in a timeline. Long seeks run in time slices."""
 
 from __future__ import annotations
 
@@ -17,14 +17,13 @@ if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
 
 WORK_SECONDS: Final = 0.05
-"""Seconds of work for a key before what it does is painted: what is near is reached at once."""
+"""Time spent seeking before the first repaint, so that short seeks appear instant."""
 
 SLICE_SECONDS: Final = 0.02
-"""Seconds of work between two looks at the keyboard."""
+"""Length of one slice of background work; keys are handled between slices."""
 
 BREATH_SECONDS: Final = 0.005
-"""Seconds between two slices of work, for keys, timers and paint. Without them the work's own
-messages would follow each other so closely that nothing else came to its turn."""
+"""Pause between slices. Without it, their messages would starve keys, timers and repaints."""
 
 SEEK: Final = "Go to an instance (4), an event (event 48) or a time (1.5s)"
 
@@ -35,7 +34,7 @@ _PLACE: Final = re.compile(
 
 
 class Travel:
-    """Everything that changes the moment that is looked at.
+    """Handles the "time" actions, which move the cursor.
 
     Args:
         app: the console.
@@ -43,15 +42,15 @@ class Travel:
 
     def __init__(self, app: PaxosApp) -> None:
         self._app = app
-        self._works_on = False  # a slice of work is due
-        self._to_tell = False  # a violation is told once the cursor has reached it
-        self._has_told = False  # playing began behind it
+        self._works_on = False  # the next slice of work is already scheduled
+        self._to_tell = False  # show the violation when the cursor reaches it
+        self._has_told = False  # playback started after the violation
         self._seeking: int | None = None  # the instance that the cursor is on its way to
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
 
     @property
     def timeline(self) -> Timeline:
-        """What is looked at."""
+        """The displayed timeline."""
         return self._app.timeline
 
     @property
@@ -63,7 +62,7 @@ class Travel:
     # --- keys ----------------------------------------------------------------------------
 
     def rows(self, rows: int) -> None:
-        """Go so many rows back, or forward."""
+        """Move forward by `rows` ladder rows, or back if negative."""
         self._begin()
         if not self.timeline.move(rows, self._app.main.ladder.shows):
             self._app.talk.say("This is the end." if rows > 0 else "This is the start.", wrong=True)
@@ -90,7 +89,7 @@ class Travel:
         self._arrive_soon()
 
     def interest(self, step: int) -> None:
-        """Go to the next thing worth seeing, or to the one before."""
+        """Go to the next notable event, or the previous one if `step` is negative."""
         self._begin()
         self.timeline.go_to_event_of_interest(step)
         self._arrive_soon()
@@ -109,7 +108,7 @@ class Travel:
         self._arrive_soon()
 
     def play(self) -> None:
-        """Let time stand still, or play on from here."""
+        """Pause, or play from the cursor."""
         timeline = self.timeline
         timeline.is_opening = False
         if timeline.playback.follows:
@@ -135,7 +134,7 @@ class Travel:
         self._arrive_soon()
 
     def violation(self) -> None:
-        """Go to the violation, and tell about it."""
+        """Go to the first violation and show its explanation."""
         if self.timeline.violation is None and self.timeline.playback.is_surveyed:
             self._app.talk.say("No invariant is violated here.", wrong=True)
             return
@@ -145,7 +144,7 @@ class Travel:
         self._arrive_soon()
 
     def seek(self) -> None:
-        """Ask where to go."""
+        """Prompt for an instance, event or time to go to."""
         self._app.talk.ask(SEEK, self._seek, refuse=no_place)
 
     def _seek(self, text: str) -> None:
@@ -188,7 +187,7 @@ class Travel:
     # --- work ----------------------------------------------------------------------------
 
     def tick(self, passed: float) -> None:
-        """Let time pass, and do what is due."""
+        """Advance playback by `elapsed` seconds, and continue seeking and indexing."""
         timeline = self.timeline
         was_playing = timeline.player.playing
         timeline.play(passed, WORK_SECONDS)
@@ -199,18 +198,18 @@ class Travel:
             self._work()
 
     def tell_violation(self) -> None:
-        """Tell how a rule was broken."""
+        """Open the violation screen."""
         self._to_tell = False
         self._app.push_screen(ViolationScreen(self.timeline.explanation))
 
     def _begin(self) -> None:
-        """Let the person choose the place from now on."""
+        """Stop playback and automatic positioning, because the user is moving the cursor."""
         self._to_tell = False
         self._seeking = self._sought = None
         self.timeline.halt()
 
     def _arrive_soon(self) -> None:
-        """Go where the cursor is to go, at once if that is near, and paint."""
+        """Seek for up to `WORK_SECONDS`, schedule any remainder, and repaint."""
         end = time.monotonic() + WORK_SECONDS
         while self.timeline.playback.goal is not None and time.monotonic() < end:
             self._work_once()
@@ -218,7 +217,7 @@ class Travel:
         self._app.frame()
 
     def _work(self) -> None:
-        """Work for a while; if more is left, go on when the keys that came were heard."""
+        """Run one slice of work, and schedule another if work remains."""
         end = time.monotonic() + SLICE_SECONDS
         left = True
         while left and time.monotonic() < end:
@@ -228,7 +227,7 @@ class Travel:
     def _go_on(self, left: bool) -> None:
         if left and not self._works_on:
             self._works_on = True
-            # Not Textual's set_timer: on a busy machine its timers may never run out.
+            # Not Textual's set_timer: on a busy machine its timers may never fire.
             loop = asyncio.get_running_loop()
             loop.call_later(BREATH_SECONDS, self._app.call_next, self._work_on)
 
@@ -241,7 +240,7 @@ class Travel:
                 self._app.frame()
 
     def _work_once(self) -> bool:
-        """Do a small part of what is to be done; return whether more may be left."""
+        """Seek or index one chunk; return whether work may remain."""
         playback = self.timeline.playback
         was_opening = self.timeline.is_opening
         left = self.timeline.work_once()
@@ -265,7 +264,7 @@ class Travel:
 
 
 def no_place(text: str) -> str:
-    """Say why `text` is no place in a run; nothing if it is one."""
+    """Return an error message if `text` is not a valid seek target, else ""."""
     if _PLACE.fullmatch(text.strip().lower()):
         return ""
     return f"{visible(text, 20)!r} is not an instance, an event or a time."

@@ -1,1 +1,1 @@
-"""The picture of a cluster: a column a node, through everything that is told of it."""
+"""Text rendering of a cluster, with one column per node: headers, instances and the ladder."""

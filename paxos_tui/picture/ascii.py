@@ -1,4 +1,4 @@
-"""Everything that is drawn, in signs that each terminal has: one cell for one cell."""
+"""Converts the console's glyphs to ASCII, preserving their widths."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ PLAIN: Final = {
     "🔎": "/ ",
     **dict(zip("▁▂▃▄▅▆▇█", "_.:-=+*#", strict=True)),
 }
-"""What stands for a sign of the console."""
+"""The ASCII replacement for each glyph."""
 
 
 _IN_QUOTED: Final = {
-    **dict.fromkeys(range(0x2400, 0x2422), "^"),  # what stands for a control character
+    **dict.fromkeys(range(0x2400, 0x2422), "^"),  # Unicode control pictures
     ord("␣"): "_",
     ord("…"): "~",
 }
-"""What is ours in a text with words from outside: only what stands for something in them."""
+"""Replacements within user-supplied text: only the placeholders that the console inserts."""
 
 
 def _table() -> Iterator[tuple[int, str]]:
-    for code in range(0x2500, 0x25A0):  # lines, and parts of blocks
+    for code in range(0x2500, 0x25A0):  # box drawing and block elements
         name = unicodedata.name(chr(code))
         across = any(word in name for word in ("HORIZONTAL", "LEFT", "RIGHT"))
         along = any(word in name for word in ("VERTICAL", "UP", "DOWN"))
@@ -47,9 +47,9 @@ _TABLE: Final = _IN_QUOTED | dict(_table())
 
 
 def in_ascii(text: str) -> str:
-    """Return text in as many cells, with letters in the place of all signs that we draw.
+    """Return `text` with the console's glyphs replaced by ASCII of the same width.
 
-    What is quoted stays as somebody wrote it.
+    In `Quoted` text, the user's own characters are preserved.
     """
     if text.isascii():
         return text

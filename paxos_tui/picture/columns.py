@@ -1,4 +1,4 @@
-"""Where the column of each node stands, and how much room is left for words."""
+"""Column layout: the position of each node's column, and the width left for labels."""
 
 from __future__ import annotations
 
@@ -9,30 +9,30 @@ from typing import Final
 from paxos_engine import Header, Rung
 
 NARROWEST, NARROW, WIDEST = 4, 5, 8
-"""Cells from one column to the next: the narrowest only where nodes would have to be folded."""
+"""Column spacings, in cells. The narrowest is used only to avoid hiding nodes."""
 
 WORDS: Final = 0.4
-"""The part of the width that words get, where there is enough for both."""
+"""The fraction of the width given to labels, if the columns leave enough."""
 
 LEAST_WORDS, USUAL_WORDS, MOST_WORDS = 30, 38, 72
 
 GAP: Final = 5
-"""Cells from the last column to the words."""
+"""Cells between the last column and the labels."""
 
 ROOMY: Final = 100
-"""Cells from which on times have three digits behind the point."""
+"""Minimum width for showing times with three decimals."""
 
 
 @dataclass(frozen=True, slots=True)
 class Columns:
-    """The columns of one width.
+    """The column layout for one terminal width.
 
     Args:
-        places: node -> the cell of its column, from left to right.
+        positions: node -> the x position of its column, from left to right.
         step: cells from one column to the next.
-        words: where words begin.
-        width: of everything.
-        folded: nodes for which there is no room.
+        label_x: the x position at which labels start.
+        width: the total width, in cells.
+        hidden: the nodes that do not fit.
     """
 
     places: dict[str, int]
@@ -43,20 +43,20 @@ class Columns:
 
     @property
     def ends(self) -> tuple[int, int]:
-        """The first and the last column."""
+        """The x positions of the first and the last column."""
         places = [*self.places.values()]
         return places[0], places[-1]
 
 
 def ordered(header: Header, senders: Iterable[str]) -> list[str]:
-    """Return the nodes of a run from left to right: clients, who come by themselves, first."""
+    """Return the node names in column order: clients, leaders, acceptors."""
     known = [*header.leaders, *header.acceptors]
     clients = {*senders, *(header.ports or {})} - {*known}
     return [*sorted(clients, key=lambda name: (len(name), name)), *known]
 
 
 def busy_in(rungs: Iterable[Rung], nodes: Sequence[str]) -> list[str]:
-    """Return the nodes that take part in rows; who says something comes before who only hears."""
+    """Return the nodes that appear in `rows`: senders first, then those that only receive."""
     speak: set[str] = set()
     hear: set[str] = set()
     for rung in rungs:
@@ -66,13 +66,12 @@ def busy_in(rungs: Iterable[Rung], nodes: Sequence[str]) -> list[str]:
 
 
 def lay_out(nodes: Sequence[str], width: int, busy: Iterable[str] = ()) -> Columns:
-    """Return the columns for as many nodes as fit.
+    """Return a layout with as many node columns as fit.
 
     Args:
         nodes: all nodes, from left to right.
-        width: cells for everything.
-        busy: nodes that take part in what is shown, the most needed first: the others are folded
-            away before them.
+        width: the total width, in cells.
+        busy: the nodes to keep if some must be hidden, most important first.
     """
     first = 11 if width >= ROOMY else 8
     words = min(MOST_WORDS, max(USUAL_WORDS, int(width * WORDS)))

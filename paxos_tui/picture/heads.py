@@ -1,4 +1,4 @@
-"""The head of each column: which node it is, how it stands, and when it last heard of a primary."""
+"""Column headers: each node's name, status, last heartbeat and proposal number."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from paxos_tui.picture.parts import SIGNS, Canvas, Part, Signs
 from paxos_tui.telling.text import counted
 
 WITH_SIDES: Final = 3
-"""Lines from which on the sides of a partition have one of their own."""
+"""Minimum header height at which partition sides get their own line."""
 
 CUT_OFF: Final = (("cut off", "cut"), "fault")
-"""What stands under a node that is not with most acceptors, and its paint."""
+"""The labels and style for a node outside the partition side with the most acceptors."""
 
 WITH_MOST: Final = ("quorum", "most", "in")
-"""What stands under a node that is with most acceptors, while there is a partition."""
+"""The labels for a node on the partition side with the most acceptors."""
 
 LATE: Final = 3.0
-"""How many usual times between two heartbeats may pass before one is missed."""
+"""A heartbeat is shown as late after this many median heartbeat intervals."""
 
 LEAST_LATE: Final = 0.25
-"""Seconds of silence that are never remarkable."""
+"""A heartbeat is never shown as late before this many seconds."""
 
 STANDINGS: Final = {
     "failed": ("DOWN", "OFF"),
@@ -36,7 +36,7 @@ STANDINGS: Final = {
     "wiped": ("WIPED", "GONE", "OUT"),
     "broken": ("BROKEN", "BAD"),
 }
-"""How a node stands that is not up: in a word, and in shorter ones for narrow columns."""
+"""Labels for each status other than "up", longest first."""
 
 PHASES: Final = {
     "primary": ("primary", "leads", "lead", "up"),
@@ -44,20 +44,20 @@ PHASES: Final = {
     "following": ("backup", "up"),
     "not seen": ("up",),
 }
-"""What a leader does."""
+"""Labels for each leader phase, longest first."""
 
 
 def heads(
     view: ClusterView, columns: Columns, focus: str = "", rows: int = 4, signs: Signs = SIGNS
 ) -> list[list[Part]]:
-    """Return the lines over the columns, the most telling first.
+    """Return the header lines, most important first.
 
     Args:
         view: the cluster.
-        columns: where each node stands.
-        focus: the node that keys act on.
-        rows: how many lines there may be.
-        signs: how things are drawn.
+        columns: the column layout.
+        focus: the selected node.
+        rows: the maximum number of lines.
+        glyphs: the glyph set to draw with.
     """
     names, standing = _line("", columns), _line("state", columns)
     beat, number = _line("beat", columns), _line("number", columns)
@@ -90,9 +90,9 @@ def heads(
 
 
 def cut_off(view: ClusterView) -> list[list[str]]:
-    """Return who is together, the side with most acceptors first; nothing without a partition.
+    """Return the sides of the partition, most acceptors first; empty if there is none.
 
-    Clients reach everybody, unless they are named.
+    Clients that no group names reach every side, and are omitted.
     """
     groups = [[*group] for group in view.faults.get("groups") or []]
     if not groups:
@@ -112,10 +112,7 @@ def _line(label: str, columns: Columns) -> Canvas:
 
 
 def _fitting(columns: Columns, *words: str) -> str:
-    """Return the first of these words that leaves a gap to the next column; nothing if none does.
-
-    Each is shorter than the one before.
-    """
+    """Return the first of `labels` (longest first) that fits a column, or ""."""
     return next((word for word in words if len(word) < columns.step), "")
 
 
@@ -142,7 +139,7 @@ def _beat(node: NodeView, now: float, signs: Signs) -> tuple[tuple[str, ...], st
 
 
 def _usual(beats: Iterable[float]) -> float:
-    """Return the usual time between the last heartbeats."""
+    """Return the median interval between recent heartbeats, in seconds."""
     gaps = [later - earlier for earlier, later in pairwise([*beats][-8:])]
     return statistics.median(gaps) if gaps else 0.0
 
@@ -154,7 +151,7 @@ def _sides(view: ClusterView, columns: Columns) -> Canvas | None:
     line, most = _line("side", columns), sides[0]
     here = sum(acceptor.name in most for acceptor in view.acceptors)
     if view.header is not None and here < max(view.header.quorum):
-        most = []  # no side can choose
+        most = []  # no side has a quorum
     for name, x in columns.places.items():
         if name in most:
             line.centre(x, _fitting(columns, *WITH_MOST), "plain")

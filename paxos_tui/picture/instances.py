@@ -1,4 +1,4 @@
-"""An instance as a row: what each node holds of it, its value, and what is remarkable about it."""
+"""Renders an instance as a row: each node's state, the value and a remark."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from paxos_tui.picture.parts import SIGNS, Canvas, Part, Signs
 from paxos_tui.telling.text import Quoted, fit, visible
 
 HOLDS: Final = frozenset({CellState.ACCEPTED, CellState.CHOSEN, CellState.NOOP})
-"""What a cell says of a node that has accepted a value, or knows that it is chosen."""
+"""The cell states in which a node has accepted or learned a value."""
 
 NOT_SEEN = "before this recording: not seen"
 GONE = "no longer kept: go back to see it"
@@ -21,18 +21,18 @@ GONE = "no longer kept: go back to see it"
 def instance_row(
     view: ClusterView, instance: int, columns: Columns, signs: Signs = SIGNS, which: int = 0
 ) -> list[Part]:
-    """Return one instance.
+    """Render the row of one instance.
 
     Args:
         view: the cluster.
-        instance: which.
-        columns: where each node stands.
-        signs: how things are drawn.
-        which: of several chosen values, which can only be where a rule is broken.
+        instance: the instance number.
+        columns: the column layout.
+        glyphs: the glyph set to draw with.
+        which: the index of the chosen value; there are several only after a safety violation.
     """
     canvas = Canvas(columns.words)
     name, free = f"#{instance}", columns.ends[0] - 2
-    if len(name) > free:  # its last digits, by which it is told from those around it
+    if len(name) > free:  # keep the last digits, which distinguish neighbouring rows
         name = f"…{name[1 - free :]}"
     canvas.write(1, name.rjust(free - 1), "plain")
     room = columns.width - columns.words
@@ -53,14 +53,14 @@ def instance_row(
 def cell_sign(
     view: ClusterView, node: str, instance: int, signs: Signs, shown: Value | None = None
 ) -> tuple[str, str]:
-    """Return what a node holds of an instance: a sign, and its paint.
+    """Return the glyph and style name for a node's state in an instance.
 
     Args:
         view: the cluster.
-        node: which node.
-        instance: which instance.
-        signs: how things are drawn.
-        shown: the value that stands beside the sign, if it is not that of the node.
+        node: the node's name.
+        instance: the instance number.
+        glyphs: the glyph set to draw with.
+        shown: the row's value; a node that holds a different one gets the `differs` glyph.
     """
     cell = view.cell(node, instance)
     state = cell.state
@@ -84,7 +84,7 @@ def cell_sign(
 
 
 def _shown(view: ClusterView, instance: int, which: int) -> Value | None:
-    """Return the value of a row: what is chosen, or else what may become so."""
+    """Return the row's value: the chosen one, or else the leading candidate."""
     chosen = view.chosen_values(instance)
     return chosen[which][1] if chosen else view.candidate(instance)
 
@@ -112,7 +112,7 @@ def _words(view: ClusterView, instance: int, which: int, room: int) -> list[Part
 
 
 def _found_by(view: ClusterView, instance: int) -> str:
-    """Return the leader that took over a value which another one had proposed."""
+    """Return the leader that re-proposed the chosen value under a higher number, or ""."""
     chosen, value = view.chosen_number(instance), view.chosen_value(instance)
     if chosen is None:
         return ""
@@ -123,7 +123,7 @@ def _found_by(view: ClusterView, instance: int) -> str:
 
 
 def _said(said: str, paint: str, remark: str, of_remark: str, room: int) -> list[Part]:
-    """Return a value and a remark; the value is cut before the remark goes."""
+    """Fit a value and a remark into `width`; truncate the value before dropping the remark."""
     free = room - (cell_len(remark) + 2 if remark else 0)
     if free < min(12, cell_len(said)):
         remark, free = "", room

@@ -1,4 +1,4 @@
-"""What every sign of the picture means, each heading, and the words that need it."""
+"""The legend: the meanings of glyphs, status labels, notation and column headings."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ LEGEND: Final = {
     "nothing": ("dim", "nothing yet"),
     "beat": ("dim", "heartbeats arrive on time; otherwise, the time since the last one is shown"),
 }
-"""By the name of a sign: its paint, and what it means."""
+"""Glyph name -> (style name, meaning)."""
 
 WORDS: Final = {
     "#4": "the fourth instance of the history",
@@ -61,22 +61,22 @@ STATUS: Final = {
     "quorum": "it is on the side of a partition that has a quorum of acceptors",
     "cut off": "a partition keeps it from the side with most acceptors",
 }
-"""What stands under the name of a node, in full."""
+"""The meaning of each status label in the column headers."""
 
 SHORTER: Final = {
     full: rest for full, *rest in (*STANDINGS.values(), *PHASES.values(), WITH_MOST, CUT_OFF[0])
 }
-"""What stands there in narrow columns instead."""
+"""The abbreviations of each status label, used in narrow columns."""
 
 
 def status(word: str) -> str:
-    """Return what a word under the name of a node means, and the shorter words for it."""
+    """Return the meaning of a status label, with its abbreviations."""
     shorter = SHORTER.get(word)
     return STATUS[word] + (f"; in narrow columns: {', '.join(shorter)}" if shorter else "")
 
 
 def signs_in(text: str, signs: Signs) -> Iterator[tuple[str, str]]:
-    """Yield the signs that a drawn line has, and what each means."""
+    """Yield (glyph, meaning) for each glyph in `text`, except the common ones."""
     text = text.replace(signs.flying_left, signs.flying_right)
     for name, (_, said) in LEGEND.items():
         sign = getattr(signs, name)
@@ -85,7 +85,7 @@ def signs_in(text: str, signs: Signs) -> Iterator[tuple[str, str]]:
 
 
 USUAL: Final = frozenset({"alive", "nothing"})
-"""Signs that stand nearly everywhere, and need no word where something else is asked about."""
+"""Glyphs that appear in nearly every line, and are omitted from an explanation's legend."""
 
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     "heads": {
@@ -149,11 +149,11 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "beats": "┃ a heartbeat   · a quarter of a second without one. The newest is at the right.",
     },
 }
-"""By list: what its columns mean, and the names of its figures; `heads` stand over the picture."""
+"""Pane -> heading -> meaning. The key `heads` is for the node column headers."""
 
 
 def meanings(word: str) -> list[str]:
-    """Return what a word, a heading or a sign means; it may be something else in each list."""
+    """Return all meanings of a term, heading or glyph; they may differ between panes."""
     if known := meaning(word):
         return [known]
     signs = {getattr(SIGNS, name): said for name, (_, said) in LEGEND.items()}

@@ -1,4 +1,4 @@
-"""The ladder as a Mermaid sequence diagram, which many pages and trackers draw."""
+"""Exports the ladder as a Mermaid sequence diagram."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ MAX_CHARACTERS: Final = 50_000
 """Mermaid's default `maxTextSize`: it refuses to draw a longer diagram."""
 
 TOGETHER: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
-"""Rows of many senders: what they say together, no arrow says alone."""
+"""Row kinds with several senders. Their combined label becomes a note, not an arrow label."""
 
 ARROWS: Final = {"delivered": "->>", "refused": "->>", "lost": "-x"}
 IN_FLIGHT: Final = "--)"
@@ -86,7 +86,7 @@ def _id(node: str) -> str:
 
 
 def _sentence(pieces: Sequence[Piece]) -> str:
-    """Return what a row says, with a comma before a reason: here no gap sets it off."""
+    """Join a row's label parts, with a comma before a reason in place of the console's gap."""
     said = ""
     for piece in pieces:
         is_reason = piece.tone in ("why", "wrong") and not said.endswith(",")

@@ -1,4 +1,4 @@
-"""What pictures are made of: pieces of text with a paint, and the signs that stand for things."""
+"""Drawing primitives: styled text parts, glyph sets and a one-line canvas."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from rich.cells import cell_len
 
 
 class Part(NamedTuple):
-    """A piece of a line: text that is safe to paint, and the name of its paint."""
+    """A span of a line: text that is safe to display, and its style name."""
 
     text: str
     paint: str = "plain"
 
 
 class Signs(NamedTuple):
-    """The signs of the picture; some terminals can only draw the second set."""
+    """A glyph set. The defaults are Unicode; `ASCII` is the fallback."""
 
     alive: str = "│"
     down: str = "╎"
@@ -52,38 +52,38 @@ ASCII: Final = Signs(
     *("#", "+", "%", "o", ".", "_", "~", "*", ">"),
     *("}", "{", "^"),
 )
-"""For terminals that cannot draw the others, or draw them two cells wide."""
+"""For terminals that cannot draw the Unicode glyphs, or draw them two cells wide."""
 
 
 def signs_for(*, plain: bool) -> Signs:
-    """Return the signs to draw with: the plain ones also where the locale has no others."""
+    """Return the Unicode glyphs, or `ASCII` if `plain` is set or the locale is not UTF-8."""
     can_draw = locale.getpreferredencoding().lower().replace("-", "") == "utf8"
     return SIGNS if can_draw and not plain else ASCII
 
 
 class Canvas:
-    """Cells of one line, each with a paint."""
+    """One line of cells, each with a glyph and a style name."""
 
     def __init__(self, width: int) -> None:
         self._signs = [" "] * width
         self._paints = ["plain"] * width
 
     def put(self, x: int, sign: str, paint: str) -> None:
-        """Draw a sign, if it lies within the line."""
+        """Draw `glyph` at `x`; positions outside the line are ignored."""
         if 0 <= x < len(self._signs):
             self._signs[x], self._paints[x] = sign, paint
 
     def write(self, x: int, text: str, paint: str) -> None:
-        """Write text that has one cell for each letter."""
+        """Write `text` starting at `x`; every character must be one cell wide."""
         for at, sign in enumerate(text, x):
             self.put(at, sign, paint)
 
     def centre(self, x: int, text: str, paint: str) -> None:
-        """Write text around a column."""
+        """Write `text` centred on `x`."""
         self.write(x - (len(text) - 1) // 2, text, paint)
 
     def parts(self) -> list[Part]:
-        """Return the line in as few parts as there are changes of paint."""
+        """Return the line as parts, merging adjacent cells of the same style."""
         parts, end = [], 0
         for paint, run in groupby(self._paints):
             start, end = end, end + len([*run])
@@ -97,5 +97,5 @@ def text_of(parts: list[Part]) -> str:
 
 
 def width_of(parts: list[Part]) -> int:
-    """Return the cells that parts take."""
+    """Return the total width of `parts`, in cells."""
     return sum(cell_len(part.text) for part in parts)

@@ -1,4 +1,4 @@
-"""The ladder as text, for a page, an issue or a pipe."""
+"""Exports the ladder as plain text."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from paxos_tui.picture.parts import ASCII, SIGNS, Canvas, Signs, text_of
 from paxos_tui.picture.rows import draw, draw_letter
 
 SETTLED: Final = 1_000
-"""Rows after which nothing comes into a row any more."""
+"""A row is considered final once this many newer rows exist."""
 
 
 def rows_of(entries: Iterable[Entry]) -> Iterator[Rung]:
-    """Yield the rows of a run, however long it is, with the steps that break an invariant."""
+    """Stream the ladder rows of a run of any length, marking invariant violations."""
     ladder = Ladder(2 * SETTLED)
     checker: SafetyChecker | None = None
     for entry in entries.with_skips() if isinstance(entries, Recording) else entries:
@@ -32,12 +32,12 @@ def rows_of(entries: Iterable[Entry]) -> Iterator[Rung]:
 
 
 def nodes_of(header: Header, rungs: Iterable[Rung]) -> list[str]:
-    """Return the names over the columns: clients, as far as rows tell of them, then the others."""
+    """Return the node names in column order, including the clients that appear in `rows`."""
     return ordered(header, (letter.sender for rung in rungs for letter in rung.letters))
 
 
 def heading(columns: Columns) -> str:
-    """Return the names over the columns."""
+    """Return the heading line with the node names."""
     canvas = Canvas(columns.words)
     for name, x in columns.places.items():
         canvas.centre(x, name, "strong")
@@ -52,16 +52,16 @@ def lines(
     signs: Signs = SIGNS,
     opened: Collection[int] = (),
 ) -> Iterator[str]:
-    """Yield rows as lines of text, the names of the nodes first.
+    """Yield a heading with the node names, then the rows as lines of text.
 
-    Whoever takes part in the first of them has a column.
+    The columns are chosen from the first `BUFFERED_ROWS` rows.
 
     Args:
-        header: of the run.
-        rungs: its rows.
-        width: cells of a line.
-        signs: how things are drawn.
-        opened: the first events of rows whose messages have a line each.
+        header: the run's header.
+        rows: the ladder rows.
+        width: the line width, in cells.
+        glyphs: the glyph set to draw with.
+        expanded: the `seq` of each row whose messages are listed individually.
     """
     rest = iter(rungs)
     first = [*islice(rest, SETTLED)]

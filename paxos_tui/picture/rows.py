@@ -1,4 +1,4 @@
-"""A row of the ladder, drawn: a line for each node, who speaks to whom, and the words behind."""
+"""Renders a ladder row: node lifelines, message arrows and the label."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ PAINTS: Final = {
     "tries to lead": "primary",
     "network": "fault",
 }
-"""How the lines and the first word of a row are painted."""
+"""Row kind -> the style of its arrows and first word."""
 
 TONES: Final = {
     "value": "strong",
@@ -39,13 +39,13 @@ TONES: Final = {
 }
 
 LEAST_VALUE: Final = 6
-"""Cells that are left of a value before other words are cut."""
+"""A value is truncated to no fewer cells than this before other label parts are cut."""
 
 
 def draw(
     rung: Rung, columns: Columns, acceptors: int, at: int = NOW, signs: Signs = SIGNS
 ) -> list[Part]:
-    """Return a row as it was after the entry of this number."""
+    """Render `row` as it was after event `at`."""
     if rung.what == "violation":
         return _across(rung, columns)
     canvas = Canvas(columns.words)
@@ -71,7 +71,7 @@ def _paint(rung: Rung) -> str:
 
 
 def _across(rung: Rung, columns: Columns) -> list[Part]:
-    """Return a row whose words run over all columns: they are long, and have to be noticed."""
+    """Render a row whose label spans all columns, because it is long and must stand out."""
     start = columns.ends[0]
     canvas = Canvas(start)
     _time(canvas, rung.t, columns)
@@ -81,7 +81,7 @@ def _across(rung: Rung, columns: Columns) -> list[Part]:
 def draw_letter(
     rung: Rung, letter: Letter, columns: Columns, at: int = NOW, signs: Signs = SIGNS
 ) -> list[Part]:
-    """Return one message of a row that is open, on a line of its own."""
+    """Render one message of an expanded row on its own line."""
     canvas = Canvas(columns.words)
     _lifelines(canvas, rung, columns, signs)
     _messages(canvas, replace(rung, letters=[letter]), at, columns, signs)
@@ -92,7 +92,7 @@ def draw_letter(
 
 
 def say(pieces: Sequence[Piece], room: int, paint: str) -> list[Part]:
-    """Return words in so many cells, the least needed of them shorter or left out."""
+    """Fit a label into `width` cells, dropping or shortening the least important parts."""
     shown = _shortened(pieces, room)
     over = _cells(shown) - room
     for at, piece in enumerate(shown):
@@ -100,13 +100,13 @@ def say(pieces: Sequence[Piece], room: int, paint: str) -> list[Part]:
             wide = cell_len(piece.text)
             shown[at] = piece._replace(text=_cut(piece.text, max(LEAST_VALUE, wide - over)))
             over -= wide - cell_len(shown[at].text)
-    if over > 0 and shown[-1].tone == "why":  # no reason is better than half of one
+    if over > 0 and shown[-1].tone == "why":  # drop a reason rather than truncate it
         return say(pieces[:-1], room, paint)
     parts: list[Part] = []
     spare = room - _cells(shown)
     for piece in shown:
         if piece.text and room > 0:
-            if parts and piece.tone in ("why", "wrong") and spare > 0:  # sets off what was said
+            if parts and piece.tone in ("why", "wrong") and spare > 0:  # gap before a reason
                 parts.append(Part(" "))
                 spare, room = spare - 1, room - 1
             text = _cut(piece.text, room)

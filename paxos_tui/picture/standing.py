@@ -1,4 +1,4 @@
-"""How things stand, in sentences: who leads, what waits and why, who is down."""
+"""Status line text: the primary, pending commands and their cause, gaps and failed nodes."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from paxos_tui.picture.parts import Part
 from paxos_tui.telling.text import counted, visible
 
 SOON: Final = 0.3
-"""Seconds for which a command may be on its way before anybody is told."""
+"""Age from which a pending command is reported as waiting, and a gap as open."""
 
 NAMED: Final = 4
-"""Nodes that are named; more are counted."""
+"""Maximum number of nodes listed by name; more are only counted."""
 
 VALUE_SHOWN: Final = 12
-"""Cells of a value that waits: behind it 80 columns have room for the reason."""
+"""Cells for a pending command's value, so that the cause still fits in 80 columns."""
 
 
 def standing(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
@@ -25,7 +25,7 @@ def standing(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
 
     Args:
         view: the cluster.
-        is_over: whether nothing follows: what has no answer then gets none.
+        is_over: whether the run has ended, so that pending commands will never be answered.
     """
     yield _leading(view)
     yield from _waiting(view, is_over=is_over)
@@ -40,7 +40,7 @@ def standing(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
 
 
 def unusual(view: ClusterView) -> Iterator[str]:
-    """Yield what is switched on that makes trouble, for the top line."""
+    """Yield a top line label for each active network or disk fault."""
     profile = view.faults.get("profile", "calm")
     if profile != "calm":
         yield f"NETWORK {str(profile).upper()}"
@@ -59,7 +59,7 @@ def unusual(view: ClusterView) -> Iterator[str]:
 
 
 def names(nodes: Sequence[str]) -> str:
-    """Return names as people say them: "A1, A2 and L2"; how many, if they are too many."""
+    """Format node names as "A1, A2 and L2", or as a count if there are too many."""
     if len(nodes) > NAMED:
         return f"{len(nodes)} nodes"
     *others, last = nodes

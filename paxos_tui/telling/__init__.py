@@ -1,1 +1,1 @@
-"""What a person reads: text from outside made harmless, and events in words."""
+"""Text for the user: escaping of untrusted values, and descriptions of events."""

@@ -1,4 +1,4 @@
-"""What came of a command, as one line for a person."""
+"""Formats the outcome of a command as one line."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ VALUE_SHOWN = 30
 
 
 def answer_text(value: str | bytes, outcome: str, result: str) -> str:
-    """Return "get a -> 3", or that nobody knows whether the command is chosen."""
+    """Format a reply as "get a -> 3", or state that the outcome is unknown."""
     asked = visible(value, VALUE_SHOWN)
     if outcome != "chosen":
         return f"{asked}: outcome unknown ({visible(result, 60)})"

@@ -1,4 +1,4 @@
-"""What a replay says of an event, in words: those of the explanations, and these for the rest."""
+"""One-line descriptions of events, including those that the engine's `tell` does not word."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ SENTENCES: Final = {
     "skipped": "is missing {events} here",
     "violation": "finds an invariant violated: {rule}",
 }
-"""By the name of an event, what its node does or what happens to it; its fields stand in braces."""
+"""Event name -> a template that follows the node's name; placeholders are event fields."""
 
 LOSSES: Final = {
     "cut": "the link is cut",
@@ -65,11 +65,11 @@ GAP_VALUES: Final = {
 _ENDS: Final = re.compile(
     r"(?= \(|[:;,] | under | for (?:instance|every|what) | in instance | with )"
 )
-"""Where a sentence may end and still be one."""
+"""Matches the positions at which a sentence can be cut and remain grammatical."""
 
 
 def brief(said: str, room: int) -> str:
-    """Return as much of a sentence as has room and can stand alone; all of it if nothing can."""
+    """Cut `text` at the last clause boundary that fits `width`; keep it all if none does."""
     if cell_len(said) <= room:
         return said
     shorter = [said[: end.start()] for end in _ENDS.finditer(said)]
@@ -78,7 +78,7 @@ def brief(said: str, room: int) -> str:
 
 
 def _is_whole(part: str) -> bool:
-    """Say whether a part of a sentence ends neither in a value nor in brackets."""
+    """Return whether the quotes and parentheses in `part` are balanced."""
     return part.count("'") % 2 == 0 and part.count("(") == part.count(")")
 
 

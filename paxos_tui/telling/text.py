@@ -1,4 +1,4 @@
-"""Text from outside, made visible and harmless: what a person submits is shown, never obeyed."""
+"""Text for the terminal: escaping of untrusted values, truncation and small formatters."""
 
 from __future__ import annotations
 
@@ -11,39 +11,39 @@ from rich.cells import cell_len, get_character_cell_size, set_cell_size
 from paxos_engine import SafetyChecker
 
 LOOK_AT_MOST: Final = 300
-"""Characters or bytes of a value that are looked at, however long it is."""
+"""Characters or bytes of a value that are processed by default; the rest is cut off."""
 
 BLANK: Final = "\u2423"
-"""What a blank is shown as where there are only blanks."""
+"""The glyph for a space in a value that consists only of spaces."""
 
-# Categories of Unicode whose characters are shown by their code. Cc: other controls; Cf: marks
-# that turn or hide text; Cs: half a character; Co, Cn: no glyph; Zl, Zp, Zs: line ends and blanks
-# that are no space; Mn, Me: marks that climb onto their neighbour.
+# Unicode categories shown as code points. Cc: controls; Cf: bidi and invisible format characters;
+# Cs: surrogates; Co, Cn: no glyph; Zl, Zp, Zs: separators other than the space; Mn, Me: combining
+# marks.
 _HIDDEN: Final = frozenset(("Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp", "Zs", "Mn", "Me"))
 
 
 _TABLES: Final = ("14.0.0", "latest")
-"""Versions of Unicode by which terminals measure: some signs have grown since."""
+"""Unicode versions whose width tables terminals use; some characters have become wider."""
 
 
 class Quoted(str):
-    """Text with words from outside: what they draw with is no drawing of ours."""
+    """Marks text that contains user-supplied characters, which ASCII mode must preserve."""
 
     __slots__ = ()
 
 
 def visible(value: str | bytes, width: int | None = None, *, whole: bool = False) -> Quoted:
-    """Return `value` so that every character of it can be seen and none acts.
+    """Escape `value` so that every character is visible and none controls the terminal.
 
-    Control characters become their pictures, and so do blanks where there is nothing else; marks
-    that turn or hide text become their code, bytes that are no UTF-8 become escapes. What is left
-    takes the same cells in every terminal: skin tones and the vowel signs of many scripts, which
-    some draw into the cell before them and some behind it, become their code, too.
+    Control characters become Unicode control pictures, as do spaces if there is nothing else. Bidi
+    and invisible characters become code points, and invalid UTF-8 becomes backslash escapes.
+    Characters whose width differs between terminals, such as skin tone modifiers and many vowel
+    signs, also become code points.
 
     Args:
-        value: text or bytes from outside.
-        width: the most cells it may take; what is longer ends in an ellipsis.
-        whole: look at all of it, where there is room to read however much it is.
+        value: untrusted text or bytes.
+        width: the maximum width in cells; longer text ends in an ellipsis.
+        full: process the entire value, not only the first `MAX_VALUE_LENGTH` characters.
     """
     cut = len(value) > LOOK_AT_MOST and not whole
     head = value[:LOOK_AT_MOST] if cut else value
@@ -57,45 +57,45 @@ def visible(value: str | bytes, width: int | None = None, *, whole: bool = False
 
 
 def counted(count: int, thing: str, verb: str = "") -> str:
-    """Return so many of a thing, and what they do: "1 instance agrees", "2 instances agree"."""
+    """Format a count with a noun and optional verb: "1 instance agrees", "2 instances agree"."""
     one = count == 1
     does = f" {verb}{'s' if one else ''}" if verb else ""
     return f"{count:,} {thing}{'' if one else 's'}{does}"
 
 
 def watched(rules: int) -> str:
-    """Return how many rules are watched, and of how many where it is not all."""
+    """Format the number of invariants checked, as "N of M" if not all were."""
     every = len(SafetyChecker.INVARIANTS)
     return counted(every, "invariant") if rules == every else f"{rules} of {every} invariants"
 
 
 def sentence(reason: object) -> str:
-    """Return a reason as a sentence: it begins large and ends with a full stop."""
+    """Return `reason` capitalised and with a full stop."""
     said = str(reason)
     return f"{said[:1].upper()}{said[1:]}."
 
 
 def each_chosen(instances: int) -> str:
-    """Return in how many instances one value was seen chosen."""
+    """Format the number of instances that have exactly one chosen value."""
     if not instances:
         return "none with a chosen value"
     return f"{instances:,}{', each' if instances > 1 else ''} with one chosen value"
 
 
 def fit(text: str, width: int) -> str:
-    """Return `text`, which is safe already, in exactly `width` cells; quoted, if it was."""
+    """Pad or truncate escaped `text` to exactly `width` cells, preserving `Quoted`."""
     if cell_len(text) > width > 0:
         return type(text)(set_cell_size(text, width - 1) + "…")
     return type(text)(set_cell_size(text, max(0, width)))
 
 
 def picture(character: str) -> str:
-    """Return one character that can be seen in the place of `character`, and does nothing."""
+    """Return a single, safely printable character that represents `character`."""
     shown = _visible(character)
     return shown if len(shown) == 1 else "·"
 
 
-@lru_cache(4096)  # it is asked for every character at every frame
+@lru_cache(4096)  # called for every character in every frame
 def _visible(character: str) -> str:
     code = ord(character)
     if character == "\x7f":
@@ -110,6 +110,6 @@ def _visible(character: str) -> str:
 
 
 def _has_one_width(character: str) -> bool:
-    """Say whether a character has cells of its own, and as many in every terminal."""
+    """Return whether `character` has the same nonzero width in all `_UNICODE_VERSIONS`."""
     widths = {get_character_cell_size(character, version) for version in _TABLES}
     return len(widths) == 1 and widths != {0}

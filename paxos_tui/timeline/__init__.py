@@ -1,1 +1,1 @@
-"""One run, and the moment of it that is looked at: live, recorded, or a scenario."""
+"""Seeking and playback in a run: a live cluster, a recording or a scenario."""

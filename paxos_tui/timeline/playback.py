@@ -1,7 +1,7 @@
-"""A cursor over a run: the cluster at any moment of it, forwards and backwards.
+"""A cursor that reconstructs the cluster's state at any event of a run.
 
-It knows no screen and no clock. It never goes past what the survey has seen, so that of every
-moment it shows it is known what the checks say.
+The cursor depends on neither the UI nor a clock. It never moves past the index, so the safety
+verdict is known for every position.
 """
 
 from __future__ import annotations
@@ -17,22 +17,22 @@ from paxos_tui.timeline.sources import Reading, Source
 from paxos_tui.timeline.survey import ROWS_KEPT, Checkpoint, Survey
 
 NEARBY: Final = 4_096
-"""Entries around the cursor that stay read."""
+"""Number of entries cached around the cursor."""
 
 STEP: Final = 512
-"""Entries between two checkpoints near the cursor; a step back folds so many at the most."""
+"""Entries between checkpoints near the cursor; a step back replays at most this many."""
 
 MOST_NEAR: Final = 8
 
 AHEAD: Final = 1_000
-"""Entries behind the cursor that are read for the rows that come later."""
+"""Entries read after the cursor to build the upcoming ladder rows."""
 
 ABOVE: Final = 100
-"""Rows that have to stand before the cursor, if there are so many."""
+"""Ladder rows that must be available above the cursor, if the run has that many."""
 
 
 class Reel:
-    """The entries around the cursor, so that a step back and forth reads nothing anew.
+    """Caches the entries around the cursor, so that stepping does not reread the source.
 
     Args:
         source: the run.
@@ -41,12 +41,12 @@ class Reel:
     def __init__(self, source: Source) -> None:
         self._source = source
         self._reading: Reading | None = None
-        self._begin = source.start  # the place before the first that is kept
+        self._begin = source.start  # the position before the first cached entry
         self._places: list[Place] = []
         self._lines: list[int] = []
 
     def after(self, place: Place) -> Place | None:
-        """Return the place that follows; None at the end of what is written."""
+        """Return the position after `position`, or None at the end of the source."""
         at = bisect_right(self._lines, place.line)
         if place.line != (self._lines[at - 1] if at else self._begin.line):
             self._begin, at = place, 0
@@ -56,7 +56,7 @@ class Reel:
         return self._read(self._places[-1] if self._places else self._begin)
 
     def line_of(self, seq: int) -> int | None:
-        """Return the line of the last entry whose number is not above `seq`, if it is at hand."""
+        """Return the line of the last entry numbered at most `seq`, or None if not cached."""
         at = bisect_right(self._places, seq, key=lambda place: place.entry.seq)
         return self._lines[at - 1] if 0 < at < len(self._lines) else None
 
@@ -78,11 +78,11 @@ class Reel:
 
 @dataclass(frozen=True, slots=True)
 class Goal:
-    """Where the cursor is to go.
+    """The destination of a seek.
 
     Args:
-        words: where that is, for a person.
-        find: returns the line; None while the survey has to go on to know it, 0 if there is none.
+        label: a description for the user.
+        find: returns the target line, None if more indexing is needed, or 0 if there is none.
     """
 
     words: str
@@ -90,12 +90,12 @@ class Goal:
 
 
 class Playback:
-    """The cursor. It stands at a place, or follows what happens now.
+    """A position in a run, either fixed or following the newest event.
 
     Args:
-        source: the run.
-        survey: what is known of it.
-        follows: whether it begins at the present; else it begins at the header.
+        source: the run's entries.
+        index: the index of `source`.
+        follows: whether to start at the newest event instead of the header.
     """
 
     def __init__(self, source: Source, survey: Survey, *, follows: bool = False) -> None:
@@ -103,20 +103,20 @@ class Playback:
         self.survey = survey
         self.follows = follows
         self.goal: Goal | None = None
-        self.missed = ""  # the words of a goal that turned out not to exist
+        self.missed = ""  # the label of a seek target that was not found
         first = next(iter(survey.checkpoints))[1]
         self._place, self._view, self._ladder = first.place, first.view.copy(), first.ladder.copy()
         self._reel = Reel(source)
         self._near: Waypoints[Checkpoint] = Waypoints(STEP)
         self._near_due = STEP
-        self._ahead: tuple[Place, Ladder] | None = None  # rows up to that place, and some beyond
-        self._line: int | None = None  # of the goal, once it is known
+        self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
+        self._line: int | None = None  # None until the target is resolved
 
-    # --- asking it -----------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def place(self) -> Place:
-        """The last entry that has happened at the cursor."""
+        """The last entry applied at the cursor, with its line number."""
         return self.survey.place if self.follows else self._place
 
     @property
@@ -126,39 +126,39 @@ class Playback:
 
     @property
     def position(self) -> int:
-        """How many events have happened: lines behind the header."""
+        """The number of events up to the cursor, excluding the header."""
         return self.place.line - 1
 
     @property
     def count(self) -> int:
-        """How many events there are, as far as is known; of a damaged trace, up to the damage."""
+        """The number of events known so far; in a damaged trace, those before the damage."""
         passed = self.survey.place.line
         return (passed if self.damage else max(passed, self.source.lines)) - 1
 
     @property
     def damage(self) -> str:
-        """Why the trace cannot be read on; empty if it can, or while it is being written."""
+        """The error that stopped reading; empty if none, or if the trace is still growing."""
         found = self.survey.damage
         return str(found) if found and self.survey.at_end and not self.source.is_growing else ""
 
     @property
     def is_surveyed(self) -> bool:
-        """Whether the survey has seen everything that there is."""
+        """Whether the index has reached the end of the source."""
         return self.survey.at_end
 
     @property
     def is_at_end(self) -> bool:
-        """Whether nothing follows, as far as is known."""
+        """Whether the cursor is at the last known entry."""
         return self.survey.at_end and self.place.line >= self.survey.place.line
 
     def peek(self) -> Place | None:
-        """Return the place that follows the cursor; None at the end of what is written."""
+        """Return the position after the cursor, or None at the end of the source."""
         while self.survey.place.line <= self.place.line and not self.survey.at_end:
             self.survey.go(1)
         return self._reel.after(self.place) if self.survey.place.line > self.place.line else None
 
     def rows(self) -> Ladder:
-        """Return a ladder with the rows around the cursor, those that come later among them."""
+        """Return a ladder with the rows before and after the cursor."""
         newest, seq = self.survey.ladder, self.place.entry.seq
         if self.follows or _has(newest, seq):
             return newest
@@ -175,15 +175,15 @@ class Playback:
             self._ahead = place, ladder
         return self._ahead[1]
 
-    # --- moving at once ------------------------------------------------------------------
+    # --- immediate moves -----------------------------------------------------------------
 
     def follow(self) -> None:
-        """Go to the present, and stay there."""
+        """Move to the newest event and keep following new ones."""
         self._forget_goal()
         self.follows = True
 
     def stand_still(self) -> None:
-        """Stay at this moment while the run goes on."""
+        """Fix the cursor at the current event while the run continues."""
         if self.follows:
             line = self.survey.place.line
             self._rewind(line)
@@ -213,12 +213,12 @@ class Playback:
             pass
         return True
 
-    # --- moving by and by ----------------------------------------------------------------
+    # --- incremental seeks ---------------------------------------------------------------
 
     def work(self, most: int) -> bool:
-        """Look at `most` entries of what is to be done; return whether there was anything.
+        """Process up to `max_entries` entries; return whether there was any work.
 
-        The goal comes first, then the survey, then what was written since.
+        The source is polled for growth first. A pending seek has priority over indexing.
         """
         if self.source.look():
             self.survey.resume()
@@ -232,7 +232,7 @@ class Playback:
         return False
 
     def settle(self) -> bool:
-        """Reach the goal, however far it is; return whether there is such a place."""
+        """Complete the pending seek synchronously; return whether the target exists."""
         while self.goal is not None:
             self.work(STEP)
         return not self.missed
@@ -246,11 +246,11 @@ class Playback:
         self._set_goal("the end", self._end)
 
     def go_to_event(self, seq: int) -> None:
-        """Go to the event of this number; where one is missing, to the event before it."""
+        """Go to event `seq`, or to the preceding event if that one is missing."""
         self._set_goal(f"event {seq:,}", lambda: self._event(seq))
 
     def go_to_time(self, seconds: float) -> None:
-        """Go to the last event that had happened by then, in seconds since the start."""
+        """Go to the last event at or before `seconds` since the start of the run."""
         self._set_goal(f"{seconds:g} s", lambda: self._last(lambda entry: entry.t, seconds, None))
 
     def go_to_instance(self, instance: int) -> None:
@@ -259,11 +259,11 @@ class Playback:
         self._set_goal(name, lambda: self.survey.first_about.get(instance) or self._end(0))
 
     def go_to_violation(self, rule: str = "") -> None:
-        """Go to the event by which a rule was broken first, any or this one."""
+        """Go to the first violation of `rule`, or of any invariant if `rule` is empty."""
         self._set_goal("a violation", lambda: self._broken(rule) or self._end(0))
 
     def go_to_milestone(self, step: int) -> None:
-        """Go to the next or previous milestone: a turn, or the vote that chose an instance."""
+        """Go to the next or previous milestone: a notable event or a deciding vote."""
         start, end = self.source.start.line, self._end
         milestones = self.survey.milestones
         if step < 0:
@@ -279,7 +279,7 @@ class Playback:
 
         self._set_goal("the next milestone", following)
 
-    # --- inside --------------------------------------------------------------------------
+    # --- internals -----------------------------------------------------------------------
 
     def _set_goal(self, words: str, find: Callable[[], int | None]) -> None:
         self._forget_goal()
@@ -305,7 +305,7 @@ class Playback:
                 return
 
     def _advance(self, line: int) -> bool:
-        """Take one more entry, if it does not lie behind `line`; return whether it did not."""
+        """Apply the next entry unless it comes after `line`; return whether it was applied."""
         following = self._reel.after(self._place)
         if following is None or following.line > line:
             return False
@@ -321,7 +321,7 @@ class Playback:
         return True
 
     def _rewind(self, line: int) -> None:
-        """Go to the best place from which `line` is reached going forward."""
+        """Restore the last checkpoint up to `line`, unless the cursor is a closer start."""
         found = [self.survey.checkpoints.before(line), self._near.before(line)]
         _, best = max([c for c in found if c is not None], key=itemgetter(0))
         if self._place.line <= line and self._place.line >= best.place.line:
@@ -334,7 +334,7 @@ class Playback:
         return broken.get(rule) if rule else min(broken.values(), default=None)
 
     def _end(self, none: int | None = None) -> int | None:
-        """Once everything is known, return the last line, or `none`; None before."""
+        """Return None while indexing; afterwards `fallback` if given, else the last line."""
         if not self.survey.at_end:
             return None
         return self.survey.place.line if none is None else none
@@ -343,9 +343,9 @@ class Playback:
         return self._reel.line_of(seq) or self._last(lambda entry: entry.seq, seq, 0)
 
     def _last(self, key: Callable[[Entry], float], most: float, none: int | None) -> int | None:
-        """Return the last line whose key is not above `most`, once the survey has passed it.
+        """Return the last line whose key is at most `limit`, or None until it is indexed.
 
-        Where the whole trace lies below, that is its last line, or `none`.
+        If every key is below `limit`, return `fallback` if given, else the last line.
         """
         last = key(self.survey.place.entry)
         if last <= most:
@@ -361,7 +361,7 @@ class Playback:
 
 
 def _has(ladder: Ladder, seq: int) -> bool:
-    """Say whether a ladder has the row of an event, and enough rows before it."""
+    """Return whether `ladder` still holds the row of event `seq` and enough earlier rows."""
     rungs = ladder.rungs
     if not ladder.dropped:
         return True

@@ -1,6 +1,6 @@
-"""A trace played in its own time, faster or slower, with pauses to read what is told.
+"""Timed playback of a trace at variable speed, with pauses for reading the narration.
 
-The clock is whoever calls `advance`.
+The caller supplies the elapsed time through `advance`.
 """
 
 from __future__ import annotations
@@ -12,25 +12,25 @@ from typing import Final, NamedTuple
 from paxos_tui.timeline.playback import Playback
 
 SPEEDS: Final = (0.001, 0.01, 0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 64.0, 256.0)
-"""Seconds of the recording for each second that passes."""
+"""Playback speeds, in recorded seconds per real second."""
 
 READ_AT_LEAST: Final = 1.5
 READ_A_LETTER: Final = 0.04
-"""Seconds for which playing waits at a line of narration: so many, and so many for each letter."""
+"""Playback pauses at a narration line for `MIN_PAUSE` plus this many seconds per character."""
 
 
 class Line(NamedTuple):
-    """What is told after the entry of this number."""
+    """A line of narration, shown from entry `seq` on."""
 
     seq: int
     text: str
 
 
 class Narration:
-    """What is told along a trace.
+    """The commentary that accompanies a trace.
 
     Args:
-        told: (number of the entry, text), in order; what belongs to one entry is told together.
+        lines: (seq, text) pairs in order; texts with the same `seq` are joined.
     """
 
     def __init__(self, told: Sequence[tuple[int, str]] = ()) -> None:
@@ -41,27 +41,27 @@ class Narration:
         self._seqs = [line.seq for line in self.lines]
 
     def at(self, seq: int) -> int:
-        """Return how many lines have been told after the entry `seq`."""
+        """Return the number of lines up to and including entry `seq`."""
         return bisect_right(self._seqs, seq)
 
     def following(self, seq: int) -> Line | None:
-        """Return the first line that is told later."""
+        """Return the first line after entry `seq`, if any."""
         at = self.at(seq)
         return self.lines[at] if at < len(self.lines) else None
 
     def before(self, seq: int) -> Line | None:
-        """Return the last line that was told before the entry `seq`."""
+        """Return the last line before entry `seq`, if any."""
         at = bisect_left(self._seqs, seq)
         return self.lines[at - 1] if at else None
 
 
 class Player:
-    """Moves a cursor with time.
+    """Advances a cursor as time passes.
 
     Args:
-        playback: the cursor.
-        narration: where playing waits for a while.
-        speed: to begin with, one of `SPEEDS`.
+        cursor: the cursor to move.
+        narration: the lines at which playback pauses briefly.
+        speed: the initial speed, one of `SPEEDS`.
     """
 
     def __init__(self, playback: Playback, narration: Narration, speed: float = 1.0) -> None:
@@ -69,9 +69,9 @@ class Player:
         self.narration = narration
         self.speed = speed
         self.playing = False
-        self.stop_at: int | None = None  # a line at which playing ends: that of a violation
+        self.stop_at: int | None = None  # the line of a violation, where playback stops
         self._clock = 0.0
-        self._reading = 0.0  # seconds for which it still waits
+        self._reading = 0.0  # seconds left of the current reading pause
 
     def toggle(self) -> None:
         """Play, or pause."""
@@ -85,14 +85,14 @@ class Player:
         self.speed = SPEEDS[max(0, min(len(SPEEDS) - 1, at))]
 
     def advance(self, seconds: float, most: int) -> bool:
-        """Let time pass: take what has happened by then, `most` entries of it.
+        """Advance the playback clock and apply the entries that are due.
 
         Args:
-            seconds: that have passed; counted once, however often this has to be called.
-            most: entries that are taken at once.
+            seconds: elapsed real time; pass 0 when calling again for the same frame.
+            max_entries: the maximum number of entries to apply.
 
         Returns:
-            Whether more has happened by then than was taken.
+            Whether more entries may be due.
         """
         seconds = self._read(seconds)
         self._clock += seconds * self.speed
@@ -111,11 +111,11 @@ class Player:
         return True
 
     def catch_up(self) -> None:
-        """Let time stand still while more happened than could be taken."""
+        """Set the playback clock back to the cursor's time when playback cannot keep up."""
         self._clock = min(self._clock, self.playback.view.now)
 
     def _read(self, seconds: float) -> float:
-        """Spend time on reading first; return what is left of it."""
+        """Deduct the reading pause from `seconds` and return the remainder."""
         spent = min(seconds, self._reading)
         self._reading -= spent
         return seconds - spent
@@ -130,7 +130,7 @@ class Player:
             self._clock = self.playback.view.now
 
     def _wait_at_end(self) -> None:
-        """End, unless more is being written."""
+        """Stop playing, unless the source is still growing."""
         if not self.playback.source.is_growing:
             self.playing = False
         self._clock = min(self._clock, self.playback.view.now)

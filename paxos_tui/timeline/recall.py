@@ -1,4 +1,4 @@
-"""What happened before a moment, as far as it takes to explain it."""
+"""Rereads the entries before the cursor as evidence for explanations."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ from paxos_engine import Entry, Evidence
 from paxos_tui.timeline.playback import Playback
 
 RECALLED: Final = 8_000
-"""Entries that are looked at again; what is rare and older is in the view."""
+"""Number of entries reread for an explanation. The view retains rare older events."""
 
 
 def recall(playback: Playback, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
-    """Return the evidence at the cursor, and the entries that it is made of.
+    """Return the evidence at the cursor, and the entries that it was built from.
 
     Args:
-        playback: the run, and its cursor.
-        instance: what is asked about: if it happened earlier, that is what is looked at again.
+        cursor: the position to explain.
+        instance: if given, the window moves back to include this instance's first event.
     """
     survey, last = playback.survey, playback.place.line
     first = max(playback.source.start.line, last - RECALLED)

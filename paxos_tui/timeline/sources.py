@@ -1,4 +1,4 @@
-"""Where the events of a run can be read again: a file, a list, or what a cluster remembers."""
+"""Seekable sources of trace entries: a file, a list, or a live cluster's journal."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from typing import Final, Protocol
 from paxos_engine import Damage, Entry, Header, Past, Place, Skipped
 
 RECENT: Final = 16_384
-"""Entries of a running cluster that are at hand; what is older is read from its past."""
+"""Number of a live cluster's entries that are cached; older ones come from its journal."""
 
 
 class Reading(Protocol):
-    """Entries on their way in; `EntryReader` is one."""
+    """An iterator over entries that tracks its line number, such as `EntryReader`."""
 
     line: int
     damage: Damage | None
@@ -26,9 +26,9 @@ class Reading(Protocol):
 
 
 class Source(Protocol):
-    """A run that is read from any place on; `TraceFile` is one.
+    """A trace that can be read from any position, such as `TraceFile`.
 
-    `lines` is how many lines, or entries, are known so far, the header among them.
+    `lines` is the number of lines, or entries, known so far, including the header.
     """
 
     start: Place
@@ -36,14 +36,14 @@ class Source(Protocol):
 
     @property
     def header(self) -> Header:
-        """What ran."""
+        """The header, which describes the run."""
 
     @property
     def is_growing(self) -> bool:
-        """Whether more is being written."""
+        """Whether the trace is still being written."""
 
     def look(self) -> bool:
-        """Look for lines that are not counted yet; return whether there was something new."""
+        """Poll for new lines; return whether there were any."""
 
     def read(self, place: Place) -> Reading:
         """Return the entries that follow `place`."""
@@ -67,7 +67,7 @@ class ListedTrace:
         self._entries = entries
 
     def look(self) -> bool:
-        """Say that everything is known."""
+        """Return False: a list of entries never grows."""
         return False
 
     def read(self, place: Place) -> Reading:
@@ -76,11 +76,11 @@ class ListedTrace:
 
 
 class LivePast:
-    """What a running cluster has told so far, as a source. An entry's line follows from its number.
+    """A source over a running cluster's events. An entry's line is its `seq` plus 1.
 
     Args:
         header: the first entry.
-        past: what it remembers; None for a cluster that remembers nothing.
+        past: regenerates older entries; None if the cluster keeps no journal.
     """
 
     is_growing = True
@@ -94,12 +94,12 @@ class LivePast:
         self._recent: deque[Entry] = deque(maxlen=RECENT)
 
     def take(self, entries: Sequence[Entry]) -> None:
-        """Take what has happened since."""
+        """Append new entries to the cache."""
         self._recent.extend(entries)
         self.lines = self._recent[-1].seq + 1
 
     def look(self) -> bool:
-        """Say that whoever drains the cluster's trace knows of everything."""
+        """Return False: new entries arrive through `extend`, not by polling."""
         return False
 
     def read(self, place: Place) -> Reading:
@@ -107,7 +107,7 @@ class LivePast:
         return _Numbered(self._after(_last_of(place.entry)), place.line)
 
     def _after(self, seq: int) -> Iterator[Entry]:
-        """Yield what follows the entry of this number, while more may be taken."""
+        """Yield the entries after `seq`; `extend` may be called during the iteration."""
         recent = self._recent
         while recent and seq < recent[-1].seq:
             last = recent[0].seq - 1
@@ -126,7 +126,7 @@ class LivePast:
 
 
 class _Passed:
-    """Entries that are there, one line each."""
+    """A reader that counts one line per entry."""
 
     damage: Damage | None = None
     left_out = 0
@@ -142,7 +142,7 @@ class _Passed:
 
 
 class _Numbered(_Passed):
-    """The same where some may be missing, so that their numbers tell the lines."""
+    """A reader that derives line numbers from `seq`, because entries may be missing."""
 
     def __next__(self) -> Entry:
         entry = next(self._entries)
@@ -151,6 +151,6 @@ class _Numbered(_Passed):
 
 
 def _last_of(entry: Entry) -> int:
-    """Return the number of the last entry that this one stands for."""
+    """Return the last `seq` that `entry` covers; a `Skipped` event covers several."""
     event = entry.event
     return entry.seq + (max(0, event.count - 1) if isinstance(event, Skipped) else 0)

@@ -1,4 +1,4 @@
-"""A scenario that was played, as the console tells it."""
+"""The narration, title and outcome of a scenario run, for display in the console."""
 
 from __future__ import annotations
 
@@ -17,26 +17,26 @@ PLAY_SECONDS: Final = 5.0
 
 @dataclass(frozen=True)
 class Story:
-    """What is told along a performance.
+    """A completed scenario run with its narration.
 
     Args:
-        performance: what was played.
+        performance: the result of running the scenario.
     """
 
     performance: Performance
 
     @property
     def scenario(self) -> Scenario:
-        """What it is a performance of."""
+        """The scenario that was run."""
         return self.performance.scenario
 
     @cached_property
     def narration(self) -> Narration:
-        """The lines, each with the entry behind which it is true.
+        """The narration, with each line attached to the entry after which it is true.
 
-        A line tells also what its step does ("L1 dies"), so it waits for that, though never for
-        what the next line tells. A vote that it tells of counts once it is on disk, and is seen
-        once it is sent.
+        A line also describes the effect of its step ("L1 dies"), so it is delayed until that
+        effect, but never as far as the next line. A line about a vote is delayed until the vote is
+        synced and sent.
         """
         lines = self.performance.narration
         next_seqs = [*(told.seq for told in lines[1:]), self.performance.entries[-1].seq + 1]
@@ -48,7 +48,7 @@ class Story:
         )
 
     def _sent(self, seq: int) -> int:
-        """Return the end of the turn in which an acceptor voted; `seq` if it tells of no vote."""
+        """Return the last `seq` of the turn if entry `seq` is a vote, else `seq` itself."""
         entries = self.performance.entries
         at = bisect_left(entries, seq, key=lambda entry: entry.seq)
         vote = entries[at]
@@ -59,17 +59,17 @@ class Story:
 
     @property
     def title(self) -> str:
-        """Which scenario: its id and its title."""
+        """The scenario's id and title."""
         return f"{self.scenario.id}  {self.scenario.title}"
 
     @property
     def rules(self) -> str:
-        """The rules that it is played under, in a few words."""
+        """A short label for the rules in effect: right or wrong."""
         return f"wrong rule {self.scenario.wrong_rule}" if self.performance.wrong else "right rules"
 
     @property
     def about_rules(self) -> str:
-        """The same, as a sentence."""
+        """A full description of the rules in effect."""
         if not self.scenario.wrong_rule:
             return "Played under the right rules. This scenario has no wrong rule."
         rule = WRONG_RULES[self.scenario.wrong_rule]
@@ -79,7 +79,7 @@ class Story:
 
     @property
     def outcome(self) -> str:
-        """What it came to, and how many expectations were met."""
+        """A sentence that summarises the result."""
         performance = self.performance
         if not performance.good:
             return f"{performance.verdict[:1].upper()}{performance.verdict[1:]}."
@@ -92,9 +92,9 @@ class Story:
 
     @property
     def broken_at(self) -> int | None:
-        """The `seq` of the last entry that shows what is broken; None if nothing is.
+        """The `seq` of the violation's last evidence entry, or None without a violation.
 
-        What clients saw is judged at the end, so that no check names the moment.
+        Client histories are checked only at the end, so no check reports an exact position.
         """
         violation = self.performance.violation
         if violation is None:
@@ -103,19 +103,19 @@ class Story:
 
     @property
     def speed(self) -> float:
-        """The highest speed at which the play takes some seconds, without the reading."""
+        """The highest speed at which playback lasts `PLAY_SECONDS`, excluding pauses."""
         begins = self.performance.begins
         play = [entry.t for entry in self.performance.entries if entry.seq >= begins]
         taking = [speed for speed in SPEEDS if play[-1] - play[0] >= speed * PLAY_SECONDS]
         return max(taking, default=SPEEDS[0])
 
     def told_at(self, seq: int) -> tuple[int, str]:
-        """Return how many lines were told after an entry, and the last of them, or the question."""
+        """Return the count of lines up to entry `seq`, and the last one (or the question)."""
         count = self.narration.at(seq)
         return count, self.narration.lines[count - 1].text if count else self.scenario.question
 
     def under_other_rules(self) -> Story | None:
-        """Return the same scenario under the wrong rule, or the right ones; None without any."""
+        """Rerun the scenario with its wrong rule toggled; return None if it has none."""
         if not self.scenario.wrong_rule:
             return None
         return Story(perform(self.scenario, not self.performance.wrong))

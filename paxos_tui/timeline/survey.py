@@ -1,6 +1,6 @@
-"""The first look at a run: every event folded once, and places left to come back to.
+"""The index of a run: one pass over all events that saves checkpoints and milestones.
 
-It is ahead of whoever looks. A moment of the run is then reached from the checkpoint before it.
+The index runs ahead of the cursor, which seeks by replaying from the preceding checkpoint.
 """
 
 from __future__ import annotations
@@ -29,8 +29,7 @@ from paxos_tui.timeline.sources import LivePast, Source
 
 INSTANCES_KEPT: Final = 2_000
 MESSAGES_KEPT: Final = 2_000
-"""What a view keeps at least: what is older is seen by going back to it. It bounds what a
-checkpoint costs."""
+"""Minimum history in a view; seek back for older items. This bounds a checkpoint's size."""
 
 ROWS_KEPT: Final = 300
 """Rows of the ladder that a checkpoint keeps."""
@@ -39,14 +38,14 @@ SPACING: Final = 2_048
 """Entries between two checkpoints near the end; further back they lie further apart."""
 
 RARELY: Final = 50
-"""A live console spends one part in this many of its time on checkpoints, at the most."""
+"""A live console spends at most 1/N of its time on checkpoints."""
 
 RING: Final = 400_000
-"""Entries kept for the screen; when it falls further behind, it skips and says how many."""
+"""Entries buffered for the console. If it lags further, it skips entries and shows the count."""
 
 
 class Checkpoint(NamedTuple):
-    """A moment that can be gone back to; whoever does copies the folds."""
+    """The view and ladder at one position. Copy both before applying entries to them."""
 
     place: Place
     view: ClusterView
@@ -54,11 +53,11 @@ class Checkpoint(NamedTuple):
 
 
 class Survey:
-    """What is known of a run so far.
+    """The checkpoints, milestones and violations of a run, as far as it has been read.
 
     Args:
-        start: its first entry.
-        view: an empty view for it.
+        start: the position of the header.
+        view: an empty view to apply the entries to.
     """
 
     def __init__(self, start: Place, view: ClusterView) -> None:
@@ -67,37 +66,37 @@ class Survey:
         self.view.messages = MessageLog(MESSAGES_KEPT)
         self.ladder = Ladder()
         self.checkpoints: Waypoints[Checkpoint] = Waypoints(SPACING)
-        self.milestones = array("Q")  # the lines of turns, and of the votes that decided
+        self.milestones = array("Q")  # lines of notable events and deciding votes
         self.first_about: dict[int, int] = {}  # instance -> the first line about it
-        self.broken: dict[str, int] = {}  # rule -> the line at which it was first found broken
+        self.broken: dict[str, int] = {}  # invariant -> line of its first violation
         self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
-        self.missed_at: int | None = None  # the line from which on "safe" cannot be said
+        self.missed_at: int | None = None  # first line at which checking is incomplete
         self.violation: Violation | None = None  # the first
         self.explanation: list[str] = []
         self.damage: Damage | None = None
         self.has_unknown_events = False
         self.at_end = False
         self._checkpoint_due = 0
-        self._t = 0.0  # of the latest entry: the view of a running cluster may be ahead of that
+        self._t = 0.0  # time of the latest entry; a live view's clock may be ahead of it
         self.fold(start)
         self.leave_checkpoint()
 
     @property
     def unchecked(self) -> str:
-        """Why "safe" cannot be said of what was passed; empty if it can."""
+        """The reason why the safety check is incomplete; empty if it is complete."""
         raise NotImplementedError
 
     @property
     def rules(self) -> int:
-        """How many rules are watched: all that this run tells enough for."""
+        """The number of invariants that can be checked at this run's trace level."""
         raise NotImplementedError
 
     def go(self, most: int) -> None:
-        """Go on by `most` entries, or to the end."""
+        """Index up to `max_entries` more entries."""
         raise NotImplementedError
 
     def resume(self) -> None:
-        """Look again behind the end: there is more."""
+        """Resume indexing after the source has grown."""
         self.at_end = False
 
     def entries_at(self, place: Place) -> tuple[Entry, ...]:
@@ -106,7 +105,7 @@ class Survey:
         return (place.entry,) if skip is None else (skip, place.entry)
 
     def fold(self, place: Place) -> None:
-        """Take the next entry."""
+        """Apply the next entry to the view and the ladder, and index it."""
         self.place = line, entry = place
         self._t = max(self._t, entry.t)
         chosen = self.view.chosen_count
@@ -120,7 +119,7 @@ class Survey:
             self.first_about.setdefault(instance, line)
 
     def leave_checkpoint(self) -> None:
-        """Keep this moment."""
+        """Save a checkpoint at the current position."""
         view = self.view.copy()
         view.now = self._t
         checkpoint = Checkpoint(self.place, view, self.ladder.copy(ROWS_KEPT))
@@ -129,7 +128,7 @@ class Survey:
 
 
 class ReadSurvey(Survey):
-    """The pass over a run that is read; it holds every rule against it.
+    """The index of a recorded run, which also checks the safety invariants.
 
     Args:
         source: the run.
@@ -147,16 +146,16 @@ class ReadSurvey(Survey):
 
     @property
     def unchecked(self) -> str:
-        """Why "safe" cannot be said of what was passed; empty if it can."""
+        """The reason why the safety check is incomplete; empty if it is complete."""
         return self._checker.unchecked
 
     @property
     def rules(self) -> int:
-        """How many rules this trace tells enough for."""
+        """The number of invariants that can be checked at this trace level."""
         return len(self._checker.rules)
 
     def go(self, most: int) -> None:
-        """Go on by `most` entries, or to the end."""
+        """Index and check up to `max_entries` more entries."""
         if self._ended:
             self._reading, self._ended = self._source.read(self.place), False
         for _ in range(most):
@@ -194,7 +193,7 @@ class ReadSurvey(Survey):
             self.explanation = self._checker.explanation
 
     def _note_claimed(self, claim: Violation) -> None:
-        """Take what the trace says of itself: it counts where we have found nothing."""
+        """Record a violation event from the trace, unless a violation is already known."""
         if self.violation is None:
             self.violation = claim
             self.broken.setdefault(claim.rule, self.place.line)
@@ -202,7 +201,7 @@ class ReadSurvey(Survey):
 
 
 class LiveSurvey(Survey):
-    """What a running cluster tells, folded as it comes; the cluster checks itself.
+    """The index of a running cluster, which relies on the cluster's own safety checker.
 
     Args:
         cluster: not started yet, so that nothing is missed.
@@ -213,22 +212,22 @@ class LiveSurvey(Survey):
         self._reader = cluster.trace.reader(limit=RING)
         (header,) = self._reader.drain(1)
         self.source = LivePast(header, cluster.past)
-        self.behind = 0.0  # seconds that the view is behind what happens
+        self.behind = 0.0  # seconds by which the view lags the cluster
         self._seldom = Seldom(RARELY)
         super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT))
 
     @property
     def unchecked(self) -> str:
-        """Why the cluster's own checker cannot say "safe"; empty if it can."""
+        """The reason why the cluster's safety check is incomplete; empty if it is complete."""
         return self._cluster.checked
 
     @property
     def rules(self) -> int:
-        """How many rules the cluster watches."""
+        """The number of invariants that the cluster checks."""
         return len(self._cluster.checked_rules)
 
     def go(self, most: int) -> None:
-        """Take `most` entries of what has come."""
+        """Drain and index up to `max_entries` new entries."""
         entries = self._reader.drain(most)
         if entries:
             self.source.take(entries)
@@ -236,14 +235,14 @@ class LiveSurvey(Survey):
             self.fold(Place(entry.seq + 1, entry))
         if entries and self.place.line >= self._checkpoint_due and self._seldom.may:
             self._seldom.begin()
-            self.leave_checkpoint()  # before time passes: who comes back sees no later one
+            self.leave_checkpoint()  # before the view's clock advances past this entry
             self._seldom.end()
         self.at_end = len(entries) < most
         if self.at_end:
             self.behind = 0.0
             self.view.advance(self._cluster.now)
         else:
-            # Time stands still for what is not told yet: "since" must not count what is unseen.
+            # Hold the view's clock while lagging, so that ages do not span unread events.
             self.behind = self._cluster.now - self.view.now
         self._note_broken()
 

@@ -1,6 +1,6 @@
-"""A run as the console shows it: live, recorded, or a scenario. All are moved through alike.
+"""One navigation interface for live clusters, recordings and scenarios.
 
-What can be done to a cluster is no part of it.
+A timeline is read-only: it never acts on a cluster.
 """
 
 from __future__ import annotations
@@ -19,19 +19,19 @@ from paxos_tui.timeline.survey import LiveSurvey, ReadSurvey, Survey
 from paxos_tui.timeline.verdict import Verdict
 
 CHUNK: Final = 200
-"""Entries between two looks at the clock."""
+"""Entries processed between two checks of the clock."""
 
 
 class Timeline:
-    """One run, and the moment of it that is looked at.
+    """A run with a cursor and playback controls.
 
     Args:
-        source: the run.
-        survey: what is known of it.
-        title: what it is called.
-        narration: what is told along it.
-        speed: at which it plays first.
-        follows: whether it begins at the present.
+        source: the run's entries.
+        index: the index of `source`.
+        title: the title for the top line.
+        narration: commentary to show during playback.
+        speed: the initial playback speed.
+        follows: whether to start at the newest event.
     """
 
     is_live = False
@@ -50,55 +50,55 @@ class Timeline:
         self.title = title
         self.playback = Playback(source, survey, follows=follows)
         self.player = Player(self.playback, narration or Narration(), speed)
-        self.is_opening = not follows  # until the place to begin with is reached, or another chosen
-        self._picked = (0, 0)  # a row that somebody went to, and its moment
+        self.is_opening = not follows  # until the initial seek starts, or the user moves
+        self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
 
-    # --- asking it -----------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def view(self) -> ClusterView:
-        """The cluster at the moment that is looked at."""
+        """The cluster's state at the cursor."""
         return self.playback.view
 
     @property
     def latest(self) -> ClusterView:
-        """The cluster after the newest event: keys act on that, whatever moment is looked at."""
+        """The cluster's state after the newest event, which actions always apply to."""
         return self.playback.survey.view
 
     @property
     def seq(self) -> int:
-        """The number of the last event that has happened then."""
+        """The sequence number of the event at the cursor."""
         return self.playback.place.entry.seq
 
     @property
     def cursor(self) -> int:
-        """An event of the row that is looked at: two rows may have the same moment."""
+        """A `seq` that identifies the selected row; two rows may share a cursor position."""
         row, moment = self._picked
         return row if moment == self.seq else self.seq
 
     @property
     def is_now(self) -> bool:
-        """Whether that is the present, or the end of what is recorded."""
+        """Whether the cursor follows the newest event or is at the end of the recording."""
         return self.playback.follows or (not self.is_live and self.playback.is_at_end)
 
     @property
     def seconds_back(self) -> float:
-        """How long ago that was, as the run tells time."""
+        """The distance from the cursor to the newest event, in seconds of run time."""
         return max(0.0, self.latest.now - self.view.now)
 
     @property
     def violation(self) -> Violation | None:
-        """What is broken anywhere in the run, as far as is known."""
+        """The first violation found so far, anywhere in the run."""
         return self.playback.survey.violation
 
     @property
     def explanation(self) -> list[str]:
-        """The same in plain words, line by line."""
+        """The lines that explain `violation`."""
         return self.playback.survey.explanation
 
     @property
     def verdict(self) -> Verdict:
-        """What the checks say of all that has happened up to this moment."""
+        """The safety verdict for the events up to the cursor."""
         playback, survey = self.playback, self.playback.survey
         line = playback.place.line
         first = min(survey.broken.values(), default=None)
@@ -112,7 +112,7 @@ class Timeline:
 
     @property
     def notes(self) -> list[str]:
-        """What is going on with the run itself, the most important first."""
+        """Status notes on seeking, indexing and trace damage, most important first."""
         playback, survey = self.playback, self.playback.survey
         passed = f"{100 * survey.place.line // max(1, playback.source.lines)} %"
         notes = []
@@ -131,7 +131,7 @@ class Timeline:
     # --- moving --------------------------------------------------------------------------
 
     def halt(self) -> None:
-        """End playing, since a person moves."""
+        """Stop playback and skip the initial seek, because the user is moving the cursor."""
         self.is_opening = False
         if self.player.playing:
             self.player.toggle()
@@ -144,23 +144,23 @@ class Timeline:
             self.playback.go_to_end()
 
     def go_to_event_of_interest(self, step: int) -> None:
-        """Go to the next thing worth seeing, or to the one before."""
+        """Go to the next notable event, or the previous one if `step` is negative."""
         self.playback.go_to_milestone(step)
 
     def go_to_violation(self) -> None:
-        """Go to the event by which a rule was broken first."""
+        """Go to the first violation."""
         self.playback.go_to_violation()
 
     def move(self, rows: int, shown: Callable[[Rung], bool] = lambda rung: True) -> bool:
-        """Go so many rows up or down; return whether there was one.
+        """Move the cursor by ladder rows; return whether it moved.
 
-        The moment of a row is that of its last message, or right before the next row begins: a
-        promise is shown with all the promises that had arrived by then. Where it tells of a choice
-        or an answer, it is not before that.
+        The cursor lands on the row's last message, or just before the next row begins, so a promise
+        row shows all promises received by then. If the row reports a decision or a reply, the
+        cursor lands no earlier than that event.
 
         Args:
-            rows: how many, up if negative.
-            shown: says which rows count.
+            rows: the number of rows; negative moves up.
+            shown: a predicate that selects the rows to count.
         """
         playback = self.playback
         if moved := playback.follows and rows < 0:
@@ -177,7 +177,7 @@ class Timeline:
             if not 0 <= following < len(rungs):
                 break
             at, moved, rows = following, True, rows - step
-        if rows > 0:  # behind the last row
+        if rows > 0:  # past the last row
             self.go_to_now()
             return moved or not playback.is_at_end
         if moved and rungs:
@@ -185,7 +185,7 @@ class Timeline:
         return moved
 
     def go_to_row(self, seq: int) -> None:
-        """Go to the moment of the row that begins with an event."""
+        """Go to the row that begins with event `seq`."""
         rungs = [*self.playback.rows().rungs]
         self._go_to(rungs, row_at(rungs, seq))
 
@@ -203,7 +203,7 @@ class Timeline:
             self._go_to(rungs, at, earliest=self.seq)
 
     def row_here(self, rungs: list[Rung]) -> int:
-        """Return which row is looked at; -1 before the first."""
+        """Return the index of the selected row, or -1 before the first."""
         return row_at(rungs, self.cursor)
 
     def _go_to(self, rungs: list[Rung], at: int, earliest: int = 0) -> None:
@@ -211,7 +211,7 @@ class Timeline:
         moment = row.end
         if at + 1 < len(rungs):
             moment = max(row.settled, min(moment, rungs[at + 1].seq - 1))
-        if row.violation is not None and at:  # it may stand among the votes of the row above
+        if row.violation is not None and at:  # it may fall between the previous row's votes
             moment = max(moment, rungs[at - 1].chosen)
         moment = max(moment, earliest)
         self._picked = row.seq, moment
@@ -220,24 +220,24 @@ class Timeline:
     # --- time ----------------------------------------------------------------------------
 
     def begin(self) -> bool:
-        """Set out for the place to begin with; return whether that has to wait."""
+        """Seek to the initial position; return True if more indexing is needed first."""
         if self.violation is not None:
             self.go_to_violation()
             return False
         return not self.playback.is_surveyed
 
     def work_once(self) -> bool:
-        """Do a small part of what is to be done; return whether more may be left."""
+        """Seek or index one chunk; return whether work may remain."""
         if self.is_opening and self.playback.goal is None:
             self.is_opening = self.begin()
         return self.playback.work(CHUNK) or self.is_opening
 
     def play(self, passed: float, seconds: float) -> None:
-        """Let time pass, if it plays.
+        """Advance playback, unless it is paused.
 
         Args:
-            passed: seconds that have passed.
-            seconds: for which it may take entries.
+            elapsed: real seconds since the last call.
+            budget: maximum seconds to spend applying entries.
         """
         if not self.player.playing:
             return
@@ -250,13 +250,13 @@ class Timeline:
                 return
 
     def _stop_at(self) -> int | None:
-        """Return the line of a violation that lies before the cursor: playing ends there."""
+        """Return the line of the first violation if it is still ahead; playback stops there."""
         line = min(self.playback.survey.broken.values(), default=None)
         return line if line is not None and line > self.playback.place.line else None
 
 
 class LiveTimeline(Timeline):
-    """A running cluster, and what it remembers.
+    """The timeline of a running cluster, including its past.
 
     Args:
         cluster: not started yet.
@@ -270,7 +270,7 @@ class LiveTimeline(Timeline):
 
     @property
     def verdict(self) -> Verdict:
-        """What the cluster's own checker says, up to this moment."""
+        """The verdict of the cluster's own checker, up to the cursor."""
         survey = self.survey
         first = min(survey.broken.values(), default=None)
         if first is not None and self.playback.place.line >= first:
@@ -279,7 +279,7 @@ class LiveTimeline(Timeline):
 
     @property
     def notes(self) -> list[str]:
-        """Say so when the screen is behind."""
+        """Status notes on a pending seek and on display lag."""
         playback = self.playback
         notes = [f"going to {playback.goal.words}"] if playback.goal is not None else []
         if self.survey.behind >= 0.5:
@@ -288,11 +288,11 @@ class LiveTimeline(Timeline):
 
 
 class Recorded(Timeline):
-    """A recording.
+    """The timeline of a recording.
 
     Args:
         source: the trace.
-        title: what it is called.
+        title: the title for the top line.
     """
 
     def __init__(self, source: Source, title: str) -> None:
@@ -300,7 +300,7 @@ class Recorded(Timeline):
 
 
 class Told(Timeline):
-    """A scenario that was played.
+    """The timeline of a completed scenario run.
 
     Args:
         story: the scenario.
@@ -317,19 +317,19 @@ class Told(Timeline):
 
     @property
     def violation(self) -> Violation | None:
-        """What is broken, in a check along the way or at the end."""
+        """The violation found during the scenario or by its final checks."""
         return self.story.performance.violation
 
     @property
     def explanation(self) -> list[str]:
-        """The same in plain words, line by line."""
+        """The lines that explain `violation`."""
         return [*self.story.performance.explanation] or super().explanation
 
     @property
     def verdict(self) -> Verdict:
-        """What the checks say up to the cursor, those at the end included.
+        """The safety verdict up to the cursor, including the final checks.
 
-        Of several broken rules the one that the scenario is about is named, once it is broken.
+        The violation that the scenario demonstrates takes precedence once the cursor reaches it.
         """
         violation = self.violation
         if violation is not None and self._has_passed(violation):
@@ -337,7 +337,7 @@ class Told(Timeline):
         return super().verdict
 
     def go_to_event_of_interest(self, step: int) -> None:
-        """Go to the next line that is told, or to the one before."""
+        """Go to the next narration line, or the previous one if `step` is negative."""
         narration, playback = self.story.narration, self.playback
         if step > 0:
             line = narration.following(self.seq)
@@ -352,7 +352,7 @@ class Told(Timeline):
             playback.go_to_event(self.story.performance.begins)
 
     def go_to_violation(self) -> None:
-        """Go to where the rule is broken that the scenario is about."""
+        """Go to the violation that the scenario demonstrates."""
         violation = self.violation
         if violation is not None and violation.rule in self.playback.survey.broken:
             self.playback.go_to_violation(violation.rule)
@@ -362,12 +362,12 @@ class Told(Timeline):
             self.playback.go_to_violation()
 
     def begin(self) -> bool:
-        """Begin where the play does."""
+        """Seek to the first event after the scenario's setup."""
         self.playback.go_to_event(self.story.performance.begins)
         return False
 
     def _has_passed(self, violation: Violation) -> bool:
-        """Say whether the cursor is where this was found broken, or where it shows at the end."""
+        """Return whether the cursor has reached the violation, or else its last evidence."""
         line = self.playback.survey.broken.get(violation.rule)
         if line is not None:
             return self.playback.place.line >= line
@@ -381,5 +381,5 @@ class Told(Timeline):
 
 
 def row_at(rungs: list[Rung], seq: int) -> int:
-    """Return which row is the last that had begun at a moment; -1 before the first."""
+    """Return the index of the last row that begins at or before `seq`, or -1."""
     return bisect_right(rungs, seq, key=lambda rung: rung.seq) - 1

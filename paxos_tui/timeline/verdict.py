@@ -1,4 +1,4 @@
-"""What the checks say of a run up to a moment."""
+"""The safety verdict shown in the top line."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ EVERY: Final = len(SafetyChecker.INVARIANTS)
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What the checks say of what has been seen so far.
+    """The result of the safety checks up to some event.
 
     Args:
-        unchecked: why it cannot be said that it is safe; empty if it can.
-        broken: the first violation, if there was one.
-        rules: how many are watched; not all where the trace has no messages.
+        unchecked: the reason why checking is incomplete; empty if it is complete.
+        violation: the first violation, if any.
+        rules: the number of invariants checked; fewer than all if the trace has no messages.
     """
 
     unchecked: str = ""
@@ -27,12 +27,12 @@ class Verdict:
 
     @property
     def is_good(self) -> bool:
-        """Whether everything was seen, and nothing was wrong."""
+        """Whether every event was checked and no invariant was violated."""
         return self.broken is None and not self.unchecked
 
     @property
     def words(self) -> str:
-        """What is wrong, or SAFE; where not every rule is watched, on how many that rests."""
+        """The verdict as text, with the number of invariants if not all were checked."""
         if self.broken is not None:
             return f"NOT SAFE: {wrong_in(self.broken)}"
         if self.unchecked:
@@ -41,7 +41,7 @@ class Verdict:
 
 
 def wrong_in(violation: Violation) -> str:
-    """Say what is wrong now, and not the name of the rule that was kept until then."""
+    """Describe the failure itself; an invariant's name would state the opposite."""
     where, _, _ = violation.text.partition(":")
     if violation.rule == ONE_VALUE and where.startswith("instance "):
         return f"#{where.removeprefix('instance ')} has two chosen values"

@@ -1,1 +1,1 @@
-"""Tests of the package of the same name."""
+"""Tests of the invariant checks."""

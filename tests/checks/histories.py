@@ -1,4 +1,4 @@
-"""Traces written by hand, for the checks: one call per event, `seq` counted from 1."""
+"""A builder of synthetic traces for the checks, with `seq` counted from 1."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def cmd(value: str | bytes, sequence: int = 1, client: str = "C1") -> Command:
 
 
 def report(instance: int, number: ProposalNumber, value: Value) -> AcceptedReport:
-    """Return a line of a promise."""
+    """Return one vote as a promise reports it."""
     return AcceptedReport(instance, number, value)
 
 
@@ -92,7 +92,7 @@ class History:
         compacted: int = 0,
         arrives: bool = True,
     ) -> History:
-        """Let an acceptor send a page of its promise (the only one, if not said), and deliver it.
+        """Send and deliver one page of an acceptor's promise, by default the only page.
 
         `covers_to` is for a page that is not the last.
         """
@@ -118,12 +118,12 @@ class History:
         value: Value,
         promises: Iterable[str] | None = None,
     ) -> History:
-        """Let a leader propose, on all promises that it was sent unless they are named."""
+        """Let a leader propose, citing `promises` or by default all that were sent to it."""
         named = self._quorum.get(number, ()) if promises is None else promises
         return self.say(leader, Proposed(instance, number, value, tuple(named)))
 
     def send(self, node: str, to: str, body: Message, after: int | None = None) -> History:
-        """Let a message leave, resting on all that its node wrote so far unless said."""
+        """Send a message that depends on mark `after`, by default the node's latest."""
         rests_on = self._marks.get(node, 0) if after is None else after
         message = self._next_id(node)
         self._ids[node] = self._ids.get(node, 0) + 1
@@ -132,7 +132,7 @@ class History:
     def acknowledge(
         self, acceptor: str, number: ProposalNumber, instance: int, after: int | None = None
     ) -> History:
-        """Let an acceptor tell L1 that it accepted."""
+        """Send an acceptor's `Accepted` to L1."""
         return self.send(acceptor, "L1", Accepted(number, ((instance, instance),)), after)
 
     def deliver(self, message: str, to: str) -> History:
@@ -147,7 +147,7 @@ class History:
         applied: int = 0,
         mark: int = 0,
     ) -> History:
-        """Let a node come back with what it says is on its disk."""
+        """Restart a node, which reports the given recovered state."""
         self._marks[node] = mark
         return self.say(node, Restarted(promised, accepted, applied, mark))
 
@@ -164,7 +164,7 @@ class History:
         return self.sync(acceptor) if sync else self
 
     def sync(self, acceptor: str) -> History:
-        """Make durable what an acceptor wrote so far."""
+        """Sync all records that an acceptor has written."""
         return self.say(acceptor, Synced(self._marks.get(acceptor, 0), 1, 10))
 
     def choose(self, instance: int, value: Value) -> History:
@@ -192,7 +192,7 @@ class History:
         result: str | None = "ok",
         more: bool = False,
     ) -> History:
-        """Let a leader apply an instance; its state is the instance's number unless said.
+        """Let a leader apply an instance; `state` defaults to one made from the instance number.
 
         With `more` it is a command of several, and others follow.
         """
@@ -201,7 +201,7 @@ class History:
         return self.say(leader, event)
 
     def submit(self, command: Command) -> History:
-        """Give a client a command."""
+        """Submit a command at its client."""
         return self.say(command.client, Submitted(command.client, command.sequence, command))
 
     def answer(
@@ -220,7 +220,7 @@ class History:
 
 
 def verdicts(checks: Iterable[Check], history: History) -> list[Violation]:
-    """Return what the checks say of a history; each sees what it watches, entry by entry."""
+    """Feed each check the entries that it watches; return the violations."""
     together = list(checks)
     found = [
         check.observe(entry)
@@ -237,7 +237,7 @@ def rules(checks: Iterable[Check], history: History) -> set[str]:
 
 
 def judge(history: History) -> SafetyChecker:
-    """Return the checker of all rules, which has seen a history."""
+    """Return a `SafetyChecker` that has observed the history."""
     checker = SafetyChecker(QUORUMS)
     for entry in history.entries:
         checker.observe(entry)

@@ -1,4 +1,4 @@
-"""At most one value is ever chosen for an instance, by the votes and by nothing else."""
+"""Agreement: at most one value is chosen per instance, judged by the votes alone."""
 
 from __future__ import annotations
 

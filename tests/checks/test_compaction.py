@@ -1,4 +1,4 @@
-"""Only what the snapshots of a majority of leaders cover is dropped."""
+"""Only instances covered by snapshots on a majority of leaders may be compacted."""
 
 from __future__ import annotations
 

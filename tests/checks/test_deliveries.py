@@ -1,4 +1,4 @@
-"""What is delivered was sent, by that node and to this one."""
+"""Every delivered message was sent, with the same sender and receiver."""
 
 from __future__ import annotations
 

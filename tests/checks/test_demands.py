@@ -1,4 +1,4 @@
-"""What is proposed is what a quorum's promises demand; half a promise, or none, is no ground."""
+"""A proposal needs complete promises from a quorum, and must use their highest-numbered vote."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Nothing leaves before its record is durable, and no answer is without a record."""
+"""Write-ahead rule: every promise and vote has a record, which is synced before it is sent."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is learned was chosen, what is applied is one history, what is answered is true."""
+"""Learned values were chosen, leaders apply the same log, and replies match that log."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A trace without messages: most rules are still watched, and none accuses anybody wrongly."""
+"""Without message events most invariants are still checked, with no false positives."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ QUORUMS = Quorums(("A1", "A2", "A3"), 2, 2)
 
 
 def judged_without_messages(seed: int, rules: Rules = RIGHT) -> SafetyChecker:
-    """Play a simulated run and judge what a trace of level protocol would have told of it."""
+    """Run a simulation, and check only the events that trace level `protocol` includes."""
     entries: list[ev.Entry] = []
     play(draw(seed, rules), [entries.append])
     header = entries[0].event

@@ -1,4 +1,4 @@
-"""Client histories: what one copy of each key could have answered, and what it could not."""
+"""Linearizability of client histories against a key-value store."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ HEADER = Entry(0, 0.0, "cluster", Header((), (), (0, 0), "", 0, {}))
 
 
 class Clients(History):
-    """What clients do, told by sequence: each command has one."""
+    """A history of client operations, identified by sequence number."""
 
     def ask(self, sequence: int, value: str | bytes) -> Clients:
         """Submit a command."""
@@ -36,7 +36,7 @@ class Clients(History):
         return self
 
     def told(self, sequence: int, result: str, outcome: str = "chosen") -> Clients:
-        """Get an answer."""
+        """Record the reply to a command."""
         self.say("C1", Answered("C1", sequence, sequence, result, outcome, 0.1))
         return self
 
@@ -46,7 +46,7 @@ class Clients(History):
 
     @property
     def fine(self) -> bool:
-        """Whether all of it can be explained."""
+        """Whether the history is linearizable."""
         return check_linearizable(self.entries) is None
 
 
@@ -221,7 +221,7 @@ def test_a_recording_that_begins_in_the_middle_accuses_nobody_of_what_was_before
 
 
 def hard() -> Clients:
-    """Twenty writes at once, and a read of what none of them wrote."""
+    """Return twenty concurrent writes, and a read of a value that none of them wrote."""
     history = Clients()
     for sequence in range(1, 21):
         history.ask(sequence, f"set k {sequence}")
@@ -257,7 +257,7 @@ def test_a_long_history_with_many_commands_at_once_takes_a_step_for_each() -> No
 
 
 class Saw(NamedTuple):
-    """One command of a small history: when it was submitted and answered, and with what."""
+    """One command with its invocation time, response time and result."""
 
     command: str
     called: int
@@ -299,7 +299,7 @@ RESULTS = ["ok", "1", "2", "3", "(none)", "error: k is 2, not 1", "error: k is (
 
 @st.composite
 def small_histories(draw: st.DrawFn) -> list[Saw]:
-    """Draw up to five commands with any results: some explainable, many not."""
+    """Draw up to five commands with results; many such histories are not linearizable."""
     count = draw(st.integers(1, 5))
     times = draw(st.permutations(range(2 * count)))
     history = []
@@ -323,7 +323,7 @@ def small_histories(draw: st.DrawFn) -> list[Saw]:
 
 
 def as_trace(history: list[Saw]) -> Clients:
-    """Tell a small history as a trace."""
+    """Convert a list of operations to a trace."""
     trace = Clients()
     moments = [(saw.called, at, True) for at, saw in enumerate(history)]
     moments += [

@@ -1,4 +1,4 @@
-"""What is chosen was submitted by its client, or is the no-op."""
+"""Validity: a chosen value was submitted by its client, or is the no-op."""
 
 from __future__ import annotations
 

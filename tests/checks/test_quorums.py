@@ -1,4 +1,4 @@
-"""The quorums of a cluster meet; where they do not, that is the first thing to say."""
+"""Quorums must intersect; if they do not, that violation is reported first."""
 
 from __future__ import annotations
 

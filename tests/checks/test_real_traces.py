@@ -1,4 +1,4 @@
-"""What the real roles do breaks no rule; what wrong ones do is caught, and named."""
+"""Traces of the real roles violate no invariant; those of wrong rules are caught."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def judge(entries: list[Entry]) -> SafetyChecker:
 
 
 def tell_with_restarts(stage: TracedStage, story: list[tuple[str, int]]) -> None:
-    """Play a story in which nodes crash too, and come back from their disks."""
+    """Run actions that include restarting nodes from their records."""
     for act, pick in story:
         servers = [*stage.leaders, *stage.acceptors]
         node = servers[pick % len(servers)]
@@ -102,7 +102,7 @@ def test_the_memory_of_all_checks_stays_bounded_over_many_commands() -> None:
 
 
 def remembered(checker: SafetyChecker) -> int:
-    """Count what the checks remember of protocol and history; rings have bounds of their own."""
+    """Count the entries that the checks retain, apart from their fixed-size ring buffers."""
     agreement = checker.agreement
     total = len(agreement._decided) + len(agreement._open)
     for check in checker.checks:

@@ -1,4 +1,4 @@
-"""A promise tells all that was accepted below its number, and nothing that was not."""
+"""A promise reports every vote below its number, and invents none."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What was durable is there after a restart; what was not written is not."""
+"""A restart recovers all synced state, and nothing that was never written."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A client is told what a leader got when it applied the command."""
+"""A reply carries the result that a leader got when it applied the command."""
 
 from __future__ import annotations
 

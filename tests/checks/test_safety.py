@@ -1,4 +1,4 @@
-"""All rules at once, over hand-written traces and over what real roles did."""
+"""`SafetyChecker`: all invariants together."""
 
 from __future__ import annotations
 

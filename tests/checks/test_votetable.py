@@ -1,4 +1,4 @@
-"""Votes in rows of machine numbers are what a table of them would be."""
+"""The packed vote table behaves like a dict."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The watch: a checker beside a running cluster."""
+"""`SafetyWatch`: the checker thread of a running cluster."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class Breaks(SafetyChecker):
     """A checker with a defect that shows at the second entry."""
 
     def observe(self, entry: Entry) -> Violation | None:
-        """Break."""
+        """Raise on every entry after the first."""
         if self.events:
             raise LookupError("a defect of ours")
         return super().observe(entry)

@@ -1,4 +1,4 @@
-"""The stage of the roles' tests, with a trace of all that happens on it, as a driver tells it."""
+"""The role tests' `Stage`, extended to record a trace as a real driver would."""
 
 from __future__ import annotations
 
@@ -42,17 +42,17 @@ class TracedStage(Stage):
         super().hand_over(envelope)
 
     def fail(self, name: str) -> None:
-        """Make a node deaf and dumb."""
+        """Stop a node's timers, and drop messages to and from it."""
         self._tell(name, Failed())
         super().fail(name)
 
     def recover(self, name: str) -> None:
-        """Let a failed node hear again."""
+        """Resume a failed node."""
         self._tell(name, Recovered())
         super().recover(name)
 
     def restart(self, name: str, forget: bool = False) -> None:
-        """Crash a node and start it from its records; `forget` plays the toy's empty memory."""
+        """Restart a node from its records, or with no state if `forget` is set."""
         self._tell(name, Crashed("wipe" if forget else "crash", "its memory"))
         super().restart(name, forget)
 
@@ -69,7 +69,7 @@ class TracedStage(Stage):
             self._tell(name, Sent(envelope.id, envelope.to, envelope.message, outgoing.after))
 
     def _tell_restart(self, name: str) -> None:
-        """Say what a node that has just been started again found on its disk."""
+        """Emit `Restarted` with the recovered state, if the node has just crashed."""
         last = next((e.event for e in reversed(self.entries) if e.node == name), None)
         if not isinstance(last, Crashed):
             return

@@ -1,1 +1,1 @@
-"""The record of what goes into nodes, and runs played again from it."""
+"""Tests of the journal of node inputs, and of replay from it."""

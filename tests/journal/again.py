@@ -1,4 +1,4 @@
-"""A run, and the record from which it is played again."""
+"""Helpers that journal a run and compare it with its replay."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from paxos_engine.simulation.world import World
 from paxos_engine.trace.jsonform import to_line
 
 ROOM = 1 << 28
-"""Bytes in which every run of a test has room."""
+"""A journal size that is large enough for any test run."""
 
 
 def simulate(plan: Plan) -> tuple[list[Entry], Past]:
-    """Play a plan, storm and calm; return its trace, and the record of what went in."""
+    """Run a plan through its fault and recovery phases; return the trace and the journal."""
     entries: list[Entry] = []
     given: list[tuple[str, Input]] = []
     world = World(plan, (entries.append,), write=lambda node, what: given.append((node, what)))
@@ -32,7 +32,7 @@ def simulate(plan: Plan) -> tuple[list[Entry], Past]:
 
 
 def written_down(world: World, entries: list[Entry], given: list[tuple[str, Input]]) -> Past:
-    """Write a run down in pieces that part what nodes said from their turns, as threads do."""
+    """Journal a run in random chunks that separate events from their inputs, as threads do."""
     plan = world.plan
     nodes = [*world.cast.nodes]
     past = Past(Setting(plan.shape, "simulated", None), ROOM)
@@ -47,7 +47,7 @@ def written_down(world: World, entries: list[Entry], given: list[tuple[str, Inpu
 
 
 def run(config: ClusterConfig, commands: int) -> tuple[list[Entry], Past]:
-    """Break the nodes of a real cluster under load; return its trace, and its past."""
+    """Inject node faults into a real cluster under load; return the trace and the journal."""
     rng = random.Random(config.seed)
     cluster = Cluster(config)
     reader = cluster.trace.reader()
@@ -68,12 +68,12 @@ def run(config: ClusterConfig, commands: int) -> tuple[list[Entry], Past]:
 
 
 def starts(past: Past) -> list[tuple[int, tuple[Placed, ...]]]:
-    """Return the moments from which the run can be played on."""
+    """Return the checkpoints from which the run can be replayed."""
     return [*past._starts]
 
 
 def differs(entries: list[Entry], past: Past, start: tuple[int, tuple[Placed, ...]]) -> str:
-    """Play a run again from a start; say where it is not the same to the byte, empty if it is."""
+    """Replay from `start`; describe the first mismatch with `entries`, or return "" if none."""
     first, nodes = start
     expected = [entry for entry in entries if entry.seq >= first]
     played = [*Rerun(past, nodes)]

@@ -1,4 +1,4 @@
-"""A block keeps a part of a run whole, and what is none is refused in one line."""
+"""Journal blocks store part of a run losslessly; invalid blocks give a one-line error."""
 
 from __future__ import annotations
 

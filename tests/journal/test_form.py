@@ -1,4 +1,4 @@
-"""What went into nodes comes back from its bytes as it was, and damage is said, never raised."""
+"""Node inputs survive an encoding round trip, and corruption gives a clear error."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ GIVEN: list[tuple[int, Input]] = [
 
 
 def plain(thing: object) -> object:
-    """Return something in which lists and tuples are the same."""
+    """Convert tuples and structs to lists recursively, for comparison."""
     if isinstance(thing, list | tuple):
         return [plain(each) for each in thing]
     if hasattr(thing, "__struct_fields__"):

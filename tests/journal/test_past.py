@@ -1,4 +1,4 @@
-"""Any moment of a run: what had happened, the view of it, and each node as it was."""
+"""`Past`: the events, the view and the node states at any point of a run."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from tests.journal.again import ROOM, run, simulate
 
 @pytest.fixture(scope="module")
 def real() -> tuple[list[Entry], Past]:
-    """Return a real run that was broken, and its past."""
+    """Return the trace and the journal of a real run with faults."""
     return run(ClusterConfig(profile="lossy", past_bytes=ROOM, seed=5), 110)
 
 
 @pytest.fixture(autouse=True)
 def _nothing_at_hand(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have every moment made from the record, and none from what is still in memory."""
+    """Disable the entry cache, so that every read replays the journal."""
     monkeypatch.setattr(module, "AT_HAND", 0)
 
 
@@ -41,7 +41,7 @@ def lines(entries: list[Entry]) -> list[bytes]:
 
 
 def without_turns(entries: Iterable[Entry]) -> list[Entry]:
-    """Leave out what the record holds in another form."""
+    """Filter out `TurnsTaken` entries, which the journal stores in another form."""
     return [entry for entry in entries if not isinstance(entry.event, TurnsTaken)]
 
 

@@ -1,4 +1,4 @@
-"""Blocks in a temporary place: the oldest go when there is no more room."""
+"""The block store evicts its oldest blocks when full, and old checkpoints are thinned out."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A run is played again from what went into its nodes, and is the same to the byte."""
+"""Replaying the node inputs of a run reproduces its trace byte for byte."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Copies take no more than their part of the time, whatever fell into one of them."""
+"""`Throttle` limits the share of time spent on checkpoints, and ignores outliers."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The rows that tell a run."""
+"""Tests of the ladder diagram's rows and labels."""

@@ -1,4 +1,4 @@
-"""The rows of a run: a round each, with what it means, as it was at any moment."""
+"""Ladder rows: one per protocol round, labelled as of any point in the run."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def ladder_of(entries: Iterable[Entry]) -> Ladder:
 
 
 def said(rung: Rung, at: int = 1 << 62) -> str:
-    """Return what a row says, of three acceptors."""
+    """Return a row's label as plain text, for a cluster of three acceptors."""
     return " ".join(piece.text for piece in tell_rung(rung, 3, at))
 
 
@@ -170,7 +170,7 @@ def test_many_commands_at_once_are_few_rows() -> None:
 
 
 def shape(rung: Rung) -> object:
-    """Return all that a row shows."""
+    """Return everything that a row displays, for comparison."""
     letters = [(letter.ident, letter.fate, letter.why, letter.end) for letter in rung.letters]
     return said(rung), rung.seq, rung.setting, letters
 

@@ -1,4 +1,4 @@
-"""What a row and its messages say of whatever may become of them."""
+"""The labels of rows and messages, for every outcome."""
 
 from __future__ import annotations
 

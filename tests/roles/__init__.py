@@ -1,1 +1,1 @@
-"""The protocol, played by hand."""
+"""Tests of the protocol roles, with manual message delivery."""

@@ -1,4 +1,4 @@
-"""Any message of the protocol that the wire lets through, for hypothesis to send to any node."""
+"""Hypothesis strategies for any protocol message that the codec accepts."""
 
 from __future__ import annotations
 
@@ -35,8 +35,10 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import MAX_INSTANCE, MAX_ROUND, NOOP, Command, ProposalNumber
 
 NEAR, FAR = 12, 10**9
-"""Instances up to the first are where things happen in these tests, and those from the second on
-are absurd. In between a lie is plausible, and filling what it leaves open would only take time."""
+"""The tests use instances up to NEAR; instances from FAR on are implausible.
+
+A forged instance in between would be believed, and filling the gaps below it would only be slow.
+"""
 
 names = st.sampled_from(["L1", "L2", "L9", "A1", "A2", "A3", "A9", "C1", "C9", "x"])
 near = st.integers(1, NEAR)
@@ -141,10 +143,11 @@ any_message: st.SearchStrategy[Message] = st.one_of(*OF_EACH_KIND.values())
 
 
 def is_plausible_lie(message: Message) -> bool:
-    """Say whether this could be true, and is not: a fault that Paxos does not claim to survive.
+    """Return whether `message` is a credible forgery, which Paxos does not claim to tolerate.
 
-    A node that says "chosen", "compacted" or "voted" of what is not is Byzantine; here only
-    progress is in question, which ends when acceptors drop, or leaders adopt, what nobody chose.
+    A node that falsely reports "chosen", "compacted" or "voted" is Byzantine. Only progress is
+    tested here, and it ends once acceptors compact, or leaders adopt, instances that were never
+    chosen.
     """
     match message:
         case Heartbeat(chosen_up_to=chosen, compacted=compacted):

@@ -6,5 +6,5 @@ import pytest
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add `--rewrite-scripts`: write down what the cluster says now, to be read as a diff."""
+    """Add `--rewrite-scripts`, which replaces the expected output with the current output."""
     parser.addoption("--rewrite-scripts", action="store_true", default=False)

@@ -1,8 +1,8 @@
-"""A stage for the pure roles: every message waits until the test says what becomes of it.
+"""A test harness for the pure roles, in which the test delivers every message.
 
-No socket, thread or clock: time is a number that `wait` moves, and a message is delivered,
-dropped or duplicated by hand. What happens is written down line by line in `told`: what is
-delivered, and of each step what it writes to disk, what happened in it, and what it sends.
+There are no sockets, threads or clocks: `wait` advances time, and messages are delivered, dropped
+or duplicated explicitly. `transcript` logs each delivery, and each step's records, events and
+outgoing messages.
 """
 
 from __future__ import annotations
@@ -35,10 +35,10 @@ from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
 
 QUIET = {"heartbeat", "heartbeat-reply"}
-"""Kinds that the story leaves out unless it is about them: ten times a second the same."""
+"""Message kinds omitted from the transcript by default, because they repeat constantly."""
 
 SESSION = 1
-"""The id of the session that C1 has, unless a story is about opening one."""
+"""The id of C1's session, unless the test opens one itself."""
 
 
 class Disagreement(AssertionError):
@@ -148,13 +148,13 @@ class Stage:
         return role
 
     def submit(self, value: str | bytes) -> None:
-        """Give the client a value."""
+        """Submit a value through the client."""
         client = self.roles["C1"]
         assert isinstance(client, PaxosClient)
         self._carry_out("C1", client.submit(value, self.now)[1])
 
     def wait(self, seconds: float) -> None:
-        """Let time pass: timers fire, in order; messages stay where they are."""
+        """Advance time and fire timers in order, without delivering messages."""
         end = self.now + seconds
         while True:
             due = [
@@ -178,7 +178,7 @@ class Stage:
     def waiting(
         self, kind: str = "", sender: str = "", to: str = "", instance: int | None = None
     ) -> list[Envelope]:
-        """Return the messages in flight that match; an empty word matches all."""
+        """Return the matching messages in flight; an empty filter matches all."""
         return [
             e
             for e in self.in_flight
@@ -189,7 +189,7 @@ class Stage:
         ]
 
     def deliver(self, kind: str = "", sender: str = "", to: str = "", **more: int) -> int:
-        """Deliver what is in flight and matches, oldest first; return how many."""
+        """Deliver the matching messages, oldest first; return their count."""
         chosen = self.waiting(kind, sender, to, **more)
         for envelope in chosen:
             self.in_flight.remove(envelope)
@@ -197,7 +197,7 @@ class Stage:
         return len(chosen)
 
     def settle(self, rounds: int = 200) -> None:
-        """Deliver everything, and what comes of it, until nothing is in flight."""
+        """Deliver messages until none is in flight."""
         for _ in range(rounds):
             if not self.deliver():
                 return
@@ -211,7 +211,7 @@ class Stage:
             self.settle()
 
     def drop(self, kind: str = "", sender: str = "", to: str = "", **more: int) -> int:
-        """Lose what is in flight and matches; return how many."""
+        """Drop the matching messages; return their count."""
         chosen = self.waiting(kind, sender, to, **more)
         for envelope in chosen:
             self.in_flight.remove(envelope)
@@ -220,7 +220,7 @@ class Stage:
         return len(chosen)
 
     def duplicate(self, kind: str = "", sender: str = "", to: str = "") -> int:
-        """Put a second copy of what matches in flight; return how many."""
+        """Duplicate the matching messages; return their count."""
         chosen = self.waiting(kind, sender, to)
         self.in_flight.extend(chosen)
         return len(chosen)
@@ -231,18 +231,18 @@ class Stage:
         self.hand_over(Envelope(f"{sender}.{self._count}", sender, to, message))
 
     def fail(self, name: str) -> None:
-        """Make a node deaf and dumb."""
+        """Stop a node's timers, and drop messages to and from it."""
         self.failed.add(name)
         self.told.append(f"{name} failed")
 
     def recover(self, name: str) -> None:
-        """Let a failed node hear again."""
+        """Resume a failed node."""
         self.failed.discard(name)
         self.told.append(f"{name} recovered")
         self._carry_out(name, self.roles[name].start(self.now))
 
     def restart(self, name: str, forget: bool = False) -> None:
-        """Crash a node and start it from its records; `forget` plays the toy's empty memory."""
+        """Restart a node from its records, or with no state if `forget` is set."""
         role = self.make[name]()
         records = [] if forget else self.records[name]
         if isinstance(role, PaxosAcceptor | PaxosLeader):
@@ -296,7 +296,7 @@ class Stage:
         self._tell_sent(name, effects)
 
     def _tell_sent(self, name: str, effects: Effects) -> None:
-        """Write down what is sent: the same message to several nodes in one line."""
+        """Log the outgoing messages, with one line for a message sent to several nodes."""
         loud = [o for o in effects.messages if KINDS[type(o.message)] not in self.quiet]
         for message, group in groupby(loud, key=lambda outgoing: outgoing.message):
             to = ", ".join(outgoing.to for outgoing in group)

@@ -1,4 +1,4 @@
-"""An acceptor holds what one plain state machine for each instance would."""
+"""An acceptor's state matches a reference model with one state machine per instance."""
 
 from __future__ import annotations
 

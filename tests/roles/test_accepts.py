@@ -1,4 +1,4 @@
-"""Accepts that share a message: each is voted on, and learned, as if it had come alone."""
+"""Coalesced accepts are voted on and learned exactly as separate accepts are."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ together = st.builds(
 
 
 def hand(role: PaxosAcceptor | PaxosLeader, sender: str, messages: Sequence[Message]) -> Effects:
-    """Hand a role these messages, one after the other; return all that it answered."""
+    """Deliver messages to a role in order; return the combined effects."""
     effects = Effects()
     for number, message in enumerate(messages):
         step = role.receive(Envelope(f"{sender}.{number}", sender, role.name, message), 0.0)
@@ -58,7 +58,7 @@ def hand(role: PaxosAcceptor | PaxosLeader, sender: str, messages: Sequence[Mess
 
 
 def acknowledged(effects: Effects, to: str) -> list[tuple[ProposalNumber, int]]:
-    """Return the votes of which a leader is told."""
+    """Return the votes acknowledged to leader `to`."""
     return [
         (said.message.number, instance)
         for said in effects.messages

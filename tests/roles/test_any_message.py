@@ -1,6 +1,6 @@
-"""No datagram can raise in a node, none makes it allocate without bound, and none wedges it.
+"""No message makes a node raise, allocate without bound or stop making progress.
 
-Whatever the wire lets through, from whomever, reaches every role in each of its states.
+Any message that the codec accepts is sent, from any sender, to every role in each of its states.
 """
 
 from __future__ import annotations
@@ -21,14 +21,14 @@ from tests.work import one_in
 
 
 class Credulous(Stage):
-    """A stage that does not judge: forged votes make leaders learn what was never chosen."""
+    """A stage without the agreement check: forged votes make leaders learn unchosen values."""
 
     def _judge(self, node: str, event: object) -> None:
         pass
 
 
 def fresh() -> Stage:
-    """Nobody has claimed anything yet."""
+    """No leader has started phase 1 yet."""
     return Credulous()
 
 
@@ -57,7 +57,7 @@ def leading() -> Stage:
 
 
 def compacted() -> Stage:
-    """Both leaders have a snapshot, and everybody has dropped what it covers."""
+    """Both leaders have a snapshot, and all nodes have compacted up to it."""
     stage = Credulous(snapshot_every=2)
     stage.lead("L2")
     stage.settle()
@@ -89,7 +89,7 @@ forgeries = st.lists(
 
 
 def held(stage: Stage) -> int:
-    """Return how many things the nodes of a stage hold, one for each entry of each table."""
+    """Return the total number of container entries in all roles."""
     return sum(_size(role, set()) for role in stage.roles.values())
 
 

@@ -1,4 +1,4 @@
-"""Waiting: retransmission grows, jitters and is bounded, and random back-off ends duels (2.4)."""
+"""Retransmission backoff is exponential, jittered and capped; random backoff ends duels (2.4)."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ ROUND_TRIP = 0.2
 
 
 class Fixed(random.Random):
-    """A generator that always says the same."""
+    """A random generator that returns a constant."""
 
     def __init__(self, says: float) -> None:
         super().__init__(0)
         self._says = says
 
     def random(self) -> float:
-        """Return what it always says."""
+        """Return the constant."""
         return self._says
 
 
 class ConstantBackOff(Election):
-    """A leader that was outbid waits for the same time each time, as every other one does."""
+    """An election in which every preempted leader backs off for the same fixed time."""
 
     def back_off(self, now: float) -> None:
         """Wait for exactly one time-out."""
@@ -101,7 +101,7 @@ def test_back_off_is_half_a_time_out_at_least_and_never_more_than_twice_the_pati
 
 
 def claims(rank: int, leaders: int, begin: Callable[[Election], None]) -> float:
-    """Return when a leader of this rank claims after `begin`, without jitter."""
+    """Return when a leader of this rank starts phase 1 after `begin`, without jitter."""
     election = Election(f"L{rank}", rank, leaders, TIMING, Fixed(0.0))
     begin(election)
     return election.suspect_at

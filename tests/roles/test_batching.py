@@ -1,4 +1,4 @@
-"""Several commands in one instance: who waits for whom, and that each is still one command."""
+"""Batching: when commands share an instance, and that each is applied and answered separately."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ N = ProposalNumber(1, 1)
 
 
 def contents(value: Value) -> list[str | bytes]:
-    """Return what the commands of a value say."""
+    """Return the command values in a batch, or an empty list for any other value."""
     return [command.value for command in value.commands] if isinstance(value, Batch) else []
 
 

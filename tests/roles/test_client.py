@@ -1,4 +1,4 @@
-"""The client: one answer per command, whoever leads and whatever is lost on the way."""
+"""The client: exactly one reply per command, despite leader changes and message loss."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ LEADERS = ("L1", "L2", "L3")
 
 
 class NoJitter(random.Random):
-    """A generator that always draws the middle."""
+    """A random generator that always returns 0.5."""
 
     def random(self) -> float:
-        """Return the middle."""
+        """Return 0.5."""
         return 0.5
 
 
@@ -34,13 +34,13 @@ def hear(client: PaxosClient, sender: str, message: Message, now: float = 0.0) -
 
 
 def asked(effects: Effects) -> list[tuple[str, int]]:
-    """Return which leader was asked for which command."""
+    """Return (leader, sequence) for each request sent."""
     requests = [(o.to, o.message) for o in effects.messages]
     return [(to, m.command.sequence) for to, m in requests if isinstance(m, Request)]
 
 
 def names(effects: Effects) -> list[str]:
-    """Return the names of what happened."""
+    """Return the names of the emitted events."""
     return [event.name for event in effects.events]
 
 

@@ -1,4 +1,4 @@
-"""Sessions, the state machine, snapshots on the wire, and what is said of dropped instances."""
+"""Sessions, the state machine, snapshot transfer, and replies about compacted instances."""
 
 from __future__ import annotations
 
@@ -275,7 +275,7 @@ def late_leader(size: int) -> Stage:
 
 
 def fetch(stage: Stage, befall: Callable[[int], None]) -> list[int]:
-    """Let L1 fetch the snapshot; `befall` is told the number of each piece before it arrives.
+    """Let L1 fetch the snapshot, calling `inject_fault` with each chunk's number before delivery.
 
     Returns:
         The offsets that were asked for, in order.

@@ -1,4 +1,4 @@
-"""Whose snapshots let the logs be dropped: a majority of the leaders that are not written off."""
+"""Compaction needs snapshots on a majority of the leaders that are not written off."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from paxos_engine.roles.copies import Copies
 
 
 def copies(**reached: int) -> Copies:
-    """Return what L1 knows of leaders that have snapshots up to there."""
+    """Return L1's tracker, given the instance of each leader's snapshot."""
     found = Copies("L1", reached)
     for leader, snapshot in reached.items():
         found.know(leader, snapshot)

@@ -1,4 +1,4 @@
-"""A distinguished learner: votes go to the leader that proposed, and it tells the others of them.
+"""Distinguished learner: votes go only to the proposer, which notifies the other leaders.
 
 ("Paxos Made Simple", 2.3.)
 """
@@ -21,7 +21,7 @@ def led(**shape: bool) -> Stage:
 
 
 def decided(lost: str = "") -> Stage:
-    """Return one on which L3 has learned x from votes, and its decision is under way.
+    """Return a stage on which L3 has learned x from votes, and its decision is in flight.
 
     Args:
         lost: the leader whose accept is lost; empty for none.
@@ -37,7 +37,7 @@ def decided(lost: str = "") -> Stage:
 
 
 def learned(stage: Stage, leader: str) -> list[Learned]:
-    """Return what a leader learned, in order."""
+    """Return a leader's `Learned` events, in order."""
     return [e for node, e in stage.events if node == leader and isinstance(e, Learned)]
 
 

@@ -1,4 +1,4 @@
-"""What a client asks of a leader that does not lead is answered as soon as that one does."""
+"""A follower defers client requests, and answers them as soon as it becomes primary."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.roles.stage import SESSION, Stage
 
 @pytest.fixture
 def led_by_l2() -> Stage:
-    """Return a cluster whose primary L2 is heard by L1."""
+    """Return a cluster in which L1 receives heartbeats from primary L2."""
     stage = Stage(acceptors=3, leaders=2)
     stage.lead("L2")
     stage.run(0.5)
@@ -20,7 +20,7 @@ def led_by_l2() -> Stage:
 
 
 def ask(stage: Stage, leader: str, sequence: int = 1) -> None:
-    """Ask a leader for a command of C1."""
+    """Deliver a request from C1 to a leader."""
     command = Command("C1", sequence, f"v{sequence}", oldest=1, session=SESSION)
     stage.inject("C1", leader, Request(command))
 
@@ -31,7 +31,7 @@ def answers(stage: Stage) -> list[int]:
 
 
 def take_over(stage: Stage, leader: str) -> None:
-    """Let a leader claim the primacy, and deliver everything but what is for the client."""
+    """Make a leader take over, delivering only messages between leaders and acceptors."""
     stage.lead(leader)
     for _ in range(10):
         for kind in ("prepare", "promise", "accept", "accepted", "heartbeat", "heartbeat-reply"):

@@ -1,4 +1,4 @@
-"""Who claims when: the highest rank first, and ever later after claims that failed."""
+"""Election timing: the highest rank goes first, and failed attempts back off."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def election(rank: int = 2, seed: int = 0) -> Election:
 
 
 def waits(claims: int, seed: int) -> list[float]:
-    """Return how long a leader waits after each of so many claims that failed."""
+    """Return the backoff in seconds after each of `claims` failed elections."""
     duel = election(seed=seed)
     found = []
     for _ in range(claims):

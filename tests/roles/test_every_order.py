@@ -35,7 +35,7 @@ OWN = {n: Command("c", i, "xyz"[i]) for i, n in enumerate(NUMBERS)}
 
 
 class Slot(NamedTuple):
-    """What one acceptor holds."""
+    """The state of one acceptor."""
 
     promised: ProposalNumber = ZERO
     accepted: tuple[ProposalNumber, Value] | None = None
@@ -123,7 +123,7 @@ def _with(state: State, who: int, protocol: PaxosAcceptorProtocol) -> State:
 
 
 def _canonical(state: State) -> State:
-    """Rename the acceptors by what they hold and sent, so that mirror images fall together."""
+    """Sort the acceptors by state and sent messages, so that symmetric states are equal."""
     marks = [
         (
             repr(state.slots[who]),

@@ -1,7 +1,7 @@
-"""What a client learns from its answers: how long to wait for one, and how many to have under way.
+"""Client flow control: the retry timeout and the window adapt to reply latency.
 
-Either mistake costs everybody: a wait that is too short sends everything twice, and a window that
-ignores slow answers presses on when the cluster can do no more.
+A timeout that is too short sends everything twice, and a window that ignores slow replies overloads
+the cluster.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def new_client(window: int = 1024) -> PaxosClient:
 
 
 def submit(client: PaxosClient, count: int, now: float = 0.0) -> int:
-    """Submit so many commands; return how many were sent."""
+    """Submit `count` commands; return how many were sent."""
     return sum(len(client.submit("x", now)[1].messages) for _ in range(count))
 
 
@@ -37,7 +37,7 @@ def answer(client: PaxosClient, leader: str, sequence: int, now: float) -> Effec
 
 
 def miss(client: PaxosClient) -> float:
-    """Let time pass until a command is asked for again; return when."""
+    """Advance time until a command is retransmitted; return that time."""
     while True:  # what was due for answered commands asks nobody
         due = client.deadline
         assert due is not None
@@ -46,7 +46,7 @@ def miss(client: PaxosClient) -> float:
 
 
 def say_in_hand(client: PaxosClient, leader: str, sequence: int, now: float) -> None:
-    """Let a primary that is asked again say that it has the command already."""
+    """Deliver a primary's redirect to itself, which means that it already has the command."""
     redirect = Redirect("C1", sequence, leader)
     assert client.receive(Envelope(f"{leader}.1", leader, "C1", redirect), now).messages == []
 
@@ -127,7 +127,7 @@ def test_a_burst_is_sent_by_the_window_and_each_answer_makes_room_for_two() -> N
 
 
 def used(client: PaxosClient) -> float:
-    """Let a client have many quick answers, and so a wide window; return the time."""
+    """Widen a client's window with many fast replies; return the time."""
     for sequence in range(1, 401):
         submit(client, 1, 0.0)
         answer(client, "L2", sequence, 0.01)
@@ -225,7 +225,7 @@ def test_commands_name_the_oldest_one_under_way_though_answers_come_in_any_order
 
 
 def with_room(room: int) -> PaxosClient:
-    """Return a client with an open session and so much room."""
+    """Return a client with an open session and at most `max_bytes` in flight."""
     return PaxosClient("C1", LEADERS, random.Random(0), session=1, room=room)
 
 

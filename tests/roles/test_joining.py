@@ -1,4 +1,4 @@
-"""What a node says to one peer in one turn, said together: less of it, and nothing else."""
+"""Coalescing one turn's messages to a peer reduces their number and preserves their content."""
 
 from __future__ import annotations
 
@@ -45,12 +45,12 @@ def accept(instance: int, number: ProposalNumber = ONE, chosen_up_to: int = 0) -
 
 
 def said(*messages: Message) -> list[Outgoing]:
-    """Return these messages as a node says them to L1, each after one record more."""
+    """Address the messages to L1, with marks that increase by one."""
     return [Outgoing("L1", message, mark) for mark, message in enumerate(messages)]
 
 
 def heard(outgoing: list[Outgoing]) -> list[Message]:
-    """Return what the messages say, one by one."""
+    """Split coalesced messages back into single ones."""
     alone: list[Message] = []
     for message in (each.message for each in outgoing):
         match message:

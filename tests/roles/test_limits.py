@@ -1,4 +1,4 @@
-"""Large and absurd cases: ten thousand undecided instances, numbers from nowhere, huge ranges."""
+"""Extreme inputs: thousands of undecided instances, implausible numbers, huge ranges."""
 
 from __future__ import annotations
 
@@ -139,7 +139,7 @@ def led_cluster(**shape: int) -> Stage:
 
 
 def goes_on(stage: Stage) -> bool:
-    """Say whether a command still gets chosen and answered."""
+    """Return whether a new command is still chosen and answered."""
     before = len(stage.answers())
     stage.submit("after")
     stage.run(5.0, step=0.05)
@@ -262,7 +262,7 @@ def test_an_accept_from_a_leader_that_knows_the_instance_as_chosen_is_refused() 
 
 
 def piece(body: bytes, applied: int = 3) -> SnapshotChunk:
-    """Return a whole snapshot in one piece, its digest right."""
+    """Return a complete snapshot as one chunk with a valid digest."""
     digest = blake2b(body, digest_size=16).digest()
     return SnapshotChunk(applied, "0" * 16, len(body), digest, 0, body)
 

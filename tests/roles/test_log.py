@@ -1,4 +1,4 @@
-"""The history of one leader: holes wait, any order of learning will do, effects come once."""
+"""The replicated log: values are learned in any order, and applied in order and only once."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def new_log() -> ReplicatedLog:
 
 
 def learn(*values: Value) -> tuple[ReplicatedLog, list[Applied]]:
-    """Return a log in which these values are chosen from instance 1 on, and what applying did."""
+    """Learn the values from instance 1 on; return the log and its `Applied` events."""
     log = new_log()
     for instance, value in enumerate(values, 1):
         log.learn(instance, N, value)

@@ -1,4 +1,4 @@
-"""What each message of a leader depends on: its round and its snapshots, and nothing it learned."""
+"""A leader's messages wait for its round and snapshot records, but not for learned values."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def led() -> Stage:
 
 
 def said(stage: Stage, *envelopes: Envelope) -> list[Outgoing]:
-    """Return what L2 says to these messages, one after the other."""
+    """Deliver the envelopes to L2 in order; return its outgoing messages."""
     leader = stage.leader("L2")
     return [out for each in envelopes for out in leader.receive(each, stage.now).messages]
 

@@ -1,7 +1,6 @@
-"""When a primary asks an acceptor again: each has a link and a disk of its own.
+"""A primary's retransmission timers: one per acceptor, since links and disks differ.
 
-Asking twice costs a slow cluster the time that it lacks, and asking late leaves one idle that loses
-a message now and then.
+Retransmitting early adds load to a slow cluster; retransmitting late leaves a lossy one idle.
 """
 
 from __future__ import annotations
@@ -35,15 +34,15 @@ NEVER = float("inf")
 
 
 class NoJitter(random.Random):
-    """A generator that always draws the middle."""
+    """A random generator that always returns 0.5."""
 
     def random(self) -> float:
-        """Return the middle."""
+        """Return 0.5."""
         return 0.5
 
 
 class Primary:
-    """A primary that proposes, and acceptors that each take their time for a vote.
+    """A fake primary whose acceptors each vote after a fixed latency.
 
     Args:
         takes: acceptor -> seconds from an accept to its vote.
@@ -60,7 +59,7 @@ class Primary:
         self._count = 0
 
     def propose(self, count: int = 1) -> list[int]:
-        """Propose for so many further instances at once."""
+        """Propose in `count` new instances at once."""
         effects, instances = Effects(), []
         for _ in range(count):
             self._instance += 1
@@ -75,7 +74,7 @@ class Primary:
         return instances
 
     def window(self, count: int = 64) -> Counter[str]:
-        """Have so many instances chosen; return how often each acceptor was told of them."""
+        """Get `count` instances chosen; return how often each acceptor was sent each accept."""
         instances = self.propose(count)
         while self.proposals.under_way:
             self._step()
@@ -91,13 +90,13 @@ class Primary:
         self.now = end
 
     def hear(self, acceptor: str, message: Accepted | HeartbeatReply, again: str = "") -> None:
-        """Let an acceptor say something now; `again` is the id of what arrives a second time."""
+        """Receive a message from an acceptor; `again` reuses an id, to make a duplicate."""
         self._count += 1
         envelope = Envelope(again or f"{acceptor}.{self._count}", acceptor, "L1", message)
         self.proposals.hear(envelope, self.now)
 
     def asked(self, acceptor: str, instance: int = 1) -> list[float]:
-        """Return when an acceptor was asked for an instance."""
+        """Return the times at which the accept for `instance` was sent to `acceptor`."""
         return [at for at, to, each in self.sent if (to, each) == (acceptor, instance)]
 
     @property

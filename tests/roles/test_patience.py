@@ -1,4 +1,4 @@
-"""How long an answer is waited for: as long as answers take, longer only in silence."""
+"""The timeout follows measured round-trip times, and backs off only while nothing arrives."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ FIRST, LEAST, MOST = 0.2, 0.05, 0.8
 
 
 def patience_after(*answers: float, enough: int = 1) -> Patience:
-    """Return the patience of somebody whose answers took so long."""
+    """Return an estimator that has seen these round-trip times, in seconds."""
     patience = Patience(FIRST, LEAST, MOST, enough)
     for seconds in answers:
         patience.took(seconds)

@@ -1,4 +1,4 @@
-"""Whether a primary has failed or only a link: who misses heartbeats asks the acceptors first."""
+"""Pre-vote: a follower that misses heartbeats polls the acceptors, in case only a link failed."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ ACCEPTORS = ("A1", "A2", "A3")
 
 @pytest.fixture
 def led_by_l2() -> Stage:
-    """Return a cluster whose primary L2 has been heard for a while."""
+    """Return a cluster in which L2 has been primary for a while."""
     stage = Stage(acceptors=3, leaders=2)
     stage.lead("L2")
     stage.run(1.0)

@@ -1,4 +1,4 @@
-"""Every order of delivery, every loss, every duplicate: agreement holds, and calm brings progress.
+"""Agreement holds under reordering, loss and duplication; progress resumes when faults stop.
 
 Hypothesis plays the network on small clusters. `Stage` counts votes itself and raises
 `Disagreement` as soon as two values are chosen for one instance.
@@ -24,7 +24,7 @@ stories = st.lists(
 
 
 def tell(stage: Stage, story: list[tuple[str, int]]) -> None:
-    """Play a story: each act picks its object by a number."""
+    """Run (action, number) pairs; the number selects the message, node or duration."""
     for act, pick in story:
         flying = stage.in_flight
         match act:

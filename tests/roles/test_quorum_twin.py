@@ -1,4 +1,4 @@
-"""The quorum arithmetic against a second, slow and obvious version."""
+"""Quorum arithmetic, compared with a brute-force reference implementation."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ values = st.builds(Command, st.just("c"), st.integers(1, 3), st.just("v"))
 
 
 def meets_every_other(size: int, count: int) -> bool:
-    """Try every pair of sets of `size` out of `count`."""
+    """Return whether all subsets of `size` out of `count` elements intersect pairwise."""
     sets = [set(c) for c in combinations(range(count), size)]
     return all(a & b for a in sets for b in sets)
 

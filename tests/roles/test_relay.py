@@ -1,4 +1,4 @@
-"""A client that cannot reach the primary is answered by a follower, which asks for it."""
+"""A follower forwards the requests of a client that cannot reach the primary."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is said cannot be changed afterwards: neither the type checker nor the run lets it."""
+"""Messages are immutable, both for the type checker and at run time."""
 
 from __future__ import annotations
 

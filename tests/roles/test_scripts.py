@@ -1,4 +1,4 @@
-"""Plays the text scripts: a command, `----`, and everything that the cluster said.
+"""Runs the text scripts, in which each block is commands, `----`, and the expected output.
 
 `pytest tests/roles/test_scripts.py --rewrite-scripts` writes the answers down anew. Commit a
 rewritten script only if you can say what caused each changed line.
@@ -47,11 +47,11 @@ PARTS: dict[type, str] = {
     PaxosLeaderProtocol: "leader_protocol",
     Codec: "codec",
 }
-"""What a wrong rule may take the place of, and its name on the stage."""
+"""Class that a wrong rule may replace -> its keyword in `rules`."""
 
 
 class Player:
-    """Carries out the commands of a script on a stage.
+    """Runs the commands of a script on a stage.
 
     Args:
         rules: classes that play parts in place of the right ones, by the names of `PARTS`.
@@ -63,7 +63,7 @@ class Player:
         self.stage = Stage(**self.rules)
 
     def play(self, line: str) -> str:
-        """Carry out one line; return what the cluster said."""
+        """Run one command; return its output."""
         word, *arguments = shlex.split(line)
         flags = dict(a.split("=", 1) for a in arguments if "=" in a and not a.startswith("'"))
         plain = [a for a in arguments if a not in {f"{k}={v}" for k, v in flags.items()}]
@@ -88,11 +88,11 @@ class Player:
         )
 
     def do_show_heartbeats(self) -> None:
-        """`show-heartbeats`: from here on they are part of the story."""
+        """`show-heartbeats`: include heartbeats in the transcript from now on."""
         self.stage.quiet.clear()
 
     def do_hide_heartbeats(self) -> None:
-        """`hide-heartbeats`: from here on they are left out again, as at the beginning."""
+        """`hide-heartbeats`: omit heartbeats again, which is the default."""
         self.stage.quiet.update(QUIET)
 
     def do_datagram(self, sender: str, to: str, what: str) -> None:
@@ -189,16 +189,16 @@ class Player:
         self.stage._carry_out(leader, role.fill_gaps(self.stage.now))
 
     def do_say(self, sender: str, to: str, kind: str, *words: str, **more: str) -> None:
-        """`say L1 A1 prepare 1.L1 1..`, `say L1 A1 accept 1.L1 1 x`: a message from nowhere."""
+        """`say L1 A1 prepare 1.L1 1..`, `say L1 A1 accept 1.L1 1 x`: inject a message."""
         self.stage.inject(sender, to, _message(kind, words, more))
 
     def do_history(self) -> str:
-        """`history`: what each leader has."""
+        """`history`: show each leader's log."""
         leaders = self.stage.leaders
         return "\n".join(f"{n}: {', '.join(self.stage.history(n)) or 'empty'}" for n in leaders)
 
     def do_standing(self) -> str:
-        """`standing`: who leads, under which number."""
+        """`standing`: show each leader's state and proposal number."""
         leaders = [self.stage.leader(name) for name in self.stage.leaders]
         return "\n".join(f"{x.name}: {x.standing.value} {x.number}" for x in leaders)
 
@@ -236,7 +236,7 @@ def _number(word: str) -> ProposalNumber:
 
 
 def replay(text: str, rules: dict[str, Any]) -> str:
-    """Return the script with what the cluster says now in place of what is written."""
+    """Run a script; return its text with the actual output in place of the expected output."""
     player = Player(rules)
     blocks = []
     for block in text.strip().split("\n\n"):
@@ -328,7 +328,7 @@ SHOWN_BY = {
     "NeverCatchesUp": "catch_up",
     "Unpickles": "nothing_is_unpickled",
 }
-"""Wrong rule -> the script that goes another way under it."""
+"""Wrong rule -> the script whose output it changes."""
 
 
 def rules_of(module: ModuleType) -> dict[str, type]:

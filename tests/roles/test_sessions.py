@@ -1,4 +1,4 @@
-"""A command is applied once and answered with its first result, whoever is asked, and when."""
+"""Sessions: a command is applied once, and any retry to any leader gets the first result."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from tests.roles.stage import Stage
 
 
 def counted(stage: Stage, leader: str) -> str:
-    """Return what the counter stands at, as a leader has it."""
+    """Return the value of counter `n` on a leader."""
     return stage.leader(leader).log.machine.items.get("n", "0")  # type: ignore[attr-defined,no-any-return]
 
 
 @pytest.fixture
 def unanswered() -> Stage:
-    """L2 has counted once for C1, and its answer was lost."""
+    """L2 has applied one `incr` for C1, and the reply was lost."""
     stage = Stage(acceptors=3, leaders=2, session=False)
     stage.lead("L2")
     stage.settle()

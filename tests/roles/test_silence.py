@@ -1,8 +1,7 @@
-"""How long a primary may be silent: until it is suspected, never so long that nobody leads.
+"""The failure detector: how long a follower waits for heartbeats before it suspects the primary.
 
-A suspicion is never wrong in what it may choose, only in what it costs. So what is held here is
-that a primary which is gone is suspected soon, and one that leads is not, though its heartbeats are
-lost or late.
+A false suspicion costs time but is never unsafe. These tests require that a failed primary is
+suspected soon, and that a live one is not, even if its heartbeats are lost or late.
 """
 
 from __future__ import annotations
@@ -21,10 +20,10 @@ PRIMARY = ProposalNumber(1, 2)
 
 
 class NoJitter(random.Random):
-    """A generator that always says 0."""
+    """A random generator that always returns 0."""
 
     def random(self) -> float:
-        """Say 0."""
+        """Return 0."""
         return 0.0
 
 
@@ -33,7 +32,7 @@ def follower(rank: int = 1, leaders: int = 2) -> Election:
 
 
 def hear(election: Election, silences: Iterable[float], number: ProposalNumber = PRIMARY) -> float:
-    """Let heartbeats be heard with these silences between them; return when the last one was."""
+    """Deliver heartbeats separated by `silences` seconds; return the time of the last one."""
     now = 10.0
     election.heard(f"L{number.rank}", number, now)
     for silence in silences:
@@ -43,7 +42,7 @@ def hear(election: Election, silences: Iterable[float], number: ProposalNumber =
 
 
 def borne(election: Election, last: float) -> float:
-    """Return how long a silence is borne, in heartbeats."""
+    """Return the time from `last` until suspicion, in heartbeat intervals."""
     return (election.suspect_at - last) / BEAT
 
 

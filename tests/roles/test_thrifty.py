@@ -1,4 +1,4 @@
-"""Thrifty accepts: a quorum is asked first, and everybody else only if that does not answer."""
+"""Thrifty accepts go to one quorum first, and to the other acceptors only on a timeout."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def led(**shape: bool) -> Stage:
 
 
 def asked(stage: Stage) -> set[str]:
-    """Return to whom an accept is on its way."""
+    """Return the receivers of the accepts in flight."""
     return {envelope.to for envelope in stage.waiting("accept")}
 
 

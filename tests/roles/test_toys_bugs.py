@@ -1,4 +1,4 @@
-"""Each bug of the toy of 2009: the right rule holds, and the wrong one breaks agreement.
+"""Each bug of Robinson's toy Paxos (2009) breaks agreement, and the correct rule does not.
 
 Every scenario is played twice, with the right rule and with a subclass that overrides one method
 by the toy's. The stage counts votes itself and raises `Disagreement` when two values are chosen.

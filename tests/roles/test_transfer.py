@@ -1,4 +1,4 @@
-"""A snapshot on its way between leaders: lost, doubled, overtaken, from a peer that dies."""
+"""Snapshot transfer with lost and duplicated chunks, newer snapshots and a failing sender."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def stage(monkeypatch: pytest.MonkeyPatch) -> Stage:
 
 
 def ask_for_the_snapshot(stage: Stage) -> None:
-    """Let L1 wait until it has asked a peer, and has got the first piece."""
+    """Run until the first snapshot chunk is in flight to L1."""
     for _ in range(400):
         stage.wait(0.01)
         if stage.waiting("snapshot-chunk", to="L1"):

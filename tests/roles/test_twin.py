@@ -1,4 +1,4 @@
-"""A copied role does what the role itself would have done, and neither touches the other."""
+"""A cloned role behaves like the original, and shares no mutable state with it."""
 
 from __future__ import annotations
 

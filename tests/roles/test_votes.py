@@ -1,4 +1,4 @@
-"""Votes in columns are what a table of them would be, whatever comes between."""
+"""The columnar vote store behaves like a dict under any sequence of operations."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Further wrong rules, which the text scripts have to notice.
+"""Additional wrong rules, which the text scripts must detect.
 
-Those that a person can ask for are in `paxos_engine.scenarios`.
+The wrong rules that users can select are in `paxos_engine.scenarios`.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ from paxos_engine.wire.codec import Codec
 
 
 class NeverNacks(PaxosAcceptor):
-    """What is refused is refused in silence."""
+    """An acceptor that rejects messages without sending a nack."""
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
-        """Keep every nack to itself."""
+        """Drop all outgoing nacks."""
         effects = super().receive(envelope, now)
         effects.messages = [o for o in effects.messages if not isinstance(o.message, Nack)]
         return effects
@@ -39,7 +39,7 @@ class ForgetsInACrash(PaxosAcceptor):
     """Promises and votes are kept in memory only."""
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
-        """Begin anew."""
+        """Ignore the records."""
 
 
 class PagesForEver(PaxosAcceptor):
@@ -85,15 +85,15 @@ class IgnoresNacks(PaxosLeader):
 
 
 class BeatsWhilePreparing(PaxosLeader):
-    """A primary says that it leads under a number whose phase 1 is not complete."""
+    """A primary that sends heartbeats under a number whose phase 1 is incomplete."""
 
     def may_say_that_it_leads(self, now: float) -> bool:
-        """Look at the acceptors alone."""
+        """Check only that a quorum of acceptors responds."""
         return self._pulse.hears_quorum(now)
 
 
 class NeverRedirects(PaxosLeader):
-    """A leader that is not primary leaves the client without a word."""
+    """A follower that never redirects clients."""
 
     def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         in_hand = super()._request(node, command, now, effects)
@@ -102,10 +102,10 @@ class NeverRedirects(PaxosLeader):
 
 
 class NeverCatchesUp(PaxosLeader):
-    """A leader that wakes up learns only what is said from then on."""
+    """A recovered leader that never fetches the decisions it missed."""
 
     def tick(self, now: float) -> Effects:
-        """Ask no peer."""
+        """Drop all outgoing catch-up requests."""
         effects = super().tick(now)
         effects.messages = [
             o for o in effects.messages if not isinstance(o.message, CatchUpRequest)
@@ -123,10 +123,10 @@ class RetriesInANewInstance(PaxosLeader):
 
 
 class Unpickles(Codec):
-    """What is no msgpack may still be a pickle."""
+    """A codec that also accepts pickles."""
 
     def decode(self, data: bytes, to: str) -> list[Envelope]:
-        """Believe it."""
+        """Unpickle the payload, unverified, if it looks like a pickle."""
         content = data[25 + data[24] :] if len(data) > 25 else b""
         if content[:1] == b"\x80":  # as every pickle of our time begins
             return [pickle.loads(content)]

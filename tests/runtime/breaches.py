@@ -1,4 +1,4 @@
-"""What can never happen, told on the trace of a running cluster, for those who watch it."""
+"""Publishes a fake safety violation on a running cluster's trace, to test its observers."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ FAR = 900
 
 
 def choose_twice(cluster: Cluster) -> None:
-    """Tell of two quorums of five acceptors for two values of one instance.
+    """Publish votes by which two quorums, out of five acceptors, choose different values.
 
-    Before them the trace skips an entry: other rules are not watched from then on, and would
-    else be broken first, since agreement follows from them.
+    A `Skipped` event comes first and disables the other invariants. They imply agreement, so one of
+    them would otherwise be reported first.
     """
     cluster.trace.publish("trace", Skipped(1))
     quorums = (

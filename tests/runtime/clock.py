@@ -1,4 +1,4 @@
-"""A clock that a test holds, so that the machine has no say in what is due."""
+"""A clock under the test's control, so that timers do not depend on machine speed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The order contract of docs/trace-format.md: what a trace must not say before what."""
+"""Checks the event ordering that docs/trace-format.md guarantees."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from paxos_engine.roles.values import Command
 
 
 def asked_in(message: Message) -> tuple[Command, ...]:
-    """Return the commands that a message asks for."""
+    """Return the commands in a request message."""
     match message:
         case Request(command):
             return (command,)
@@ -30,7 +30,7 @@ def asked_in(message: Message) -> tuple[Command, ...]:
 
 
 def replies_in(message: Message | None) -> tuple[Reply, ...]:
-    """Return the answers that a message brings."""
+    """Return the replies in a message."""
     match message:
         case Reply():
             return (message,)
@@ -41,7 +41,7 @@ def replies_in(message: Message | None) -> tuple[Reply, ...]:
 
 
 def order_breaches(entries: Iterable[Entry]) -> list[str]:
-    """Return each line that comes before one which must have gone before it."""
+    """Return a description of each entry that violates the ordering."""
     wrong: list[str] = []
     sent: dict[str, Message] = {}
     synced: Counter[str] = Counter()

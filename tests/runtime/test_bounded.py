@@ -1,4 +1,4 @@
-"""What is kept has a bound: who is waited for, what that stops, and the two ways out."""
+"""Log retention: full logs block commands until the absent leader returns or is written off."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def config(**more: object) -> ClusterConfig:
 
 
 def fill(cluster: Cluster) -> list[Future[Reply]]:
-    """Submit more than the logs hold while L1 is away; return what is answered or waits."""
+    """Submit more commands than the logs hold while L1 is down; return their futures."""
     taken = 2 * cluster.config.retain + FIRST_WINDOW  # at most, with what is under way at the limit
     futures = [cluster.submit(f"v{n}") for n in range(taken + 40)]
     until(lambda: sum(future.done() for future in futures) > 60)
@@ -41,7 +41,7 @@ def fill(cluster: Cluster) -> list[Future[Reply]]:
 
 
 def answered(futures: list[Future[Reply]]) -> bool:
-    """Say whether every command has its answer, waiting for it."""
+    """Wait for all futures; return whether every result is "ok"."""
     return {future.result(PATIENCE).result for future in futures} == {"ok"}
 
 

@@ -1,4 +1,4 @@
-"""A leader that was away for long catches up in batches with a bound, and is seen to."""
+"""A leader that lags far behind catches up in bounded batches and reports its progress."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ from tests.runtime.test_cluster import until
 NUMBER = ProposalNumber(1, 2)
 
 BATCH_BYTES = 40_000
-"""What the rows of one batch may come to, in one datagram."""
+"""The maximum size of one catch-up batch, which must fit a datagram."""
 
 
 def command(instance: int) -> Command:
-    """Return what was chosen in an instance; the first opens the session of the others."""
+    """Return the command for `instance`; instance 1 opens the session that the others use."""
     if instance == 1:
         return Command("C9", 0, "open session")
     return Command("C9", instance, f"incr k{instance % 100}", instance, 1)
 
 
 def put_on_disk(cluster: Cluster, node: str, records: list[Record]) -> None:
-    """Give a node records of an earlier life."""
+    """Write records to a node's disk, as if from an earlier run."""
     disk = cluster._running[node].disk
     disk.append(records)
     disk.sync()

@@ -43,11 +43,11 @@ from tests.runtime.order import order_breaches
 PATIENCE = 60.0
 
 CALM = 600.0
-"""Seconds of silence that no busy machine reaches: who leads goes on leading."""
+"""An election timeout, in seconds, that never expires even on a busy machine."""
 
 
 def until(holds: Callable[[], object]) -> None:
-    """Wait until something holds; fail if it never does."""
+    """Poll until `holds()` is true; fail after `WAIT_TIMEOUT` seconds."""
     end = time.monotonic() + PATIENCE
     while not holds():
         assert time.monotonic() < end
@@ -74,7 +74,7 @@ def fail(cluster: Cluster, *names: str) -> None:
 
 
 def have_l2_lead(cluster: Cluster, clock: Clock) -> None:
-    """Let the first claim fall due, which is that of L2: L1 waits for a third as long again."""
+    """Advance the clock to L2's first election; L1's timeout is a third longer."""
     elections = [cluster._running[name].role.election for name in cluster.leaders]  # type: ignore[attr-defined]
     until(lambda: all(election.suspect_at for election in elections))
     clock.ahead += 0.55 * cluster.config.election_timeout

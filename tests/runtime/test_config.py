@@ -1,4 +1,4 @@
-"""What a configuration takes."""
+"""The argument types that `ClusterConfig` accepts."""
 
 from __future__ import annotations
 

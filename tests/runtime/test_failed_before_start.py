@@ -1,4 +1,4 @@
-"""What is done to a node before the cluster starts holds from its first turn on."""
+"""A fault injected before the cluster starts applies from the node's first turn."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Heartbeats go their way whatever else is asked of the threads that send and hear them."""
+"""Heartbeats are still sent and received under heavy load."""
 
 from __future__ import annotations
 

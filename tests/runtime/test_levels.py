@@ -1,4 +1,4 @@
-"""How much a running cluster tells: everything, the protocol without messages, or counters."""
+"""Trace levels of a running cluster: all events, protocol events only, or counters only."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ PROTOCOL = {
 
 
 def demo(level: TraceLevel, record: Path | None = None) -> tuple[Cluster, list[Entry]]:
-    """Have a small cluster answer under some loss, with an acceptor failed and recovered."""
+    """Run commands on a lossy cluster while an acceptor fails and recovers."""
     config = ClusterConfig(trace_level=level, record=record, profile="lossy", **QUICK)
     with Cluster(config) as cluster:
         told = cluster.trace.reader()
@@ -62,7 +62,7 @@ Demos: TypeAlias = Callable[[TraceLevel], tuple[Cluster, list[Entry]]]
 
 @pytest.fixture(scope="module")
 def demos(tmp_path_factory: pytest.TempPathFactory) -> Demos:
-    """Return what makes a demo at a level, recorded if it can be, and each only once."""
+    """Return a cached function that runs `demo` at a level, recording it if possible."""
     folder = tmp_path_factory.mktemp("levels")
 
     def make(level: TraceLevel) -> tuple[Cluster, list[Entry]]:
@@ -149,7 +149,7 @@ def test_two_values_chosen_for_an_instance_are_caught_without_messages() -> None
 
 
 class OnlyMine(KeyValueStore):
-    """A machine that is none: what it answers depends on which of its kind it is."""
+    """A faulty state machine: each replica returns a different result."""
 
     made = itertools.count()
 

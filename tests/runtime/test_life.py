@@ -1,4 +1,4 @@
-"""A cluster starts and stops once, also from callbacks, and leaves nothing behind."""
+"""A cluster starts and stops once, also from callbacks, and leaks no resources."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ Small = Callable[..., ClusterConfig]
 
 @pytest.fixture
 def small(tmp_path: Path) -> Small:
-    """Return what makes the configuration of a small cluster with disks."""
+    """Return a factory for the configuration of a small, durable cluster."""
 
     def config(**options: object) -> ClusterConfig:
         return ClusterConfig(leaders=1, acceptors=1, data_dir=tmp_path / "data", **options)  # type: ignore[arg-type]

@@ -27,11 +27,11 @@ class Stack:
         return Outcome("error")
 
     def snapshot(self) -> bytes:
-        """Return the words."""
+        """Serialize the stack."""
         return json.dumps(self._words).encode()
 
     def restore(self, snapshot: bytes) -> None:
-        """Take the words back."""
+        """Restore the stack from a snapshot."""
         self._words = json.loads(snapshot)
 
 

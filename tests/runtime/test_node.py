@@ -1,4 +1,4 @@
-"""Running nodes and their loop: nothing is lost on the way down, no timer waits behind a queue."""
+"""Running nodes and their loop: no posted call is lost, and no queue starves a timer."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PATIENCE = 10.0
 
 
 class SilentPump:
-    """A socket to which nobody sends."""
+    """A fake pump that never receives a message."""
 
     deadline = None
     bytes_sent = 0
@@ -43,10 +43,10 @@ class SilentPump:
         return []
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
-        """Lose it all."""
+        """Drop all messages."""
 
     def tick(self, now: float) -> None:
-        """Have nothing to do."""
+        """Do nothing."""
 
     def close(self) -> None:
         """Close both ends."""
@@ -55,7 +55,7 @@ class SilentPump:
 
 
 class Restless:
-    """Makes an acceptor; while it makes the second one, somebody asks something of the node."""
+    """Wraps an acceptor node, and posts a call to it during its first restart."""
 
     def __init__(self) -> None:
         self.lives = 0
@@ -91,7 +91,7 @@ def running(*restless: Restless) -> Iterator[None]:
 
 @contextlib.contextmanager
 def one_by_one(*restless: Restless) -> Iterator[None]:
-    """Have a loop serve each of these nodes; the loops share their turns."""
+    """Run one loop per node, with a shared `TurnLock`."""
     turns = OneByOne()
     loops = [
         NodeLoop("node", [each.node], everybody, lambda: 0.0, RightOfWay(), turns)
@@ -153,14 +153,14 @@ def test_a_turn_that_waits_for_another_node_does_not_hold_it_up() -> None:
 
 
 class Flood(SilentPump):
-    """A socket in which messages have piled up."""
+    """A fake pump with a backlog of messages."""
 
     def __init__(self, waiting: int) -> None:
         super().__init__()
         self.waiting = waiting
 
     def receive_all(self, limit: int) -> list[Envelope]:
-        """Hand out what has piled up."""
+        """Return up to `limit` messages of the backlog."""
         taken = min(limit, self.waiting)
         self.waiting -= taken
         return [Envelope(f"C1.{n}", "C1", "N1", Ask()) for n in range(taken)]
@@ -183,21 +183,21 @@ class SlowReader(Role):
 
     @property
     def deadline(self) -> float | None:
-        """When it beats next."""
+        """The time of the next heartbeat."""
         return self._beat_at
 
     def start(self, now: float) -> Effects:
-        """Begin."""
+        """Do nothing."""
         return Effects()
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
-        """Take five milliseconds."""
+        """Advance the clock by five milliseconds."""
         self._clock[0] += 0.005
         self.read += 1
         return Effects()
 
     def tick(self, now: float) -> Effects:
-        """Beat."""
+        """Record a heartbeat and schedule the next one."""
         self.beats.append(self._clock[0])
         self._beat_at = now + 0.05
         return Effects()

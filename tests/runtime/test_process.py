@@ -1,4 +1,4 @@
-"""What a program may set its process to before it runs a cluster."""
+"""Optional garbage collector tuning for processes that run a cluster."""
 
 from __future__ import annotations
 

@@ -346,7 +346,7 @@ with Cluster(ClusterConfig(data_dir=Path(sys.argv[1]), election_timeout=0.3,
 
 
 class Lives:
-    """The lives of one cluster: each in a process of its own, and each but the last killed.
+    """Runs one cluster repeatedly in subprocesses, kills each, and collects their results.
 
     Args:
         path: the data directory.
@@ -392,7 +392,7 @@ class Lives:
             self.note(instance, f"incr {key}")
 
     def note(self, instance: int, value: str) -> None:
-        """Take what is said to be chosen; fail if something else was, in this life or before."""
+        """Record a chosen value; fail if any run reported another one for `instance`."""
         assert self.chosen.setdefault(instance, value) == value, f"instance {instance}"
 
 

@@ -1,8 +1,8 @@
-"""Buffers as small as a system may grant: the window follows what they hold, and nothing is lost.
+"""With small socket buffers the client's window shrinks to fit, and no command is lost.
 
-What a full buffer drops is dropped by the kernel, which counts it for each socket. Where nothing is
-sent twice there is nothing to drop. But a process that stood still finds all its timers due at
-once, and a thread that waits for the processor does not read: then what is dropped is sent again.
+The kernel counts the datagrams that it drops from each full socket. Without retransmissions there
+should be none. But after a process stall all timers fire at once, and a descheduled thread does not
+read; datagrams dropped then are retransmitted.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ from tests.runtime.clock import Clock
 from tests.runtime.test_cluster import PATIENCE, one_history
 
 STOCK = 106_496
-"""Bytes to ask for that come to the kernel's own default, which is granted everywhere."""
+"""The buffer request that yields the kernel's default size, which is always granted."""
 
 DROPS = -1
 LOCAL = 1
 
 SIZES = {16: 1_000, 1_024: 200, 16_384: 60, 58_000: 20}
-"""Bytes of a value -> how many of them are thrown at once."""
+"""Value size in bytes -> number of commands submitted at once."""
 
 ALONE = {4_200: 100, 8_100: 100}
-"""The same, of those that take the most of a buffer where each is a datagram of its own."""
+"""Like `SIZES`, for the sizes that use the most buffer space as separate datagrams."""
 
 
 @pytest.fixture(autouse=True)
@@ -36,7 +36,7 @@ def _small_buffers(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def dropped(cluster: Cluster) -> int:
-    """Return how many datagrams the kernel has dropped for lack of room in any socket of it."""
+    """Return how many datagrams the kernel dropped from the cluster's full sockets."""
     sockets = {f"0100007F:{port:04X}" for port in cluster.ports.values()}
     lines = Path("/proc/net/udp").read_text(encoding="ascii").splitlines()[1:]
     rows = [line.split() for line in lines]

@@ -1,4 +1,4 @@
-"""What is submitted has one outcome, whoever submits it and whatever becomes of the cluster."""
+"""Every submitted command gets exactly one outcome, even if the cluster stops."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from paxos_engine.runtime.submissions import OutcomeUnknown, Submissions
 
 
 class Woken:
-    """Submissions of a client with an open session, and how often it was woken for them."""
+    """`Submissions` for a client with an open session, with a count of wakeups."""
 
     def __init__(self) -> None:
         self.times = 0
@@ -31,7 +31,7 @@ class Woken:
         return carry_out(call, self.client, now)
 
     def ask(self) -> list[str | bytes]:
-        """Let the client ask; return the values that it took."""
+        """Pass the queued submissions to the client; return the values submitted."""
         events = self.submissions.ask(self.client.last_sequence, self.call, 1.0).events
         return [event.command.value for event in events if isinstance(event, Submitted)]
 

@@ -1,4 +1,4 @@
-"""A thread for each node, or one for all: the same cluster, whoever gives the turns."""
+"""A cluster behaves the same with one thread per node or one thread for all nodes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who has a turn first where one thread serves all nodes: whoever a command waits for."""
+"""Scheduling in a single thread: nodes on a command's critical path run first."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Stopped:
         self.order = TurnOrder([*self.nodes.values()], shape)
 
     def waited_for(self) -> set[str]:
-        """Return the names of those that a command waits for."""
+        """Return the names of the nodes on a command's critical path."""
         return {node.node.name for node in self.order.waited_for()}
 
 

@@ -1,4 +1,4 @@
-"""What watches a live cluster: the safety check, and the readers that must miss nothing."""
+"""Observers of a live cluster: the safety checker and lossless trace readers."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def test_a_recorder_that_falls_behind_makes_commands_wait_and_never_a_node(
 
 
 def names_until_beats(reader: TraceReader, beats: int) -> list[str]:
-    """Return the names of the events that are read until so many more heartbeats were sent."""
+    """Return the names of the events read until `beats` more heartbeats have been sent."""
     reader.drain()
     names: list[str] = []
 

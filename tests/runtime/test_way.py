@@ -1,4 +1,4 @@
-"""The right of way: the nodes rest while a person waits, and never for long."""
+"""UI priority: nodes pause briefly while the user waits for the screen."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Situations and wrong rules."""
+"""Tests of the scenarios and wrong rules."""

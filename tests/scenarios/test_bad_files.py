@@ -1,4 +1,4 @@
-"""A mistake in a scenario file is one line: file, line, what is wrong, and what was expected."""
+"""An error in a scenario file is one line with the file, line, problem and expected input."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ violates = "at most one value is chosen"
 
 
 def mistake(old: str, new: str) -> str:
-    """Return what is said of the good file with one thing in it changed."""
+    """Return the error message for the valid file with `old` replaced by `new`."""
     assert old in GOOD
     with pytest.raises(ScenarioError) as raised:
         parse_scenario(GOOD.replace(old, new, 1), "f.toml")

@@ -1,4 +1,4 @@
-"""Every scenario that ships comes out as it says, under the right rules and the wrong one."""
+"""Every bundled scenario meets its expectations, under the right rules and its wrong rule."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ BOTH_WAYS = [
 
 
 def name(value: object) -> str | None:
-    """Return the words by which a test names its scenario and rule."""
+    """Return the test id for a scenario or rule parameter."""
     if isinstance(value, Scenario):
         return value.id
     return {True: "wrong", False: "right"}[value] if isinstance(value, bool) else None
 
 
 def unmet(performance: Performance) -> list[str]:
-    """Return what did not come as expected."""
+    """Return the unmet expectations."""
     stopped = [performance.stopped] if performance.stopped else []
     return stopped + [str(check) for check in performance.checks if not check.met]
 

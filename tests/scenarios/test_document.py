@@ -1,4 +1,4 @@
-"""`docs/scenarios.md` and the reader of scenario files say the same."""
+"""`docs/scenarios.md` matches the scenario parser."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def section(title: str) -> str:
 
 
 def words(text: str) -> set[str]:
-    """Return what stands in backticks in the first column of the tables of a text."""
+    """Return the backticked words in the first column of the tables in `text`."""
     rows = re.findall(r"^\| (`.*?) \|", text.replace(r"\|", "/"), re.MULTILINE)
     return {word for row in rows for word in re.findall(r"`([^`]+)`", row)}
 

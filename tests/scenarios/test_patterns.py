@@ -1,4 +1,4 @@
-"""What a pattern names of a message that stands for several."""
+"""Matching patterns against coalesced messages."""
 
 from __future__ import annotations
 

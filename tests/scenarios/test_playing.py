@@ -1,4 +1,4 @@
-"""How a scenario is played: what steps wait for, and what they can do to nodes and messages."""
+"""The scenario runner: step triggers, and actions on nodes and messages."""
 
 from __future__ import annotations
 
@@ -40,14 +40,14 @@ def play(steps: str, start: str = 'primary = "L1"', expect: str = "", top: str =
 
 
 def step(do: str = "", when: str = "", say: str = "") -> str:
-    """Return a step as it is written."""
+    """Return the TOML of one step."""
     keys = {"when": when, "say": say, "do": do}
     lines = [f'{key} = "{text}"' for key, text in keys.items() if text]
     return "\n".join(["[[step]]", *lines, ""])
 
 
 def fates(performance: Performance, kind: str, to: str) -> list[str]:
-    """Return what became of the messages of a kind to a node, behind the start."""
+    """Return the fates of the `kind` messages sent to `to` after the setup."""
     bodies = {e.event.message: e.event.body for e in performance.entries if type(e.event) is Sent}
     return [
         entry.event.name
@@ -263,7 +263,7 @@ def test_an_aside_is_told_once_at_its_event() -> None:
 
 
 class Brittle(PaxosAcceptor):
-    """An acceptor with a defect: a second accept is too much for it."""
+    """An acceptor that raises on its second accept."""
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
         if self.votes == 2:

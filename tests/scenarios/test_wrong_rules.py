@@ -1,7 +1,7 @@
-"""Every wrong rule shows itself in a run that knows nothing of it, and that run is made small.
+"""Random simulation exposes every wrong rule, and the failing run can be shrunk.
 
-The tables of `docs/rules.md` say in which run, and how small: `python -m benchmarks.wrong_rules`
-finds it all again, and prints them anew where the program has changed since.
+The tables in `docs/rules.md` give each run and its shrunk size. `python -m benchmarks.wrong_rules`
+repeats the search and prints new tables after the program has changed.
 """
 
 from __future__ import annotations
@@ -34,16 +34,14 @@ UNSAFE = [rule for rule in WRONG_RULES.values() if rule.breaks == "safety"]
 ENDLESS = [rule for rule in WRONG_RULES.values() if rule.breaks == "liveness"]
 
 SOON_SMALL = ("half-is-enough", "count-messages", "never-again")
-"""Two that break a rule and one that never ends, each made small at once; the others are for
-`make soak`."""
+"""Two safety failures and one liveness failure that shrink quickly; `make soak` does the rest."""
 
 SERVERS, COMMANDS, ACTS = 6, 3, 5
-"""How many leaders and acceptors together, commands, and acts a plan that never comes to its end
-has at the most, once it is made small."""
+"""The maximum servers (leaders and acceptors), commands and faults of a shrunk stuck run."""
 
 
 def cells(row: str) -> list[str]:
-    """Return what stands in a row of a table."""
+    """Return the cells of a table row."""
     return row.strip("| ").split(" | ")
 
 
@@ -59,13 +57,13 @@ TOLD = blind_runs()
 
 
 def seed_of(rule: WrongRule) -> int:
-    """Return the first seed whose run fails under a rule: so many runs were good before it."""
+    """Return the first seed that fails under `rule`, which is the number of passing runs before."""
     return int(TOLD[rule.name][1].replace(",", "")) - 1
 
 
 @cache
 def is_good(seed: int) -> bool:
-    """Say whether the run of a seed is good under the right rules: several wrong ones share it."""
+    """Return whether `seed` passes under the right rules; several wrong rules share a seed."""
     return play(draw(seed)).good
 
 
@@ -146,7 +144,7 @@ def test_where_the_first_run_stays_large_the_shortest_of_each_portion_are_tried(
 
 
 def trace_of(small: Shrunk) -> list[str]:
-    """Take the steps of a small run again; return the lines that its trace has."""
+    """Replay a shrunk run and return the lines of its trace."""
     entries: list[Entry] = []
     again = rehearse(small.plan, small.steps, (entries.append,))
     assert again == small

@@ -1,1 +1,1 @@
-"""The deterministic driver."""
+"""Tests of the deterministic simulator and the exhaustive search."""

@@ -1,8 +1,8 @@
-"""The search of a small cluster by deliveries in place of turns: how few lead to a state.
+"""Finds the fewest message deliveries that lead to a state of a small cluster.
 
-The turns are those of the real search, and a turn costs the messages that arrive in it, those of
-clients included. Claims cost nothing, and neither do echoes, which nobody needs to hear: so what it
-says can be too little, never too much.
+It uses the turns of the exhaustive search; a turn costs the messages delivered in it, including
+those of clients. Leadership claims are free, and so are echoes, which no node needs to receive. The
+result is therefore a lower bound.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from paxos_engine.simulation.moves import Bounds, Moves, Outcomes, Spoken, State
 from paxos_engine.simulation.steps import Deliver, Input, RoleSteps
 
 SAID: Final = Command("checker", 0, "two values are reported")
-"""What a leader proposes that hears of two values: no client asks for it."""
+"""The value proposed when promises report two values; no client submits it."""
 
 
 class SaysThatTwoAreReported(PaxosLeaderProtocol):
-    """The right rule, but where it has to choose among two values: there it says so."""
+    """The right rule, except that it flags promises that report two different values."""
 
     def value_to_propose(self, own: Value) -> Value:
-        """Propose `SAID` where acceptors report different values."""
+        """Propose `SENTINEL` if acceptors report different values."""
         values = {p.report.value for p in self.promises.values() if p.report is not None}
         return SAID if len(values) > 1 else super().value_to_propose(own)
 
@@ -53,7 +53,7 @@ class FewestDeliveries:
         self._leader_turns: dict[tuple[int, ...], list[tuple[int, int]]] = {}
 
     def until_two_are_reported(self) -> int | None:
-        """Return after how many deliveries that can be; None if it cannot be at all."""
+        """Return the fewest deliveries until two values are reported, or None if unreachable."""
         start = self._moves.start
         costs, done = {start: 0}, set[State]()
         queue = [(0, start)]

@@ -1,8 +1,8 @@
-"""The search without any of its reductions: every single step of every role, one by one.
+"""A reference search without reductions: it takes every single step of every role.
 
-Nothing waits, nothing is put away, no states are merged, votes and heartbeats are delivered, and
-leaders learn. It is far too slow for more than the smallest clusters, and there it says what the
-real search has to find.
+No step is deferred or pruned, no states are merged, votes and heartbeats are delivered, and leaders
+learn. It is feasible only for the smallest clusters, where it defines the states that the real
+search must find.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ from paxos_engine.simulation.steps import (
 
 
 class Seen(NamedTuple):
-    """What can be seen of a state from outside: what acceptors hold, and what was proposed."""
+    """The observable part of a state: the acceptors' state and the proposals made."""
 
     acceptors: tuple[tuple[str, str, str], ...]
     proposed: frozenset[tuple[str, str]]
 
 
 class Node(NamedTuple):
-    """A role's state, and what the node ever sent."""
+    """A role's state, and all messages that the node has sent."""
 
     state: int
     sent: int
@@ -110,7 +110,7 @@ class PlainSearch:
 
 
 def heard_twice(leader: Role, voter: str, vote: Accepted) -> bool:
-    """Say whether a leader holds a vote twice; more often would only make its list longer."""
+    """Return whether a leader holds a vote twice; more copies would only lengthen its list."""
     assert isinstance(leader, PaxosLeader)
     record = leader.learner.records.get(1)
     proposal = record.proposals.get(vote.number) if record else None
@@ -123,7 +123,7 @@ def held(acceptor: PaxosAcceptor) -> tuple[str, str, str]:
 
 
 def seen_by_search(moves: Moves, state: State) -> Seen:
-    """Return what can be seen of a state of the real search."""
+    """Return the observable part of a state of the real search."""
     roles = [moves.acceptor_steps.role(moves.acceptor(each).state) for each in state[1:]]
     return Seen(
         tuple(sorted(held(role) for role in roles if isinstance(role, PaxosAcceptor))),

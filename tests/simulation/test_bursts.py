@@ -1,4 +1,4 @@
-"""Many commands at once over a network that loses and doubles: said together, lost together."""
+"""Bursts of commands over a network that drops and duplicates their coalesced messages."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ BURSTS = 6
 
 
 class Fates:
-    """What became of the messages that stand for many."""
+    """Tracks the fates of coalesced messages."""
 
     def __init__(self) -> None:
         self.seen: Counter[tuple[str, str]] = Counter()

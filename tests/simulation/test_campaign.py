@@ -1,4 +1,4 @@
-"""Many seeds: the same tally whoever plays them, and every failure with its smallest seeds."""
+"""Campaigns: the tally is independent of the executor, and keeps each failure's lowest seeds."""
 
 from __future__ import annotations
 
@@ -33,15 +33,15 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 SEEDS = range(4, 8)
-"""Good ones and one that fails."""
+"""Passing seeds and one that fails."""
 
 OWN_VALUE = WRONG_RULES["own-value"].rules
 HALF = WRONG_RULES["half-is-enough"].rules
-"""Every run fails at once: for what is about the order in which they are played."""
+"""Rules under which every run fails at once, for tests of scheduling order."""
 
 
 class Lazy(Executor):
-    """Plays nothing until it is told to, and then the first that it was given."""
+    """An executor that runs its oldest task only on request."""
 
     def __init__(self) -> None:
         self.given: list[Callable[[], None]] = []
@@ -55,21 +55,21 @@ class Lazy(Executor):
 
 
 class Falls(PaxosAcceptor):
-    """An acceptor whose program has a defect."""
+    """An acceptor that raises on every message."""
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
         raise ValueError("a\ndefect")
 
 
 class Stillborn(PaxosAcceptor):
-    """An acceptor that cannot even be made."""
+    """An acceptor whose constructor raises."""
 
     def __init__(self, *_: object, **__: object) -> None:
         raise TypeError("a\ndefect")
 
 
 class Deaf(PaxosClient):
-    """A client that hears no reply."""
+    """A client that ignores all replies."""
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
         if isinstance(envelope.message, Reply):
@@ -167,7 +167,7 @@ def test_once_stopped_nothing_more_is_begun_and_what_was_played_is_kept() -> Non
 
 
 class PlaysOne(Lazy):
-    """Plays the first portion that it is given, and then breaks."""
+    """An executor that runs its first batch of seeds and then fails."""
 
     def __init__(self, error: Exception) -> None:
         super().__init__()

@@ -1,7 +1,7 @@
-"""What a command costs, in what no clock can blur: datagrams, syncs and entries of the trace.
+"""The deterministic cost of a command: datagrams, syncs and trace entries.
 
-A bound that is passed makes every cluster slower. What raises each of them is said beside it; to
-lower one is welcome, and the bound then follows.
+Exceeding a bound makes every cluster slower. Each bound has a note on what raises it. If a cost
+falls, lower its bound.
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ from paxos_engine.simulation.world import World
 from paxos_engine.wire.codec import Codec
 
 COMMANDS = 640
-"""How many fill windows; of those that come one by one a fifth tells as much."""
+"""Commands per windowed measurement; a fifth is enough when they are sent one by one."""
 
 CALM_AFTER = 3.0
-"""Seconds after which one leads, and a session is open."""
+"""Seconds until there is a primary and an open session."""
 
 SYNCS_OF_A_WINDOW = 5.2
 """5 acceptors for each window; the 2 leaders, every tenth of a second, share one in ten windows."""
 
 
 class WiredWorld(World):
-    """A world that counts how many datagrams carry over UDP what it carries at once."""
+    """A world that counts the UDP datagrams that its messages would need."""
 
     packed = 0
     _codec = Codec("here", b"key")
@@ -46,7 +46,7 @@ class WiredWorld(World):
 
 @dataclass(frozen=True, slots=True)
 class Cost:
-    """What the whole cluster spent, without what it would have spent idle."""
+    """The cost to the whole cluster, minus its idle cost."""
 
     datagrams: float
     messages: float
@@ -86,18 +86,18 @@ class Bench:
         return role
 
     def all_answered(self) -> bool:
-        """Say whether the client waits for nothing."""
+        """Return whether the client has no pending command."""
         return not self._client.unanswered
 
     def spent(self) -> Cost:
-        """Return everything so far."""
+        """Return the total cost so far."""
         datagrams = sum(step.kind == "turn" and bool(step.what) for step in self.world.steps)
         syncs, messages = self.kinds["synced"], self.kinds["sent"]
         return Cost(datagrams, messages, syncs, self.kinds.total(), self.world.packed)
 
 
 def cost_of_a_command(window: int, padding: str = "", **options: Any) -> Cost:
-    """Return what a command costs with so many outstanding, in a cluster of this shape."""
+    """Return the cost per command with `window` commands in flight."""
     shape, commands = Shape(**options), COMMANDS if window > 1 else COMMANDS // 5
     busy, idle = Bench(shape), Bench(shape)
     for first in range(0, commands, window):

@@ -1,4 +1,4 @@
-"""What runs have seen: each pattern by the shortest story that shows it, and one that does not."""
+"""Coverage patterns: a minimal history that matches each, and near misses that do not."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Tell = Callable[[History], History]
 
 
 def seen(tell: Tell) -> Coverage:
-    """Return what is seen of a history."""
+    """Return the coverage of a history."""
     lookout = Lookout()
     for entry in [ev.Entry(0, 0.0, "cluster", HEADER), *tell(History()).entries]:
         lookout.observe(entry)
@@ -182,7 +182,7 @@ QUIET: dict[str, Tell] = {
     "a client's commands change order": lambda h: h.apply("L1", 1, X).apply("L1", 2, Y),
     "a sync is slow": lambda h: h.sync("A1"),
 }
-"""Stories that come close to a pattern and do not show it."""
+"""Histories that come close to a pattern and do not match it."""
 
 
 @pytest.mark.parametrize("pattern", STORIES)

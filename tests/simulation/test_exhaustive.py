@@ -1,4 +1,4 @@
-"""The search through every state: what it must find, and what its reductions must not lose."""
+"""The exhaustive search: it finds the known violations, and its reductions lose none."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ FITTING = [name for name in WRONG_RULES if name not in BEYOND]
 
 
 def bounds_of(name: str, rounds: int) -> Bounds:
-    """Return what is searched for a wrong rule."""
+    """Return the search bounds for a wrong rule."""
     return Bounds(rounds=rounds, rules=WRONG_RULES[name].rules, crashes=name in NEED_A_CRASH)
 
 
@@ -45,7 +45,7 @@ def searched(name: str) -> tuple[Search, Searched]:
 
 
 def described(search: Search) -> set[object]:
-    """Return the states with their acceptors nameless; each search numbers what it meets anew."""
+    """Return the states without acceptor names or the ids that each search assigns anew."""
     moves = search.moves
 
     def node(steps: RoleSteps, spoken: Spoken) -> Hashable:
@@ -176,7 +176,7 @@ def test_an_interrupted_search_says_what_it_has() -> None:
 
 
 class LooksAtNames(PaxosAcceptorProtocol):
-    """Of no use, and right: it shows that the search runs the very classes that it is given."""
+    """A safe but useless rule, which shows that the search runs the classes it is given."""
 
     asked = 0
 

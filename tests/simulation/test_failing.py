@@ -1,4 +1,4 @@
-"""Failing runs as traces: whole or small, ended by what they break, the same to the byte."""
+"""Recordings of failing runs, full or shrunk: deterministic, and ending in the violation."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.simulation.test_campaign import Deaf, Falls
 
 OWN_VALUE = WRONG_RULES["own-value"].rules
 NO_OP = WRONG_RULES["no-op-at-once"].rules
-"""Its run of seed 6 is made small soon."""
+"""A wrong rule whose run with seed 6 shrinks quickly."""
 
 
 def entries(path: Path) -> list[Entry]:

@@ -1,4 +1,4 @@
-"""A cluster whose nodes are far from each other: slow, and told nothing twice."""
+"""High latency causes no spurious retransmissions."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from paxos_engine.simulation.world import World
 
 COMMANDS = 100
 FIRST = 6.0
-"""Seconds after which one leads, even if each answer takes half a second."""
+"""Seconds until there is a primary, even if each reply takes half a second."""
 
 LEARNED = 30
-"""Commands after which a primary knows how long the others take."""
+"""Commands until the primary has a good RTT estimate."""
 
 TO_EACH = 6
 """Five acceptors, and the other leader."""

@@ -1,4 +1,4 @@
-"""What saves datagrams, under every mixture of faults: as safe, and as sure to answer."""
+"""Thrifty mode and the distinguished learner keep safety and liveness under mixed faults."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How small a run can be at all that shows a rule which errs only where two values are reported."""
+"""A lower bound on counterexamples for rules that err only when two values are reported."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What nodes hold is bounded by the interval of snapshots, not by how much was ever chosen."""
+"""A node's memory is bounded by the snapshot interval, not by the length of the history."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ from paxos_engine.trace import matrix
 from paxos_engine.trace.view import ClusterView
 
 Reader: TypeAlias = Callable[[Entry], object]
-"""Is told every entry of the trace; what it is bound to is measured."""
+"""A bound method that receives every trace entry; its object is measured."""
 
 NO_DATA: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)
-"""What a node refers to and does not own."""
+"""Types that a node refers to but does not own."""
 
 EVERY: Final = 50
 """Instances between two snapshots."""
 
 QUIET: Final = 1.0
-"""Seconds without a command after which all is dropped that the last snapshot covers."""
+"""Idle seconds after which the log is compacted up to the last snapshot."""
 
 
 def held(root: object) -> int:

@@ -1,4 +1,4 @@
-"""What clients read is linearizable, across takeovers and through a leader that was late."""
+"""Reads are linearizable, across takeovers and through a lagging leader."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A leader that is lost for good stops nobody; one that was away for long comes back in steps."""
+"""A permanently lost leader blocks no other node; a long absent one catches up in steps."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ASKED = 200
 
 
 def plan(*acts: Act, rules: Rules = RIGHT) -> Plan:
-    """Return a plan in which logs of 40 instances are full soon, and more is asked than that."""
+    """Return a plan that submits more commands than its logs of 40 instances retain."""
     return Plan(
         seed=1,
         shape=Shape(leaders=2, acceptors=3, snapshot_every=10, retain=RETAIN, rules=rules),
@@ -111,7 +111,7 @@ def test_nor_the_last_one_that_holds_what_those_left_are_a_majority_for() -> Non
 
 
 class TakesSilenceForLoss(PaxosLeader):
-    """A leader that writes off by itself whoever does not speak: the wrong way out."""
+    """A wrong rule: the leader writes off silent peers automatically."""
 
     def _beat(self, now: float, effects: Effects) -> None:
         self.copies.write_off(self.peers)

@@ -1,4 +1,4 @@
-"""A recorded run of the simulator can be played again, and gone on from, as a real one can."""
+"""A simulator recording can be replayed and resumed like a real cluster's."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from tests.canon import CANON, played
 from tests.work import one_in
 
 WRONG = WRONG_RULES["half-is-enough"].rules
-"""Its first run fails, and is made small at once."""
+"""A wrong rule whose first run fails and shrinks quickly."""
 
 
 @pytest.fixture(autouse=True)
 def _nothing_at_hand(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have every entry made from the turns, and none from what is still in memory."""
+    """Disable the entry cache, so that every entry is regenerated from the turns."""
     monkeypatch.setattr(module, "AT_HAND", 0)
 
 
 def differs(path: Path, rules: Rules = RIGHT) -> str:
-    """Play a recording again; return the first line that comes out otherwise."""
+    """Replay a recording and return the first line that differs."""
     written = [to_line(entry) for entry in read_trace(path) if entry.event.name != "turns"]
     past = read_past(path, rules)
     past._newest.clear()

@@ -1,4 +1,4 @@
-"""Each turn of a path is told by what the node heard, and by what it said then."""
+"""Each turn of a counterexample is formatted as the node's inputs and outputs."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ from tests.work import one_in, seeds
 SHAPE = Shape()
 BEAT = SHAPE.timing.heartbeat_every
 QUIET_FROM = 3.0
-"""Seconds after which somebody leads and has been heard."""
+"""Seconds until there is a primary and its heartbeats have arrived."""
 
 
 def played(plan: Plan, until: float) -> list[Entry]:
@@ -48,7 +48,7 @@ def takeover(seed: int, shape: Shape, asks_before: int = 0) -> float:
 
 
 def suspicions(entries: Iterable[Entry]) -> int:
-    """Count the suspicions once somebody leads."""
+    """Count the suspicions raised after there is a primary."""
     return sum(isinstance(e.event, Suspected) and e.t > QUIET_FROM for e in entries)
 
 

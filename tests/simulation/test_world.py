@@ -23,7 +23,7 @@ from tests.work import seeds
 
 
 def acts_of(seed: int, kind: str) -> list[Act]:
-    """Return what of a kind befalls the run of a seed."""
+    """Return the planned faults of `kind` in the run of `seed`."""
     return [act for act in draw(seed).acts if act.kind == kind]
 
 

@@ -1,4 +1,4 @@
-"""What tests of the disks begin with."""
+"""Shared fixtures for the storage tests."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ from paxos_engine.storage import durable
 
 @pytest.fixture(autouse=True)
 def _short_logs(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have logs grow by little: they are copied, damaged and read again thousands of times."""
+    """Preallocate little, because logs are copied, damaged and reread thousands of times."""
     monkeypatch.setattr(durable, "RESERVE", 1 << 12)

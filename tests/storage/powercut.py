@@ -1,4 +1,4 @@
-"""A device that stops after any of its calls, and then forgets any part of what was not synced."""
+"""Crash-point testing: kill a process at any device call, then lose any unsynced changes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import TypeAlias
 from paxos_engine.storage.device import Device, SystemDevice
 
 Life: TypeAlias = Callable[[Path, Device], None]
-"""What a process does with a directory, until it ends or is stopped."""
+"""The work of one process on a directory, until it finishes or is killed."""
 
 
 class Stopped(BaseException):
@@ -21,7 +21,7 @@ class Stopped(BaseException):
 
 
 class MortalDevice(SystemDevice):
-    """Lets `left` more calls through, then stops; of a write that it stops at, half is done.
+    """Allows `calls_left` more calls, then raises `Killed`; an interrupted write is half done.
 
     Everything done and not yet synced can be undone, as a power cut may do: each change by itself,
     as the device may have written them in any order.
@@ -38,7 +38,7 @@ class MortalDevice(SystemDevice):
         return len(self._unsynced)
 
     def cut(self, mask: int) -> None:
-        """Undo the changes whose bit is set, the latest first; forget what could be undone."""
+        """Cut the power: undo the unsynced changes in `mask`, newest first, and keep the rest."""
         for position, (_, undo) in reversed(list(enumerate(self._unsynced))):
             if mask >> position & 1:
                 undo()
@@ -120,9 +120,9 @@ def _restore(path: Path, content: bytes) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Ending:
-    """What one way to die left behind.
+    """The directory left by one combination of crash points and lost changes.
 
-    `finished` says of each life whether it got to its end; `story` names the way.
+    `finished` holds whether each run completed; `description` identifies the combination.
     """
 
     path: Path
@@ -132,15 +132,15 @@ class Ending:
 
 
 def every_ending(base: Path, prepared: Path | None, *lives: Life) -> Iterator[Ending]:
-    """Yield what is left after each way in which the lives, one after the other, can end.
+    """Yield every state in which the consecutive `runs` can leave the directory.
 
-    Each life is killed after each of its calls, or gets to its end; after the last the power is
-    cut, and every subset of what was not synced is lost.
+    Each run is killed after each of its calls, or completes. After the last run the power is cut,
+    and every subset of the unsynced changes is lost in turn.
 
     Args:
-        base: an empty directory to work in.
-        prepared: what the first life finds, if not nothing.
-        lives: what the processes do.
+        base: an empty working directory.
+        prepared: a directory to copy as the initial state, or None.
+        runs: the work of each process.
     """
     yield from _endings(base, prepared, lives, ())
 

@@ -1,4 +1,4 @@
-"""Wherever a process is killed or the power is cut, the next start finds what was vouched for."""
+"""Synced data survives a kill or a power cut at any point."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ MORE = RECORDS[6:]
 
 @contextmanager
 def opened(path: Path, device: Device | None = None) -> Iterator[DurableDisk]:
-    """Open the disk of A1; let it go without a seal, as a kill does."""
+    """Open A1's disk, and release it unsealed afterwards, as a kill does."""
     disk = DurableDisk(path, "cluster", "A1", device=device)
     try:
         yield disk
@@ -31,7 +31,7 @@ def opened(path: Path, device: Device | None = None) -> Iterator[DurableDisk]:
 
 
 def live(act: Callable[[DurableDisk], None]) -> Life:
-    """Return the life of a process that opens its disk and acts on it."""
+    """Return a run that opens the disk and calls `act` on it."""
 
     def life(path: Path, device: Device) -> None:
         with opened(path, device) as disk:
@@ -41,7 +41,7 @@ def live(act: Callable[[DurableDisk], None]) -> Life:
 
 
 def endings(tmp_path: Path, *acts: Callable[[DurableDisk], None]) -> Iterator[Ending]:
-    """Yield every ending of lives that begin with a log of `RECORDS`."""
+    """Yield every crash state of runs that start from a log of `RECORDS`."""
     prepared = tmp_path / "prepared"
     prepared.mkdir()
     write(prepared, RECORDS[:5], RECORDS[5:])
@@ -57,7 +57,7 @@ def found(ending: Ending) -> tuple[list[Record], int]:
 
 
 def do_nothing(disk: DurableDisk) -> None:
-    """Only open it."""
+    """Leave the opened disk unchanged."""
 
 
 def append_more(disk: DurableDisk) -> None:
@@ -67,7 +67,7 @@ def append_more(disk: DurableDisk) -> None:
 
 
 def replace(disk: DurableDisk) -> None:
-    """Put a checkpoint in place of everything."""
+    """Replace the log with a checkpoint."""
     disk.replace(KEPT)
 
 
@@ -143,7 +143,7 @@ def make(path: Path, device: Device) -> None:
 
 
 def use(path: Path, device: Device) -> None:
-    """Open it, or make it anew, and let every node write a record."""
+    """Open or create the data directory, and write a batch to every node's disk."""
     data = DataDir(path / "new" / "data", ["L1"], ["A1"], device=device)
     try:
         for disk in data.disks.values():

@@ -1,4 +1,4 @@
-"""A data directory: it knows its cluster, destroys nothing, and outlives a node that is broken."""
+"""A data directory identifies its cluster, never destroys data, and tolerates a broken node."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def test_a_cluster_json_of_a_later_program_is_a_clear_error(path: Path) -> None:
 
 
 def say_creating(path: Path) -> None:
-    """Put back the cluster.json of a cluster that is only being made."""
+    """Reset the state in cluster.json to "creating"."""
     known = read_manifest(path)
     assert known is not None
     write_manifest(path, dataclasses.replace(known, state="creating"), SystemDevice())
@@ -144,7 +144,7 @@ data.close()
 
 
 def rot(directory: Path) -> str:
-    """Flip a bit in a record that others follow."""
+    """Flip a bit in a record in the middle of the log."""
     log = directory / "log-00000001"
     data = bytearray(log.read_bytes())
     data[data.index(b"\xa5PXR") + 45] ^= 1
@@ -165,13 +165,13 @@ def empty(directory: Path) -> str:
 
 
 def exchange(directory: Path) -> str:
-    """Put the log of another node there."""
+    """Replace the log with that of another node."""
     shutil.copy(directory.parent / "A2" / "log-00000001", directory)
     return "belongs to A2"
 
 
 def forbid(directory: Path) -> str:
-    """Put something there that cannot be read as a file."""
+    """Replace the log file with a directory."""
     (directory / "log-00000001").unlink()
     (directory / "log-00000001").mkdir()
     return "A1 cannot be used: Is a directory"

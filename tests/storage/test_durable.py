@@ -1,4 +1,4 @@
-"""The durable log: what comes back after a stop, a torn write, rot, or a failing disk."""
+"""The WAL: recovery after a clean stop, a torn write, bit rot or a disk error."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def write(path: Path, *batches: list[Record]) -> Path:
 
 
 def put(file: Path, data: bytes) -> None:
-    """Have a log hold this, and no other be there: each start begins a new file."""
+    """Write `data` to `file` and delete the other logs, since each start creates a new one."""
     for other in file.parent.glob("log-*"):
         other.unlink()
     file.write_bytes(data)

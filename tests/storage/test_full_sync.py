@@ -12,7 +12,7 @@ FULL = 51
 
 
 def sync(monkeypatch, error=None):
-    """Return the calls that a sync makes where the full one ends with this error."""
+    """Return the system calls that a sync makes if F_FULLFSYNC fails with `error`, if any."""
     calls = []
 
     def control(descriptor, command):

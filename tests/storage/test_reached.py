@@ -1,4 +1,4 @@
-"""A log that is older than it was: the node says so, and neither votes nor leads."""
+"""A node whose log is below its high-water mark reports it, and neither votes nor leads."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What tests of the view begin with."""
+"""The shared fixture of the `ClusterView` tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Traces with one event removed, doubled or altered, as chance decides."""
+"""Random trace mutations: one event is removed, duplicated or altered."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 UNTOUCHED = ("seq", "t", "event")
-"""A line without these is no line any more: that is damage, and not what this is about."""
+"""Fields that are never mutated: without them a line is corrupt, which is another test."""
 
 
 class Mutilated(NamedTuple):
-    """A trace, and what was done to it."""
+    """A mutated trace with a description of the mutation."""
 
     what: str
     lines: list[bytes]
 
 
 def mutilated(lines: Sequence[bytes], seed: int) -> Iterator[Mutilated]:
-    """Yield trace after trace that differs from `lines` in one event behind the header."""
+    """Yield traces that each differ from `lines` in one event after the header."""
     rng = random.Random(seed)
     events = [json.loads(line) for line in lines]
     surgeon = _Surgeon(rng, events)
@@ -54,7 +54,7 @@ def _line(event: dict[str, Any]) -> bytes:
 
 
 class _Surgeon:
-    """Knows which other contents a field may have: always ones of its form."""
+    """Generates well-typed replacement values for an event's fields."""
 
     def __init__(self, rng: random.Random, events: list[dict[str, Any]]) -> None:
         self._rng = rng
@@ -65,7 +65,7 @@ class _Surgeon:
         self._messages = [event["message"] for event in events if event["event"] == "sent"]
 
     def changes(self, event: dict[str, Any]) -> list[tuple[str, Any]]:
-        """Return fields of an event, each with another content."""
+        """Return fields of an event, each with a replacement value."""
         return [
             (key, new)
             for key, old in event.items()

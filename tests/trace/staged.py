@@ -1,4 +1,4 @@
-"""A stage that writes a trace: pure roles, messages by hand, every line that a driver writes."""
+"""Drives pure roles with manual message delivery and writes the trace that a driver would."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ from tests.roles.stage import Stage
 
 
 class TracedStage(Stage):
-    """A stage whose `lines` are the trace of what was played on it.
+    """A test cluster that records its trace in `lines`.
 
-    Wrong rules may break agreement on it: nobody is stopped.
+    It does not stop when a wrong rule breaks agreement.
     """
 
     def __init__(self, **shape: Any) -> None:
@@ -45,7 +45,7 @@ class TracedStage(Stage):
         super().__init__(**{"session": False, **shape})
 
     def say(self, node: str, event: Event) -> None:
-        """Add a line."""
+        """Append an event to the trace."""
         self.lines.append(to_line(Entry(len(self.lines), self.now, node, event)))
 
     def hand_over(self, envelope: Envelope) -> None:
@@ -67,12 +67,12 @@ class TracedStage(Stage):
         self.say(envelope.to, Duplicated(envelope.id, envelope.sender, "duplicate"))
 
     def fail(self, name: str) -> None:
-        """Make a node deaf and dumb."""
+        """Stop a node from sending and receiving."""
         self.say(name, Failed())
         super().fail(name)
 
     def recover(self, name: str) -> None:
-        """Let a failed node hear again."""
+        """Let a failed node send and receive again."""
         self.say(name, Recovered())
         super().recover(name)
 
@@ -104,14 +104,14 @@ class TracedStage(Stage):
         super()._carry_out(name, effects)
 
     def _judge(self, node: str, event: Event) -> None:
-        """Leave the judging to those who read the trace."""
+        """Check nothing: the tests check the finished trace."""
 
 
 BEATS = (Heartbeat, HeartbeatReply)
 
 
 def play(stage: TracedStage, seed: int, steps: int, *, forget: bool = False) -> list[bytes]:
-    """Let chance decide what happens on a stage; return the trace.
+    """Run a random schedule on `stage` and return the trace.
 
     Leaders wake in turn, messages are held until another leader's phase ends, lost and doubled.
     A wrong rule may run into an assertion of the roles: the trace ends there. Nodes that crash

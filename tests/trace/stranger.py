@@ -1,4 +1,4 @@
-"""Checks a trace by `docs/trace-format.md` alone: no code of the program, slow and obvious."""
+"""An independent, naive trace checker, written from `docs/trace-format.md` alone."""
 
 import json
 from collections import defaultdict
@@ -42,7 +42,7 @@ def comparable(found: Any) -> Any:
 
 
 def speaks(pages: list[Any], instance: int) -> bool:
-    """Say whether pages of one promise, the final one among them, tell of `instance`."""
+    """Return whether the pages of one promise, including the final page, cover `instance`."""
     one = len({(page["first"], page["last"]) for page in pages}) == 1
     there = [p for p in pages if p["first"] <= instance <= (p["last"] or instance)]
     there = [p for p in there if p["cursor"] <= instance <= (p["covers_to"] or instance)]
@@ -50,7 +50,7 @@ def speaks(pages: list[Any], instance: int) -> bool:
 
 
 class Node:
-    """What a node holds: records of mark, number, first and last instance, value or PROMISE."""
+    """A node's records: mark, number, first and last instance, and a value or PROMISE."""
 
     synced = dropped = applied = durable = fresh = 0  # fresh: dropped since it last started
 
@@ -76,7 +76,7 @@ class Node:
 
 
 class Stranger:
-    """One trace, line by line."""
+    """Checks one trace, line by line."""
 
     def __init__(self) -> None:
         self.missed, self.covered, self.acceptors, self.gone = False, 0, set[str](), set[str]()

@@ -1,4 +1,4 @@
-"""Tells a `ClusterView` what happened, as a test would have it."""
+"""Feeds scripted events to a `ClusterView`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ X = Command("C1", 1, "x")
 
 
 class Story:
-    """Tells a view what happened, entry by entry."""
+    """Feeds entries to a view, one at a time."""
 
     def __init__(self) -> None:
         self.view = ClusterView()

@@ -1,4 +1,4 @@
-"""Older history: what the view lets go is read back from the recording."""
+"""Instances evicted from the view are read back from the recording."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A trace says what each message follows from, and what went on where no message tells of it."""
+"""A trace records the cause of each message, and state changes that send no message."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A view can be copied: the copy is the same, and what happens to one is not seen in the other."""
+"""A copy of a view equals the original and is independent of it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NAMES = sorted(path.stem for path in TRACES.glob("*.jsonl"))
 
 
 def contents(thing: Any) -> Any:
-    """Return all that an object holds, private or not, as what can be compared."""
+    """Return an object's complete state, private attributes included, in comparable form."""
     if isinstance(thing, Counter):
         return {key: count for key, count in thing.items() if count}
     if isinstance(thing, Mapping):

@@ -1,4 +1,4 @@
-"""A trace says at which vote a value is chosen: the one by which a quorum has it on disk."""
+"""A trace marks a value as chosen at the vote that makes it durable on a quorum."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ ONE, TWO = ProposalNumber(1, 1), ProposalNumber(2, 2)
 
 
 class Votes:
-    """Acceptors that vote; what is said to be chosen is kept."""
+    """Publishes acceptors' votes and collects the resulting decisions."""
 
     def __init__(self) -> None:
         self.said: list[tuple[str, Event]] = []

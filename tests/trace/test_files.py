@@ -1,4 +1,4 @@
-"""Trace files as bytes: blocks, compression by name, and what damage costs."""
+"""Trace files as bytes: blocks, compression by file extension, and corruption."""
 
 from __future__ import annotations
 

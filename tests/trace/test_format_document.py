@@ -1,4 +1,4 @@
-"""The definition of the trace file and the program say the same."""
+"""`docs/trace-format.md` matches the code."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Field:
 
 
 def words(cell: str) -> list[str]:
-    """Return what stands in backticks."""
+    """Return the backticked words of a table cell."""
     return re.findall(r"`([^`]+)`", cell)
 
 

@@ -1,4 +1,4 @@
-"""The hub: one order for everybody, and readers that are told what they missed."""
+"""The trace hub: all readers see one order, and learn how many entries they missed."""
 
 from __future__ import annotations
 

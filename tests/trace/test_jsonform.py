@@ -1,4 +1,4 @@
-"""The form of a trace in a file, as docs/trace-format.md defines it."""
+"""The JSON encoding of trace entries, as docs/trace-format.md defines it."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ N = ProposalNumber(3, 2)
 
 
 def form(event: Event) -> dict[str, Any]:
-    """Return an event as it stands in a file, without the stamp."""
+    """Return an event's JSON form, without the stamp."""
     raw = to_json(Entry(7, 0.25, "A1", event))
     return {key: raw[key] for key in raw if key not in ("seq", "t", "node", "event")}
 

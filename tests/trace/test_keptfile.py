@@ -1,4 +1,4 @@
-"""A file stays the one that was opened."""
+"""`PinnedFile` keeps reading the file that it opened, even if the path is replaced."""
 
 from __future__ import annotations
 

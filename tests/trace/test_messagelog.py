@@ -1,4 +1,4 @@
-"""What the message log shows of messages that stand for many."""
+"""The message log's display of coalesced messages."""
 
 from __future__ import annotations
 

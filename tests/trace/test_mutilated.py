@@ -1,6 +1,6 @@
-"""Of a trace in which one event is removed, doubled or altered both checkers say the same.
+"""Both checkers agree on traces with one event removed, duplicated or altered.
 
-What is broken, and at which line, or that nothing is: not every event carries a rule.
+They report the same violation at the same line, or none: not every mutation breaks a rule.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from tests.trace.test_stranger import agreed, simulated
 
 RECORDED = Path(__file__).parents[1] / "tui" / "traces"
 FEW = (300, 20)
-"""Lines of each trace, and how often they are mutilated; and in the long run."""
+"""Lines used of each trace, and the number of mutations; `MANY` is for the soak run."""
 
 MANY = (None, 60)
 

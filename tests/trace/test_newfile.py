@@ -1,4 +1,4 @@
-"""A new file under a name: who reads the old one keeps it, and nobody else writes the new one."""
+"""Replacing a file: readers keep the old one, and the new one has a single writer."""
 
 from __future__ import annotations
 

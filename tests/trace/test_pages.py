@@ -1,4 +1,4 @@
-"""A table of instances that is copied often behaves as a dictionary that is copied whole."""
+"""`PagedMap` and its copies behave like fully copied dictionaries."""
 
 from __future__ import annotations
 

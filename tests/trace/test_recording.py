@@ -1,4 +1,4 @@
-"""A trace on its way into a file and back out of it."""
+"""Recording a trace to a file and reading it back."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def recovered(seq: int) -> Entry:
 
 
 def events(recording: Recording) -> list[Event]:
-    """Return what follows the header."""
+    """Return the events after the header."""
     return [entry.event for entry in recording][1:]
 
 
@@ -200,7 +200,7 @@ def test_a_message_that_nobody_here_could_follow_counts_as_missing() -> None:
 
 
 def holes(*entries: Entry | bytes) -> list[str]:
-    """Return what is said to be missing before each entry behind the header, and at the end."""
+    """Return the holes reported before each entry after the header, and at the end."""
     given = [each if isinstance(each, bytes) else to_line(each) for each in entries]
     recording = Recording([*lines(), *given])
     next(recording)

@@ -1,6 +1,6 @@
-"""Two checkers that share no code come to the same verdict: ours, and one of the document alone.
+"""Differential tests of the engine's checker against the independent one in `stranger.py`.
 
-Where they differ, the document says who is right.
+Where they differ, `docs/trace-format.md` decides.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ from tests.work import one_in
 STRANGER = Path(__file__).parent / "stranger.py"
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
 REAL = sorted(path for path in TRACES if path.stem != "durable")
-"""All but the one that begins with disks of which nothing was told before."""
+"""All recorded traces except the one that starts from existing disks."""
 
 
 def ours(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
-    """Return what our checker says: verdict, line of the first violation, and its rules."""
+    """Return the engine's verdict, the line of the first violation, and the rules broken."""
     recording = Recording(lines)
     checker = SafetyChecker.of(recording.header)
     claims: set[str] = set()
@@ -55,7 +55,7 @@ def ours(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
 
 
 def agreed(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
-    """Have both judge a trace; return the verdict, which is the same."""
+    """Run both checkers on a trace, assert that they agree, and return the verdict."""
     mine, theirs = ours(lines), judge(lines)
     assert mine[:2] == theirs[:2], (what, mine, theirs)
     assert mine[2] & theirs[2] or not mine[2], (what, mine, theirs)
@@ -63,7 +63,7 @@ def agreed(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
 
 
 def simulated(seed: int) -> list[bytes]:
-    """Return the trace of a simulated run, with whatever its seed brings upon it."""
+    """Return the trace of the simulated run of `seed`, with its faults."""
     entries: list[Entry] = []
     trial.play(draw(seed), (entries.append,))
     return [to_line(entry) for entry in entries]
@@ -136,7 +136,7 @@ RULES = [  # each with a seed that finds it out
 
 
 def follows(rule: type) -> dict[str, Any]:
-    """Return how a stage gets a wrong rule."""
+    """Return the `TracedStage` arguments that install a wrong rule."""
     is_acceptors = issubclass(rule, PaxosAcceptorProtocol)
     return {"acceptor_protocol" if is_acceptors else "leader_protocol": rule}
 

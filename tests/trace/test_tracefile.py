@@ -1,4 +1,4 @@
-"""A trace file is read from any place on, whatever its form, and while it is being written."""
+"""`TraceFile` reads from any position, compressed or not, and while the file grows."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def looked_through(path: Path) -> TraceFile:
 
 @pytest.fixture(autouse=True)
 def small_pieces(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Files are read in pieces of a few lines, so that small ones have many."""
+    """Read files in chunks of a few lines, so that small files have many chunks."""
     monkeypatch.setattr(files, "READ_BYTES", 300)
 
 

@@ -1,4 +1,4 @@
-"""`ClusterView`: what a trace comes to on the screen."""
+"""`ClusterView`: folding a trace into the state that the screen shows."""
 
 from __future__ import annotations
 
@@ -174,7 +174,7 @@ def test_a_leader_that_is_far_behind_is_seen_to_catch_up(story: Story) -> None:
 
 
 class TestWhatAPowerCutTakesBack:
-    """What is not synced looks different, and goes."""
+    """Unsynced writes are shown differently, and a power cut removes them."""
 
     def test_a_vote_gives_way_to_the_durable_one_before_it(self, story: Story) -> None:
         story.vote("A1", 1, N1, X)
@@ -267,7 +267,7 @@ def test_a_leader_that_has_an_instance_by_a_snapshot_knows_it(story: Story) -> N
 
 
 class TestAGapThatEndsInPassing:
-    """A gap does not stay open when its leader has ceased to look for it."""
+    """A gap closes when its leader stops trying to fill it."""
 
     def test_a_leader_that_is_not_primary_learns_the_instance(self, story: Story) -> None:
         story.tell("L1", ev.GapFound(3, "missed"))

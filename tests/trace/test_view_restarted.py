@@ -1,4 +1,4 @@
-"""`ClusterView` of a cluster that goes on: what it shows of the history before its trace."""
+"""`ClusterView` of a restarted cluster: history from before the trace began."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a value is called in a column of the screen."""
+"""The labels of values in the screen's columns."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The console."""
+"""Tests of the console and the command line."""

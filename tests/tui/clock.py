@@ -1,4 +1,4 @@
-"""A clock for what the console times."""
+"""A fake clock for tests of the console's timing."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The command line, run in this process: most of what a process of its own takes is imports."""
+"""Runs the command line in-process, which saves the import time of a subprocess."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from unittest.mock import patch
 from paxos_tui.cli import main
 
 PROGRAM = (sys.executable, "-m", "paxos_tui")
-"""The same as a process, for what only a process has: a terminal, a signal, an exit code."""
+"""The command for a subprocess, for tests that need a terminal, a signal or an exit code."""
 
 
 class Done(NamedTuple):
-    """How the program left, and what it said."""
+    """The exit code and output of one invocation."""
 
     returncode: int
     stdout: str

@@ -1,4 +1,4 @@
-"""What the console's tests share."""
+"""Shared fixtures of the console's tests."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ All others show a recorded trace (`driving.open_trace`): a cluster costs a hundr
 def a_cluster_only_where_it_is_listed(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Fail a test that starts a cluster or a process, and may not."""
+    """Fail a test that starts a cluster or a process unless `WITH_A_CLUSTER` lists its file."""
     if request.path.name in WITH_A_CLUSTER:
         return
 
@@ -64,10 +64,10 @@ def a_cluster_only_where_it_is_listed(
 
 @pytest.fixture(autouse=True, scope="session")
 def children_end_by_signals() -> None:
-    """Ignore what whoever began the tests has ignored, but do not hand that on to children.
+    """Keep ignoring inherited ignored signals, but let child processes receive them.
 
-    A shell has what it starts in the background ignore SIGINT, and `nohup` SIGHUP. What is ignored
-    stays so in a child; what is handled, were it by doing nothing, does not.
+    A shell starts background jobs with SIGINT ignored, and `nohup` ignores SIGHUP. A child inherits
+    SIG_IGN but not a handler, so install a handler that does nothing.
     """
     for number in (signal.SIGINT, signal.SIGHUP, signal.SIGTERM):
         if signal.getsignal(number) is signal.SIG_IGN:
@@ -84,7 +84,7 @@ def a_still_and_private_console(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
 
 @pytest.fixture(autouse=True)
 def a_key_waits_for_its_effect_alone(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have a pilot go on once every widget has done what it was told, and what came of that.
+    """Make the pilot wait only until every widget has processed its pending messages.
 
     Textual waits for an idle process too. Where a cluster runs there is none, and each key would
     take a second or two. The layout, which follows a moment later, is made at once.

@@ -1,4 +1,4 @@
-"""A running console, and what a person at its keyboard can do and see."""
+"""A test driver that presses keys in a running console and reads its screen."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from paxos_tui.timeline.timeline import Recorded, Timeline, Told
 PATIENCE = 60.0
 
 QUICK: dict[str, Any] = {"election_timeout": 1.0, "heartbeat_every": 0.1}
-"""How soon another leader takes over: soon, but not whenever the machine is busy."""
+"""Timing for a quick failover that a busy machine does not trigger by accident."""
 
 TRACES = Path(__file__).parent / "traces"
 
@@ -40,7 +40,7 @@ def lines_of(widget: Drawn) -> list[str]:
 
 
 class Console:
-    """The console, and what a person at its keyboard can do and see."""
+    """Drives a console as a user would: presses keys and reads the screen."""
 
     def __init__(self, app: PaxosApp, pilot: Pilot[None]) -> None:
         self.app = app
@@ -49,7 +49,7 @@ class Console:
     # --- what one does -------------------------------------------------------------------
 
     async def press(self, *keys: str) -> None:
-        """Press keys, each when the cursor is where the one before sent it, and see that."""
+        """Press keys, waiting after each for the cursor and the screen to settle."""
         for key in keys:
             await self.pilot.press(key)
             await self.until(lambda: self.app.timeline.playback.goal is None)
@@ -75,7 +75,7 @@ class Console:
         await self.type(value)
 
     async def go_up_to(self, words: str) -> None:
-        """Go back to the row that says something."""
+        """Move the cursor up to the row that contains `words`."""
         while words not in self.here():
             await self.press("up")
             assert "start" not in self.said(), words
@@ -90,14 +90,14 @@ class Console:
         return self.app.main.why.text
 
     async def close(self) -> None:
-        """Close what lies over the main screen."""
+        """Close the dialog that covers the main screen."""
         await self.press("escape")
         await self.until(lambda: self.app.screen is self.app.main)
 
     # --- what one waits for --------------------------------------------------------------
 
     async def until(self, holds: Callable[[], object]) -> None:
-        """Wait until something holds; fail, saying what is on screen, if it never does."""
+        """Wait until `holds()` is true; on timeout, fail with the screen's content."""
         end, pause = time.monotonic() + PATIENCE, 0.01
         while not holds():
             assert time.monotonic() < end, self.screen()
@@ -105,46 +105,46 @@ class Console:
             pause = min(0.1, 1.2 * pause)
 
     async def settle(self) -> None:
-        """Wait until the cursor is where it is to go, and all of a recording was looked at."""
+        """Wait until the cursor has reached its target and the recording is fully indexed."""
         playback = self.app.timeline.playback
         await self.until(lambda: playback.is_surveyed and playback.goal is None)
         self.app.frame()
         await self.pilot.pause()
 
     async def says(self, text: str) -> None:
-        """Wait until the status line says something."""
+        """Wait until the status line contains `text`."""
         await self.until(lambda: text in self.said() or text in self.status())
 
     async def asks(self, text: str) -> None:
-        """Wait until a question says something."""
+        """Wait until a question dialog contains `text`."""
         await self.until(lambda: text in self.asked())
 
     async def shows(self, text: str) -> None:
-        """Wait until something stands anywhere on the main screen."""
+        """Wait until `text` appears anywhere on the main screen."""
         await self.until(lambda: self.app.frame() or text in self.screen())
 
     async def hides(self, widget: Widget) -> None:
-        """Wait until the layout leaves a widget no room."""
+        """Wait until the layout hides `widget`."""
         await self.until(lambda: not widget.size)
 
     async def stands(self, node: str, status: str) -> None:
-        """Wait until a node is shown to stand like that."""
+        """Wait until `node` is shown with `status`."""
         await self.until(lambda: self.view.nodes[node].status == status)
 
     async def answered(self, count: int) -> None:
-        """Wait until so many commands are shown as answered."""
+        """Wait until `count` commands are shown as answered."""
         await self.until(lambda: self.view.answered == count)
 
     # --- what one sees -------------------------------------------------------------------
 
     @property
     def view(self) -> ClusterView:
-        """The cluster at the moment that is looked at."""
+        """The cluster's state at the cursor."""
         return self.app.timeline.view
 
     @property
     def position(self) -> int:
-        """How many events have happened then."""
+        """The number of events up to the cursor."""
         return self.app.timeline.playback.position
 
     def screen(self) -> str:
@@ -171,19 +171,19 @@ class Console:
         return self.app.main._status.text
 
     def said(self) -> str:
-        """Return what was last said to the person."""
+        """Return the last message shown to the user."""
         return self.app.talk._said.text
 
     def progress(self) -> str:
-        """Return where in a recording one stands."""
+        """Return the text that shows the position in the recording."""
         return self.app.main._progress.text
 
     def told(self) -> str:
-        """Return what a scenario tells."""
+        """Return the scenario's narration."""
         return self.app.main._narration.text
 
     def asked(self) -> str:
-        """Return what a question says, once it stands there."""
+        """Return the text of the question dialog, once it is shown."""
         texts = self.app.screen.query(Static)
         return str(texts.first().content) if texts else ""
 
@@ -204,19 +204,19 @@ class Console:
         return [action.word for action in offered(self.app.timeline)]
 
     def palette(self) -> set[str]:
-        """Return the names of what the command palette offers."""
+        """Return the names of the command palette's entries."""
         return {command.title for command in self.app.get_system_commands(self.app.screen)}
 
     # --- the cluster ---------------------------------------------------------------------
 
     @property
     def cluster(self) -> Cluster:
-        """The cluster on which it acts, where there is one."""
+        """The console's live cluster, where there is one."""
         assert self.app.cluster is not None
         return self.app.cluster
 
     def values(self, leader: str = "L1") -> list[str | bytes]:
-        """Return what was chosen, as a leader knows it."""
+        """Return the chosen values, as known to `leader`."""
         return [value for _, value in self.cluster.history(leader) if value is not None]
 
 
@@ -234,12 +234,12 @@ async def open_console(
 
 
 def recorded(state: str) -> list[Entry]:
-    """Return what happened in a recorded trace."""
+    """Return the entries of a recorded trace."""
     return list(read_trace(TRACES / f"{state}.jsonl"))
 
 
 def timeline_of(run: str | Sequence[Entry] | Source | Story) -> Timeline:
-    """Return a run as the console looks at it: a recorded trace by its name, or any other."""
+    """Return the timeline of a run; a string names a recorded trace."""
     if isinstance(run, Story):
         return Told(run)
     entries = recorded(run) if isinstance(run, str) else run
@@ -253,7 +253,7 @@ async def open_run(
     size: tuple[int, int] = (120, 36),
     **options: Any,
 ) -> AsyncIterator[Console]:
-    """Open the same console over a run that is over: what only looks needs no cluster."""
+    """Open the console on a finished run; read-only tests need no cluster."""
     app = PaxosApp(timeline=timeline_of(run), fps=20, **options)
     async with app.run_test(size=size) as pilot:
         console = Console(app, pilot)
@@ -274,6 +274,6 @@ async def open_trace(
 
 
 def is_settled(view: ClusterView) -> bool:
-    """Say whether one leads and every leader knows it: on a busy machine two may begin to claim."""
+    """Return whether all leaders agree on one primary; on a busy machine two may compete."""
     heard = {node.heartbeat_from for node in view.leaders}
     return len(view.primaries) == 1 and heard == set(view.primaries)

@@ -24,7 +24,7 @@ def fresh(cluster: Cluster) -> None:
 
 
 def load(cluster: Cluster) -> None:
-    """Under load, with values of every kind, and commands that are under way."""
+    """Under load, with values of every kind and commands in flight."""
     values = ["plain", "[red]markup[/]", "\x1b[31mescape", "漢字 wide", b"\x00\xff", "x" * 500]
     for future in [cluster.submit(value) for value in values]:
         future.result(60)
@@ -123,7 +123,7 @@ def _in_mid_burst(lines: list[str]) -> list[str]:
 
 
 def _before_the_last_sync(lines: list[str]) -> list[str]:
-    """Cut where most is written and not yet synced."""
+    """Cut the trace at the point with the most unsynced writes."""
     return lines[: _places(lines, "accepted")[-1] + 1]
 
 

@@ -1,4 +1,4 @@
-"""A program on a terminal of its own, and what a person at it can type and read."""
+"""Runs a program on a pseudo terminal, types into it and reads its output."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from types import TracebackType
 from typing import IO
 
 PATIENCE = 120.0
-"""Seconds after which something that was to appear is called missing."""
+"""Seconds to wait for expected output."""
 
 _ESCAPES = re.compile(rb"\x1b(?:\[[0-9;?<>=]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-Z\\-_])")
 
@@ -78,7 +78,7 @@ class Terminal:
 
     @property
     def text(self) -> str:
-        """Everything that was said so far, without what steers the terminal."""
+        """All output so far, without escape sequences."""
         return _ESCAPES.sub(b"", self.raw).decode("utf-8", "replace")
 
     @property
@@ -87,7 +87,7 @@ class Terminal:
         return self._modes() == self.modes
 
     def resize(self, columns: int, rows: int) -> None:
-        """Change the terminal's size; a program on it is told."""
+        """Resize the terminal, which notifies the program."""
         fcntl.ioctl(self._ours, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
 
     def type(self, keys: str) -> None:
@@ -95,7 +95,7 @@ class Terminal:
         os.write(self._ours, keys.encode(errors="surrogateescape"))
 
     def see(self, *words: str) -> None:
-        """Read until all of `words` have appeared since the last look; fail if they never do."""
+        """Read until all of `words` have appeared since the last call; fail on timeout."""
         seen = len(self.text)
         end = time.monotonic() + PATIENCE
         while not all(each in self.text[seen:] for each in words):
@@ -103,7 +103,7 @@ class Terminal:
             assert self._read() or self.child.poll() is None, f"it ended: {self.text[-2000:]!r}"
 
     def see_raw(self, sequence: bytes, times: int = 1) -> None:
-        """Read until a sequence of bytes has appeared since the beginning, so many times."""
+        """Read until `sequence` occurs `times` times in all output so far."""
         end = time.monotonic() + PATIENCE
         while self.raw.count(sequence) < times:
             assert time.monotonic() < end, f"no {sequence!r}"
@@ -119,22 +119,22 @@ class Terminal:
         raise AssertionError(f"it does not end: {self.text[-2000:]!r}")
 
     def wait(self) -> int:
-        """Wait for the end of a program whose terminal nobody reads; return its exit code."""
+        """Wait for the program to exit, without reading its output; return its exit code."""
         return self.child.wait(PATIENCE)
 
     def stop_reading(self) -> None:
-        """Take nothing more: whatever is written now waits, as behind a pager that nobody turns."""
+        """Stop accepting output, so that the program's writes block."""
         termios.tcflow(self._theirs, termios.TCOOFF)
 
     def hang_up(self) -> None:
-        """Let the terminal die."""
+        """Close the terminal, as a hangup does."""
         if not self._hung_up:
             self._hung_up = True
             os.close(self._theirs)
             os.close(self._ours)
 
     def _read(self) -> bool:
-        """Take what has come within a moment; say whether it was anything."""
+        """Poll briefly for output; return whether any arrived."""
         if not select.select([self._ours], [], [], 0.1)[0]:
             return False
         self.raw += os.read(self._ours, 65_536)

@@ -1,4 +1,4 @@
-"""Breaking nodes at the keyboard: nothing is lost, and who is gone for good is written off."""
+"""Node faults injected by keys: no command is lost, and a lost leader can be written off."""
 
 from __future__ import annotations
 

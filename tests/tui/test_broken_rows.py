@@ -1,4 +1,4 @@
-"""The step that breaks an invariant says so in the ladder."""
+"""The ladder marks the step that breaks an invariant."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`paxos-tui check`: what it says of a trace, and with which exit code it leaves."""
+"""`paxos-tui check`: its reports and exit codes."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def broken() -> History:
 
 
 def write(path: Path, history: History) -> Path:
-    """Write a history as a file, with a blank line behind the header: lines are not `seq`."""
+    """Write a history with a blank line after the header, so line numbers differ from `seq`."""
     entries = [Entry(0, 0.0, "cluster", HEADER), *history.entries]
     path.write_bytes(b"\n".join(to_line(entry)[:-1] for entry in entries[:1]) + b"\n\n")
     with path.open("ab") as file:
@@ -52,7 +52,7 @@ def write(path: Path, history: History) -> Path:
 
 
 def verdict(path: Path) -> dict[str, Any]:
-    """Return what the program says as JSON, with its exit code."""
+    """Return the JSON report, with the exit code."""
     done = call("check", str(path), "--json")
     assert "Traceback" not in done.stderr
     return {**json.loads(done.stdout), "code": done.returncode}
@@ -200,7 +200,7 @@ def test_what_clients_saw_and_nobody_can_judge_in_time_is_not_called_safe(
 
 
 class Shouting:
-    """A state machine of somebody's own."""
+    """A user-defined state machine."""
 
     def apply(self, value: str | bytes) -> Outcome:
         return Outcome(f"{value!r}!")

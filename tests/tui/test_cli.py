@@ -1,4 +1,4 @@
-"""The command line without a terminal: what it says, and how it leaves."""
+"""The command line without a terminal: output and exit codes."""
 
 from __future__ import annotations
 

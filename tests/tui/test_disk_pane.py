@@ -1,4 +1,4 @@
-"""What the list of disks says of what is written and not durable yet."""
+"""The disk pane's display of unsynced writes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ NUMBER = ProposalNumber(1, 1)
 
 
 def pending(node: str, event: Event) -> tuple[str, str]:
-    """Return the pending column of a node of which this was heard, and how it is painted."""
+    """Return the text and style of a node's pending column after `event`."""
     view = ClusterView()
     header = Header(("A1",), ("L1",), (1, 1), "multi", 1, {})
     view.apply(Entry(0, 0.0, "cluster", header))

@@ -1,4 +1,4 @@
-"""`paxos-tui explore --exhaustive`: what it says, what it writes, and how it leaves."""
+"""`paxos-tui explore --exhaustive`: its output, files and exit codes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`paxos-tui explain`: the sentences of the console, without one."""
+"""`paxos-tui explain`: the console's explanations on the command line."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Enter explains whatever is under the cursor, and each sentence is a way to its event."""
+"""Enter explains the item under the cursor, and each sentence links to its event."""
 
 from __future__ import annotations
 

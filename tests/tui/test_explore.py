@@ -1,4 +1,4 @@
-"""`paxos-tui explore`: what it says, what it saves, and how it leaves."""
+"""`paxos-tui explore`: its output, saved failures and exit codes."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from tests.tui.terminals import PATIENCE, Terminal
 
 
 def in_another_process(command: str, directory: Path, hash_seed: str) -> None:
-    """Run a command as it was printed, with another order of every set."""
+    """Run a printed command in a subprocess with a different hash seed."""
     words = shlex.split(command)
     assert words.pop(0) == "paxos-tui"
     root = str(Path(__file__).parents[2])
@@ -269,7 +269,7 @@ def test_a_run_that_cannot_be_played_is_saved_whole(
 
 @contextmanager
 def exploring(directory: Path) -> Iterator[tuple[Terminal, list[psutil.Process]]]:
-    """Explore without an end on a terminal; yield it, and the processes that play, at work."""
+    """Start an endless campaign on a terminal; yield the terminal and the busy workers."""
     command = [*PROGRAM, "explore", "--runs", "1000000", "--jobs", "2", "--save", str(directory)]
     with (directory / "report").open("wb") as output, Terminal(command, output=output) as terminal:
         while not re.search(r"[1-9]\d*/1000000", terminal.text):
@@ -287,7 +287,7 @@ def is_gone(process: psutil.Process) -> bool:
 
 
 def all_end(processes: list[psutil.Process]) -> None:
-    """Wait until none of them is left."""
+    """Wait until all `processes` have exited."""
     end = time.monotonic() + PATIENCE
     while not all(map(is_gone, processes)):
         assert time.monotonic() < end

@@ -1,4 +1,4 @@
-"""A campaign on Dask: a real scheduler and workers, in `make soak` each a process of its own."""
+"""Campaigns on a real Dask scheduler and workers; `make soak` runs them as subprocesses."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LOOPBACK = ("--host", "127.0.0.1", "--dashboard-address", "127.0.0.1:0")
 
 @contextmanager
 def dask(*arguments: str, directory: Path) -> Iterator[None]:
-    """Run a part of a Dask cluster while this lasts."""
+    """Run a Dask scheduler or worker for the duration of the context."""
     command = [sys.executable, "-m", "dask", *arguments, "--no-dashboard", *LOOPBACK]
     with (
         (directory / f"{arguments[0]}.log").open("ab") as log,
@@ -71,7 +71,7 @@ def workers(scheduler: str, directory: Path) -> Iterator[str]:
 
 
 def comparable(report: dict[str, Any]) -> dict[str, Any]:
-    """Return what must not depend on who plays."""
+    """Return the parts of a report that must not depend on the executor."""
     mine = {"players", "seconds", "runs_per_second", "events_per_second", "saved"}
     return {key: value for key, value in report.items() if key not in mine}
 
@@ -136,7 +136,7 @@ def test_workers_play_the_same_campaign_and_make_the_same_failure_small(
 
 
 def same_campaign(scheduler: str, asked: tuple[str, ...], directory: Path) -> None:
-    """Play a campaign there and here, and compare the reports and what was saved."""
+    """Run a campaign on Dask and locally, and compare the reports and saved files."""
     reports = []
     for place, players in (("there", ("--scheduler", scheduler)), ("here", ("--jobs", "1"))):
         saves = ("--save", str(directory / place))

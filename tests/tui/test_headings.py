@@ -1,4 +1,4 @@
-"""Every heading, figure and sign on the screen explains itself where the cursor stands."""
+"""Every heading, figure and glyph on the screen has an explanation."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.tui.driving import open_trace
 from tests.work import one_in
 
 IN_TEXT = "…↑━▁▂▃▄▅▆▇█"
-"""What is cut, what a key does, and bars: where in a recording one stands, and latencies."""
+"""Characters used in text: the ellipsis, a key's name, and progress and latency bars."""
 
 
 async def test_every_heading_and_every_figure_has_a_meaning() -> None:

@@ -1,4 +1,4 @@
-"""The list of heartbeats: who hears whom, and true about silence."""
+"""The heartbeat pane: each node's heartbeat source, and missed heartbeats."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from tests.tui.driving import recorded
 
 
 def heard(trace: str) -> dict[str, str]:
-    """Return whom each node of a recorded trace hears at its end."""
+    """Return whose heartbeats each node receives at the end of a recorded trace."""
     pane = HeartbeatPane("hearts")
     pane.view = ClusterView()
     pane.view.apply_all(recorded(trace))

@@ -1,4 +1,4 @@
-"""Help explains every key, every sign and every colour, in the signs that the terminal can draw."""
+"""Help explains every key, glyph and colour, using glyphs that the terminal can draw."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.tui.driving import open_run
 
 
 def words(text: HelpText) -> str:
-    """Return what help says, with single spaces."""
+    """Return the help text with whitespace collapsed."""
     terminal = Terminal(width=300, record=True, file=StringIO())
     terminal.print(text.text(SIDE_BY_SIDE - 1))
     return " ".join(terminal.export_text().split())

@@ -1,4 +1,4 @@
-"""Enter on a row tells all of an instance: every command in full, the votes, who learned it."""
+"""The instance details: every command in full, the votes, and the leaders that learned it."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def held_by(node: str, facts: Facts) -> Holder:
 
 
 async def read(console: Console) -> str:
-    """Press Enter in the list of instances, and return what is told of the one at the cursor."""
+    """Press Enter in the list of instances and return the details shown."""
     console.app.main.activate("instances")
     why = await console.why("enter")
     assert "nodes\n" in str(console.app.main.why.query_one(InstanceText).content)

@@ -1,4 +1,4 @@
-"""Every key that acts on a cluster, on a real one: each test is one sitting at the keyboard."""
+"""Every key that acts on a cluster, tested on a real one; each test is one console session."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from paxos_tui.console.screens.help import HelpScreen
 from tests.tui.driving import QUICK, open_console
 
 LARGE = "漢" * 19_000
-"""Nearly as many bytes as a datagram takes."""
+"""A value that nearly fills a datagram."""
 
 HARMFUL = ("[/", "[type=x, v={'a[0]'}]", "\x1b[2J", "\u202eabc", "hello [red]", "   ", LARGE)
 

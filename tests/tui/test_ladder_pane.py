@@ -1,4 +1,4 @@
-"""The rows of messages: looked back on, opened, filtered, cleared, and under the mouse."""
+"""The ladder pane: moving back, expanding, filtering, clearing, and the mouse."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.tui.driving import Console, open_trace
 LATER = "── later "
 
 ABOUT_4 = ("accept #2", "accepted #2", "answers #2", "accept #1", "accepted #1")
-"""What is said of several instances in the trace of a gap, #4 among them."""
+"""Labels of the multi-instance rows in the gap trace that include instance 4."""
 
 
 def takeover() -> Story:

@@ -15,7 +15,7 @@ MILLION = 1_000_000
 
 
 def history(instances: int) -> list[Entry]:
-    """Return a trace that tells only of the last of so many instances."""
+    """Return a trace with events for only the last of `instances` instances."""
     skipped = Entry(1, 0.1, "trace", Skipped(1))  # the history so far, which checks would miss
     last = Entry(2, 0.1, "L2", Learned(instances, ProposalNumber(1, 2), NOOP, "votes"))
     return [recorded("fresh")[0], skipped, last]

@@ -1,4 +1,4 @@
-"""`--trace`: how much is told, and that what is left out is said and never called safe."""
+"""`--trace` levels: omitted events are reported, and unchecked runs are never called safe."""
 
 from __future__ import annotations
 

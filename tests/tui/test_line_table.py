@@ -22,7 +22,7 @@ from tests.tui.driving import lines_of
 
 
 class Numbers(LineTable):
-    """A table of a million rows, the newest at its foot, that counts how many it was asked for."""
+    """A table of a million rows, newest last, that counts the rows requested from it."""
 
     TELLS_TIME = True
     count = 1_000_000
@@ -72,7 +72,7 @@ class TableApp(PaintingApp):
 
 @asynccontextmanager
 async def numbers() -> AsyncIterator[tuple[Numbers, Pilot[None]]]:
-    """Show the table, as it is once the scroll bar has taken its room."""
+    """Show the table, after the scroll bar has been laid out."""
     app = TableApp()
     async with app.run_test(size=(40, 20)) as pilot:
         table = app.query_one(Numbers)

@@ -1,4 +1,4 @@
-"""What only looks, and what is where: the console over recorded traces, without a cluster."""
+"""Display actions and layout, tested on recorded traces without a cluster."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from tests.tui.driving import lines_of, open_run, open_trace, recorded
 
 
 def wheel(widget: Widget, kind: type[events.MouseEvent]) -> events.MouseEvent:
-    """Return a turn of the wheel over the middle of `widget`."""
+    """Return a mouse wheel event over the middle of `widget`."""
     x, y = map(int, widget.region.center)
     return kind(widget, x, y, 0, 1, 0, False, False, False, x, y)
 

@@ -1,4 +1,4 @@
-"""The event loop beside a cluster at full speed: it keeps the interpreter while it works."""
+"""The console's event loop polls rarely while busy, so that it keeps the GIL."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.tui.clock import Clock
 
 @pytest.fixture
 def selector(clock: Clock) -> Iterator[SteadySelector]:
-    """A selector of a socket on which something has come."""
+    """A selector with a readable socket."""
     ours, theirs = socket.socketpair()
     with ours, theirs, SteadySelector(clock) as selector:
         selector.register(ours, selectors.EVENT_READ)

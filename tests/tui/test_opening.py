@@ -1,4 +1,4 @@
-"""A console that is typed into before it can show anything."""
+"""Keys pressed before the console's first frame."""
 
 from __future__ import annotations
 

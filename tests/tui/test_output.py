@@ -1,4 +1,4 @@
-"""What goes in and out of a process: pipes, other encodings, a full disk, a reader that leaves."""
+"""Process I/O: pipes, other encodings, a full disk and a broken pipe."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""When a running console paints."""
+"""The console's frame rate limiter."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ def test_while_a_person_types_into_a_prompt_what_lies_behind_it_waits_but_not_fo
 
 
 def beating(view: ClusterView, seq: int) -> Iterator[Entry]:
-    """Yield one heartbeat: its sending, its delivery, and that it was heard."""
+    """Yield the entries of one heartbeat: sent, delivered and received."""
     leader = view.leaders[-1].name
     body = Heartbeat(ProposalNumber(1, 2), 3)
     yield Entry(seq, view.now + 1, leader, Sent("beat", "A1", body, 0))

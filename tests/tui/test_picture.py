@@ -1,4 +1,4 @@
-"""The picture can be read as text: by its signs and words alone, in every width."""
+"""The picture is readable from its glyphs and labels alone, at every width."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_who_accepted_another_value_than_the_row_shows_has_a_sign_of_its_own(sig
 
 @pytest.fixture(scope="module")
 def zoe(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Return the recording of a run in which somebody submitted what is no ASCII."""
+    """Return the recording of a run with a non-ASCII value."""
     path = tmp_path_factory.mktemp("zoe") / "zoe.jsonl"
     write_trace(path, played("S18").recording)
     said = path.read_text(encoding="utf-8").replace('"X"', '"pay Zoë ★→●│"')
@@ -59,7 +59,7 @@ SUBMITTED = set("ë★→●│")
 
 
 def foreign(text: str) -> set[str]:
-    """Return all that a terminal with nothing but ASCII cannot draw."""
+    """Return the non-ASCII characters of `text`."""
     return {sign for sign in text if not sign.isascii()}
 
 
@@ -72,7 +72,7 @@ def test_a_plain_ladder_is_ascii_but_for_what_somebody_submitted(zoe: Path) -> N
 
 
 def painted(console: Console) -> str:
-    """Return what the terminal gets, frames and scroll bars too."""
+    """Return the rendered screen, including borders and scroll bars."""
     strips = console.app.screen._compositor.render_strips()
     return "\n".join(strip.text for strip in strips)
 
@@ -96,7 +96,7 @@ async def test_a_plain_console_is_ascii_on_every_screen_and_in_every_list(zoe: P
 
 
 def troubled(leaders: int, acceptors: int) -> ClusterView:
-    """Return a cluster in which everything has happened to nodes, and for long nobody was heard."""
+    """Return a cluster with every kind of node fault and long overdue heartbeats."""
     names = [*(f"L{n}" for n in range(1, leaders + 1)), *(f"A{n}" for n in range(1, acceptors + 1))]
     header = ev.Header(
         tuple(names[leaders:]),

@@ -1,4 +1,4 @@
-"""The cursor over a trace: every moment of it is what folding it from its beginning gives."""
+"""The trace cursor: its state at any position equals a fold of the trace from the start."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from paxos_tui.timeline.survey import ReadSurvey
 from tests.trace.test_copies import TRACES, contents
 
 LEAST_ROWS = 5
-"""Rows before the cursor that there always are, where there were so many."""
+"""The minimum number of rows kept before the cursor, if the trace has that many."""
 
 
 def over(source: Source) -> Playback:
@@ -55,7 +55,7 @@ def folded(entries: list[Entry], position: int) -> ClusterView:
 
 
 def last_rows(ladder: Ladder, at: int) -> list[tuple[int, str]]:
-    """Return the last rows of a ladder that had begun at a moment, as they were told then."""
+    """Return the last ladder rows begun by `at`, as they were labelled then."""
     rungs = [rung for rung in ladder.rungs if rung.seq <= at]
     return [
         (rung.seq, " ".join(piece.text for piece in tell_rung(rung, 5, at)))
@@ -75,7 +75,7 @@ def assert_stands_at(playback: Playback, entries: list[Entry], position: int) ->
 
 @pytest.fixture(autouse=True)
 def many_checkpoints(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The recorded traces are short: what is rare in a long one happens often here."""
+    """Make checkpoints frequent, since the recorded traces are short."""
     monkeypatch.setattr(survey, "SPACING", 60)
     monkeypatch.setattr(module, "NEARBY", 40)
     monkeypatch.setattr(module, "STEP", 8)

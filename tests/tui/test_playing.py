@@ -1,4 +1,4 @@
-"""A trace played: in its own time, faster or slower, with pauses to read."""
+"""Playback of a trace: in real time, faster or slower, with pauses for narration."""
 
 from __future__ import annotations
 

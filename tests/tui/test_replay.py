@@ -1,4 +1,4 @@
-"""A recording in the console: where it opens, where every key goes, and what it is called safe."""
+"""A recording in the console: the initial position, navigation keys and the safety verdict."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ LAST = len(recorded("gap")) - 1
 
 
 def failing() -> tuple[Entry, ...]:
-    """Return a run that breaks a rule, and breaks others by that."""
+    """Return a run in which one violation causes further ones."""
     return played("S07", wrong=True).entries
 
 
 def broken_at() -> int:
-    """Return the event by which the first is broken: L2 takes a value that nobody chose."""
+    """Return the event of the first violation: L2 learns a value that was not chosen."""
     learned = (each for each in failing() if each.event.name == "learned")
     return next(each.seq for each in learned if (each.node, each.event.instance) == ("L2", 4))
 

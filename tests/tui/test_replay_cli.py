@@ -34,7 +34,7 @@ playback.go_to_violation()
 playback.settle()
 out.write(f"{playback.position} {playback.survey.explanation}".encode())
 """
-"""Goes through a trace as the console does, and prints what it meets."""
+"""A script that steps through a trace as the console does and prints the events."""
 
 
 def saved(path: Path) -> Path:

@@ -1,4 +1,4 @@
-"""A long trace is seen and heard while the survey of it goes on, however long that takes."""
+"""The console renders and handles keys while a long trace is still being indexed."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from tests.tui.driving import Console
 HEADER = Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 0, {})
 
 MOST = 50_000_000
-"""Events after which the trace ends: a survey of them takes longer than anybody here waits."""
+"""The length of the trace: too long to be indexed during a test."""
 
 CLAIM = Violation("a rule of theirs", (1,), "something happened")
 
 
 class LongTrace:
-    """A trace whose end nobody waits for; a claim of a violation comes when it is let in."""
+    """A practically endless trace that reports a violation when the test allows it."""
 
     is_growing = False
     header = HEADER
@@ -48,7 +48,7 @@ class LongTrace:
 
 
 class LongReading:
-    """Its events on their way in."""
+    """A reader of a `LongTrace`."""
 
     damage: Damage | None = None
     hole = ""

@@ -1,4 +1,4 @@
-"""What a run without a screen calls good, the exit code that says so; a recording that stops."""
+"""The report of a headless run: success criteria, exit code, and a failed recording."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`paxos-tui scenarios` and `paxos-tui play --headless`: what they say, and how they leave."""
+"""`paxos-tui scenarios` and `paxos-tui play --headless`: output and exit codes."""
 
 from __future__ import annotations
 

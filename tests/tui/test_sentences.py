@@ -1,4 +1,4 @@
-"""Whatever happens is told in words, not by the fields of an event."""
+"""Every event is formatted as a sentence, not as a list of fields."""
 
 from __future__ import annotations
 

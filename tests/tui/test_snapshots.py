@@ -1,4 +1,4 @@
-"""The screen as a picture: what has to be seen at a glance, on three sizes of terminal."""
+"""Snapshot tests of the screen at three terminal sizes."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def console(run: str, **options: Any) -> PaxosApp:
 
 
 async def to_the_end(pilot: Pilot[None]) -> None:
-    """Go to where all of it can be seen."""
+    """Move the cursor to the end of the run."""
     app = pilot.app
     assert isinstance(app, PaxosApp)
     while not app.main.is_whole or app.timeline.is_opening or not app.timeline.is_now:
@@ -52,7 +52,7 @@ async def to_the_end(pilot: Pilot[None]) -> None:
 
 
 async def look_back(pilot: Pilot[None]) -> None:
-    """Go up to the row that tells what the promises reported."""
+    """Move up to the row that shows the votes reported in the promises."""
     await to_the_end(pilot)
     app = pilot.app
     assert isinstance(app, PaxosApp)

@@ -1,4 +1,4 @@
-"""The status line says in sentences how things stand, the top line what is unusual."""
+"""The status line describes the cluster's state, and the top line lists active faults."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
 
 
 def view_of(*events: tuple[float, str, Event]) -> ClusterView:
-    """Return the view of a run in which this happened."""
+    """Return the view after the given events."""
     view = ClusterView()
     view.apply_all([Entry(seq, t, node, event) for seq, (t, node, event) in enumerate(events)])
     return view

@@ -1,4 +1,4 @@
-"""A scenario in the console: what is told, line by line or at speed, under either rule."""
+"""A scenario in the console: narration, stepped or played, under the right and wrong rule."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def story(name: str = "S07", *, wrong: bool = False) -> Story:
 
 
 async def read_about(console: Console) -> str:
-    """Read all about what is looked at."""
+    """Open the scenario's description and return its text."""
     await console.press("i")
     await console.until(lambda: console.app.screen.query(AboutText))
     return str(console.app.screen.query_one(AboutText).content)

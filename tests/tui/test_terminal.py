@@ -1,4 +1,4 @@
-"""The program on a real terminal: what it shows there, and how it leaves with it."""
+"""The program on a real terminal: output, signals, hangup and shutdown."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ finally:
     }
     Path(os.environ["LEFT_BEHIND"]).write_text(json.dumps(left))
 """
-"""The program, and what of it is left when it has ended in order."""
+"""A script that runs the program and reports the resources left after a clean exit."""
 
 
 @pytest.mark.parametrize("controls", [True, False], ids=["by SIGHUP", "without a signal"])
@@ -105,7 +105,7 @@ def test_a_terminal_that_dies_under_load_leaves_no_thread_and_no_socket(
 
 
 BEGINS = b"\x1b[?1049h"
-"""What a program says that takes the whole screen."""
+"""The escape sequence that switches to the alternate screen."""
 
 
 def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_continued(

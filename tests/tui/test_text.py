@@ -1,4 +1,4 @@
-"""Text from outside is shown as it is, and does nothing."""
+"""Untrusted text is displayed faithfully and cannot control the terminal."""
 
 from __future__ import annotations
 

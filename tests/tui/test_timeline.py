@@ -1,4 +1,4 @@
-"""Time as one moves in it: row by row, to both ends, into a scenario and back, live as recorded."""
+"""Timeline navigation, live and recorded: by row, to both ends, into a scenario and back."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from tests.trace.test_copies import contents
 from tests.tui.driving import Console, open_console, open_run
 
 ON_A_CLUSTER = ("submit.", "nodes.", "network.")
-"""Who acts on a cluster."""
+"""Prefixes of the actions that need a live cluster."""
 
 FEW = 256
-"""Entries that are at hand, and between two places to come back to."""
+"""The number of entries cached, and between two checkpoints."""
 
 EVERYTHING = 1 << 30
 
@@ -82,7 +82,7 @@ async def test_whoever_goes_to_a_row_that_tells_of_a_choice_sees_the_choice() ->
 
 
 def under_cursor(console: Console) -> str:
-    """Return the row at the moment that is looked at."""
+    """Return the row at the cursor."""
     (row,) = [line for line in console.ladder() if line.startswith(">")]
     return row
 
@@ -181,7 +181,7 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
 
 
 def run_until_the_past_is_full() -> tuple[LiveTimeline, list[Entry], int]:
-    """Return a run as it is looked at, all that happened, and the first event still in its past."""
+    """Return a live timeline, all its entries, and the oldest event still in its journal."""
     cluster = Cluster(ClusterConfig(past_bytes=100_000))
     timeline, reader = LiveTimeline(cluster), cluster.trace.reader()
     assert cluster.past is not None

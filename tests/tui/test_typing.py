@@ -1,4 +1,4 @@
-"""What is typed fast, or pasted, goes where it was meant to, and acts once."""
+"""Fast or pasted input reaches the intended widget and acts once."""
 
 from __future__ import annotations
 

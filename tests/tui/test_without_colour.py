@@ -27,7 +27,7 @@ PLACES = {
     "the name of a node": ("leads", "focus"),
     "how a node hears": ("beat",),
 }
-"""Where which signs stand."""
+"""The glyphs that can appear in each area of the screen."""
 
 
 @pytest.mark.parametrize("signs", [SIGNS, ASCII], ids=["drawn", "plain"])
@@ -44,7 +44,7 @@ LABELLED = {"clients", "hearts"}
 
 
 def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[tuple[object, str]]:
-    """Yield the signs of a row, each together with what the row is about; then its words."""
+    """Yield a row's glyphs, each with the row's subject, and then its words."""
     signs, words, x = [], [], 0
     for text, paint in parts:
         if x < columns.words:
@@ -61,7 +61,7 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
 
 
 def painted(console: Console) -> Iterator[tuple[object, str]]:
-    """Yield every piece of text that can be seen, with all that tells what it means; its paint."""
+    """Yield every visible piece of text with its context and its style."""
     main = console.app.main
     for name, table in main._lists.items():
         for number in range(min(len(console.rows(name)), 100)):
@@ -81,7 +81,7 @@ def painted(console: Console) -> Iterator[tuple[object, str]]:
 
 
 def heads(console: Console) -> Iterator[tuple[object, str]]:
-    """Yield each head with its paints: everything that stands over one column is read together."""
+    """Yield each column head, read as one text, with its styles."""
     lines = [
         [(sign, part.paint) for part in line for sign in part.text]
         for line in console.app.main._heads._lines

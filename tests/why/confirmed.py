@@ -1,4 +1,4 @@
-"""Whether a second, slow reading of the events says the same as an explanation."""
+"""The test oracle: checks each sentence of an explanation against the raw events."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ assert all((
 )), "each adds its readings to the others"  # fmt: skip
 
 RULES_TOLD: Final = {"until", "would take over", "nobody told", "what a promise is"}
-"""Kinds of sentences that say how Paxos works, and nothing of this run."""
+"""Sentence kinds that describe Paxos in general and make no claim about the run."""
 
 
 def is_confirmed(moment: Moment, explanation: Explanation, reason: Reason) -> bool:
-    """Say whether a sentence is true, and rests on what had happened by then.
+    """Return whether a sentence is true and cites only events up to `moment`.
 
-    Its "it" may be what the first sentence speaks of.
+    "It" in a sentence may refer to the subject of the explanation's first sentence.
     """
     if max(reason.events, default=0) > moment.last:
         return False
@@ -37,7 +37,7 @@ def is_confirmed(moment: Moment, explanation: Explanation, reason: Reason) -> bo
 
 
 def denied(moment: Moment, explanation: Explanation) -> list[str]:
-    """Return what an explanation says and the events do not."""
+    """Return the sentences of an explanation that the events do not support."""
     return [
         reason.text for reason in explanation.lines if not is_confirmed(moment, explanation, reason)
     ]

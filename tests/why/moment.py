@@ -1,6 +1,6 @@
-"""A moment of a run, read the slow way: by going through the list of events, again and again.
+"""Naive queries on a prefix of a trace, answered by scanning its events.
 
-Nothing here knows of `paxos_engine.why`, or of the folds that it asks.
+This module is independent of `paxos_engine.why` and of the views that it uses.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ class Choice(NamedTuple):
 
 
 class Moment:
-    """What had happened by then.
+    """The entries of a run up to one moment.
 
     Args:
-        entries: all of that.
-        end: the last moment of the same run, for what is said to hold for ever; None for this one.
-        is_whole: whether the explanation knew all of it, and not only the last entries.
-        now: its time, if that is later than the last entry.
+        entries: the entries so far.
+        end: the complete run, for claims that must hold for ever; None to use this prefix.
+        is_whole: whether the explanation had all entries, and not only the latest.
+        now: the current time, if later than the last entry.
     """
 
     def __init__(
@@ -59,26 +59,26 @@ class Moment:
 
     @property
     def header(self) -> ev.Header:
-        """What ran."""
+        """The trace's header."""
         ((_, header),) = self.all(ev.Header)
         return header
 
     @property
     def faults(self) -> dict[str, Any]:
-        """What the network and the disks do to messages and records."""
+        """The current fault plan of the network and the disks."""
         changed = self.all(ev.FaultsChanged)
         return changed[-1][1].plan if changed else self.header.faults
 
     def all(self, kind: type[E]) -> list[tuple[ev.Entry, E]]:
-        """Return everything of a kind that had happened."""
+        """Return all events of type `kind`."""
         return [(entry, e) for entry in self._by_kind[kind] if isinstance(e := entry.event, kind)]
 
     def about(self, kind: type[E], instance: int) -> list[tuple[ev.Entry, E]]:
-        """Return everything of a kind that had happened to an instance."""
+        """Return all events of type `kind` for `instance`."""
         return [found for found in self.all(kind) if getattr(found[1], "instance", 0) == instance]
 
     def on_disk(self, written: ev.Entry) -> ev.Entry | None:
-        """Return the entry since which a promise or a vote is on disk; None if it never was."""
+        """Return the entry that made a promise or vote durable, or None."""
         mark, lost = getattr(written.event, "mark", 0), False
         for entry in self._disks[written.node]:
             if entry.seq < written.seq:
@@ -93,7 +93,7 @@ class Moment:
         return None
 
     def votes(self, instance: int, number: ProposalNumber, value: Value) -> dict[str, ev.Entry]:
-        """Return who had accepted a proposal for good, and since which entry."""
+        """Return the acceptors with a durable vote for a proposal, and since which entry."""
         found: dict[str, ev.Entry] = {}
         for entry, vote in self.about(ev.AcceptedValue, instance):
             if (vote.number, vote.value) == (number, value) and entry.node not in found:
@@ -125,7 +125,7 @@ class Moment:
     def proposed(
         self, instance: int, number: ProposalNumber, value: Value | None = None
     ) -> ev.Entry | None:
-        """Return the entry by which something was proposed; None if it was not."""
+        """Return the entry of a proposal, or None if it was never made."""
         for entry, event in self.about(ev.Proposed, instance):
             if event.number == number and value in (None, event.value):
                 return entry
@@ -164,12 +164,12 @@ class Moment:
         return [number] if self.on_disk(entry) or not self._lost(entry) else []
 
     def _lost(self, written: ev.Entry) -> bool:
-        """Say whether a crash took what a node had written."""
+        """Return whether a crash lost the write `written`."""
         crashes = [e for e, event in self.all(ev.Crashed) if event.kind != "crash"]
         return any(e.node == written.node and e.seq > written.seq for e in crashes)
 
     def is_up(self, node: str) -> bool:
-        """Say whether a node was up: the last that was done to it decides."""
+        """Return whether `node` is up, according to its last fault or recovery."""
         done = [
             entry for kind in (*DOWN, *UP) for entry in self._by_kind[kind] if entry.node == node
         ]
@@ -177,7 +177,7 @@ class Moment:
         return last is None or isinstance(last.event, UP)
 
     def knows(self, leader: str, instance: int, value: Value) -> bool:
-        """Say whether a leader had learned a value, or had a state that rests on it."""
+        """Return whether `leader` has learned `value`, or has a state that includes it."""
         learned = self.about(ev.Learned, instance)
         if any(entry.node == leader and event.value == value for entry, event in learned):
             return True

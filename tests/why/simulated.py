@@ -1,4 +1,4 @@
-"""A simulated cluster to which things happen, and to which what an explanation says is done."""
+"""A simulated cluster for injecting faults and applying the remedies that explanations offer."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from tests.why.confirmed import denied
 from tests.why.moment import Moment
 
 TOGETHER = ("partition", "cut", "heal")
-"""What happens to several nodes at once, and not to each of them."""
+"""Fault kinds that apply to a group of nodes, not to each node separately."""
 
 
 class SimulatedCluster:
-    """A cluster on a virtual clock, and the view that tells of it."""
+    """A cluster on a virtual clock, with its view."""
 
     def __init__(self, shape: Shape, seed: int = 1) -> None:
         self.view = ClusterView()
@@ -27,7 +27,7 @@ class SimulatedCluster:
         self.world = World(Plan(seed, shape), (self.view.apply, self.entries.append))
 
     def explain_wait(self) -> Explanation:
-        """Return what the oldest command waits for, which the events have to confirm."""
+        """Explain why the oldest command waits, and check the explanation against the events."""
         explained = explain_wait(self.view)
         assert explained is not None
         assert denied(Moment(self.entries, now=self.view.now), explained) == []
@@ -43,18 +43,18 @@ class SimulatedCluster:
         self.view.advance(self.world.now)
 
     def is_answered(self, seconds: float) -> bool:
-        """Let time pass until nothing waits any more; say whether that comes within `seconds`."""
+        """Run for up to `seconds`; return whether all commands were answered."""
         self.world.run(self.world.now + seconds, lambda: not self.view.pending)
         self.view.advance(self.world.now)
         return not self.view.pending
 
     def act(self, kind: str, *nodes: str) -> None:
-        """Let something happen, as `Act` names it."""
+        """Inject a fault; `kind` is as in `PlannedFault`."""
         for those in [nodes] if kind in TOGETHER else [(node,) for node in nodes]:
             self.world.perform(Act(self.world.now, kind, those))
 
     def slow_disks(self, seconds: float, *nodes: str) -> None:
-        """Let each sync take so long: of these nodes, or of all."""
+        """Set the sync delay of the given nodes, or of all."""
         if nodes:
             self.world.cast.slow_disks.update(dict.fromkeys(nodes, seconds))
             self.world.faults.set_disk_delay(seconds, nodes)
@@ -68,7 +68,7 @@ class SimulatedCluster:
         self.world.faults.set_everywhere(LinkFaults(**faults))
 
     def help(self, remedy: tuple[str, ...]) -> None:
-        """Do what an explanation says."""
+        """Apply the remedy that an explanation suggests."""
         match remedy:
             case ("recover" | "resume", *nodes):
                 self.act("recover", *nodes)

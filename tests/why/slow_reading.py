@@ -1,6 +1,6 @@
-"""Says of each kind of sentence about an instance whether it is true, from the raw list of events.
+"""Oracle checks for sentences about an instance, computed from the raw events.
 
-A sentence is checked by what it was `given`, and by nothing else that the explanation knew.
+A check sees only the sentence's `given` fields, and no other state of the explanation.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ Given: TypeAlias = Mapping[str, Any]
 Reading: TypeAlias = Callable[[Moment, Given], bool]
 
 READINGS: Final[dict[str, Reading]] = {}
-"""By kind of sentence: whether what it says of a moment is true."""
+"""The check for each sentence kind."""
 
 
 def confirms(*kinds: str) -> Callable[[Reading], Reading]:
-    """Have a function read the sentences of these kinds."""
+    """Register the decorated function as the check for these sentence kinds."""
 
     def keep(reading: Reading) -> Reading:
         assert not READINGS.keys() & {*kinds}, "one reading for each kind"
@@ -307,7 +307,7 @@ def _can_still_vote(moment: Moment, given: Given) -> bool:
 
 
 def proposed_it(moment: Moment, given: Given) -> bool:
-    """Say whether the leader proposed the value under the number."""
+    """Return whether the leader proposed the value under the number."""
     entry = moment.proposed(given["instance"], given["number"], given["value"])
     return entry is not None and entry.node == given["leader"]
 
@@ -317,7 +317,7 @@ def _promise(moment: Moment, given: Given, acceptor: str) -> tuple[bool, Accepte
 
 
 def _nothing_reported(moment: Moment, given: Given) -> bool:
-    """Say whether the acceptors promised and reported nothing, and nothing was chosen before."""
+    """Return whether the acceptors promised, reported no vote, and nothing was chosen before."""
     proposal = moment.proposed(given["instance"], given["number"])
     promises = [_promise(moment, given, name) for name in given["acceptors"]]
     chosen = [c for c in moment.chosen(given["instance"]) if c.number < given["number"]]
@@ -327,14 +327,14 @@ def _nothing_reported(moment: Moment, given: Given) -> bool:
 def reports(
     moment: Moment, instance: int, number: ProposalNumber
 ) -> list[tuple[str, AcceptedReport]]:
-    """Return what the promises reported on which the proposal under a number rests."""
+    """Return the votes reported in the promises that justify a proposal."""
     names = sorted(rests_on(moment, instance, number))
     said = [(name, moment.promised(name, number, instance)[1]) for name in names]
     return [(name, report) for name, report in said if report is not None]
 
 
 def rests_on(moment: Moment, instance: int, number: ProposalNumber) -> set[str]:
-    """Return whose promises a proposal names."""
+    """Return the acceptors whose promises a proposal cites."""
     return {
         message.split(".")[0]
         for _, event in moment.about(ev.Proposed, instance)

@@ -1,4 +1,4 @@
-"""Says of each sentence about a broken rule whether it is true, from the raw list of events."""
+"""Oracle checks for sentences about a broken rule, computed from the raw events."""
 
 from __future__ import annotations
 

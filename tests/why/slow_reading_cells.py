@@ -1,4 +1,4 @@
-"""Says of each sentence about what a node holds of an instance whether it is true."""
+"""Oracle checks for sentences about one node's state for one instance."""
 
 from __future__ import annotations
 
@@ -148,7 +148,7 @@ def _knows_nothing(moment: Moment, given: Given) -> bool:
 
 
 def _is_dealt_with(moment: Moment, delivered: ev.Entry) -> bool:
-    """Say whether a node has said all that follows from a message: somebody else's turn came."""
+    """Return whether a delivered message is fully processed: another node's turn has begun."""
     return any(
         entry.seq > delivered.seq and entry.node != delivered.node
         for kind in ev.ALL_EVENTS

@@ -1,4 +1,4 @@
-"""Says of each sentence about a command, a takeover or a refusal whether it is true."""
+"""Oracle checks for sentences about a command, a takeover or a refusal."""
 
 from __future__ import annotations
 
@@ -387,7 +387,7 @@ def _begins(moment: Moment, given: Given) -> bool:
 
 @confirms("event")
 def _event(moment: Moment, given: Given) -> bool:
-    """Say whether such an event was there, of whatever kind."""
+    """Return whether the trace contains the event, of whatever type."""
     return any(
         entry.node == given["node"] and ev.describe(event) == given["what"]
         for kind in ev.ALL_EVENTS
@@ -399,7 +399,7 @@ def _event(moment: Moment, given: Given) -> bool:
 
 
 def of_command(moment: Moment, given: Given, kind: type[E]) -> list[tuple[ev.Entry, E]]:
-    """Return what happened to a command, of one kind."""
+    """Return a command's events of type `kind`."""
     key = (given["client"], given["sequence"])
     return [found for found in moment.all(kind) if (found[1].client, found[1].sequence) == key]
 
@@ -426,7 +426,7 @@ def led_then(moment: Moment, given: Given) -> set[bool]:
 
 
 def asked_last(moment: Moment, given: Given) -> bool:
-    """Say whether a leader still asks for promises under a number: nothing else came since."""
+    """Return whether the leader is still in phase 1 with the given number."""
     kinds = (ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
     found = [
         entry for kind in kinds for entry, _ in moment.all(kind) if entry.node == given["leader"]
@@ -436,7 +436,7 @@ def asked_last(moment: Moment, given: Given) -> bool:
 
 
 def reported(moment: Moment, number: ProposalNumber, *acceptors: str) -> set[int]:
-    """Return of which instances acceptors report something older by their promises."""
+    """Return the instances for which the acceptors' promises report an older vote."""
     made = [e for entry, e in moment.all(ev.Promised) if entry.node in acceptors]
     made = [event for event in made if event.number == number]
     promises = [event for event in made if event.to_instance is None]

@@ -1,6 +1,6 @@
-"""Says of each sentence about a node whether it is true.
+"""Oracle checks for sentences about a node.
 
-"It" is what the first sentence of the explanation speaks of, and so `given` has that as well.
+"It" refers to the subject of the explanation's first sentence, so `given` includes that subject.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from tests.why.moment import DOWN, UP, Moment
 from tests.why.slow_reading import Given, confirms
 
 WRITTEN = (ev.Prepared, ev.Promised, ev.AcceptedValue, ev.Learned, ev.SnapshotMade)
-"""What a node has to have on disk."""
+"""The events that write a record to disk."""
 
 # --- a leader --------------------------------------------------------------------------------
 
@@ -209,7 +209,7 @@ def _learns_again(moment: Moment, given: Given) -> bool:
 
 
 def subject(given: Given) -> str:
-    """Return the node that "it" is."""
+    """Return the node that the sentence is about."""
     name = given["node"] if "node" in given else given["leader"]
     assert isinstance(name, str)
     return name
@@ -238,7 +238,7 @@ def _only_follows(moment: Moment, given: Given) -> bool:
 
 
 def promised_it(moment: Moment, given: Given) -> set[str]:
-    """Return who promised a number for all instances from one on."""
+    """Return the acceptors that made an open-ended promise for the number."""
     return {
         entry.node
         for entry, event in moment.all(ev.Promised)
@@ -247,7 +247,7 @@ def promised_it(moment: Moment, given: Given) -> set[str]:
 
 
 def reached(moment: Moment, leader: str) -> int:
-    """Return how far a leader had applied the history."""
+    """Return the last instance that `leader` applied."""
     far = 0
     kinds = (ev.Applied, ev.SnapshotMade, ev.Restarted, ev.Crashed)
     found = [entry for kind in kinds for entry, _ in moment.all(kind) if entry.node == leader]
@@ -265,7 +265,7 @@ def reached(moment: Moment, leader: str) -> int:
 
 
 def holds(moment: Moment, written: ev.Entry) -> bool:
-    """Say whether a node still held what it wrote: neither a power cut nor a wipe took it."""
+    """Return whether a write has survived all power cuts and wipes."""
     later = [e for e in moment.all(ev.Crashed) if e[0].node == written.node]
     crashes = [event.kind for entry, event in later if entry.seq > written.seq]
     if "wipe" in crashes:
@@ -274,7 +274,7 @@ def holds(moment: Moment, written: ev.Entry) -> bool:
 
 
 def unsynced(moment: Moment, node: str) -> list[ev.Entry]:
-    """Return what a node had written, and a power cut would have taken."""
+    """Return the writes of `node` that a power cut would lose."""
     back = last_of(moment, node, ev.Restarted)
     synced = last_of(moment, node, ev.Restarted, ev.Synced)
     begun, mark = back.seq if back else 0, getattr(synced.event, "mark", 0) if synced else 0

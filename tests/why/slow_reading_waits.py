@@ -1,6 +1,6 @@
-"""Says of each sentence about a command that waits whether it is true.
+"""Oracle checks for sentences about a waiting command.
 
-Who reaches whom is asked of the network itself: of the faults that its plan gives to a datagram.
+Reachability comes from the faults that the network's own fault plan gives to a datagram.
 """
 
 from __future__ import annotations
@@ -234,7 +234,7 @@ def _help_fail(moment: Moment, given: Given) -> bool:
 
 @confirms("help: wait")
 def _help_wait(moment: Moment, given: Given) -> bool:
-    """Say whether somebody can lead, now or soon."""
+    """Return whether some leader can become primary, now or soon."""
     return any(can_lead(moment, name) for name in up(moment, moment.header.leaders))
 
 
@@ -253,14 +253,14 @@ def up(moment: Moment, names: Iterable[str]) -> list[str]:
 
 
 def passes(moment: Moment, sender: str, to: str) -> bool:
-    """Say whether the network carries anything from one node to another."""
+    """Return whether any datagram can get from `sender` to `to`."""
     if not moment.faults:
         return True
     return FaultPlan.from_dict(moment.faults).fate(sender, to).lost not in ("cut", "partition")
 
 
 def joins(moment: Moment, one: str, other: str) -> bool:
-    """Say whether two nodes reach each other."""
+    """Return whether two nodes can reach each other."""
     return one == other or (passes(moment, one, other) and passes(moment, other, one))
 
 
@@ -282,13 +282,13 @@ def can_lead(moment: Moment, leader: str) -> bool:
 
 
 def leading(moment: Moment) -> list[str]:
-    """Return who leads, and can have something chosen."""
+    """Return the primaries that can get a value chosen."""
     leaders = up(moment, moment.header.leaders)
     return [n for n in leaders if leads_since(moment, n) is not None and can_lead(moment, n)]
 
 
 def is_served(moment: Moment, client: str, leader: str) -> bool:
-    """Say whether what a client asks for gets to a leader, and an answer to the client.
+    """Return whether the client's request can reach `leader`, and a reply the client.
 
     Whoever knows what is chosen can answer: by the votes, or from another leader.
     """
@@ -306,7 +306,7 @@ def is_served(moment: Moment, client: str, leader: str) -> bool:
 
 
 def logs_are_full(moment: Moment, given: Given) -> bool:
-    """Say whether a leader keeps more than it may, and most leaders lack a newer snapshot."""
+    """Return whether a log is over its limit and most leaders lack a newer snapshot."""
     leaders = [name for name in moment.header.leaders if name not in written_off(moment)]
     taken = {name: snapshot_of(moment, name) for name in leaders}
     have = [name for name in leaders if taken[name] == max(taken.values())]
@@ -322,24 +322,24 @@ def written_off(moment: Moment) -> tuple[str, ...]:
 
 
 def snapshot_of(moment: Moment, leader: str) -> int:
-    """Return how far the last snapshot of a leader goes."""
+    """Return the last instance in the latest snapshot of `leader`."""
     made = [event.applied for e, event in moment.all(ev.SnapshotMade) if e.node == leader]
     return max(made, default=0)
 
 
 def dropped_by(moment: Moment, node: str) -> int:
-    """Return up to where a node has dropped its history."""
+    """Return the last instance that `node` has compacted."""
     dropped = [event.up_to for entry, event in moment.all(ev.Dropped) if entry.node == node]
     return max(dropped, default=0)
 
 
 def has(moment: Moment, leader: str, last: int) -> bool:
-    """Say whether a leader has the history up to an instance."""
+    """Return whether `leader` has the history up to instance `last`."""
     return reached(moment, leader) >= last
 
 
 def is_gone(moment: Moment, node: str) -> bool:
-    """Say whether a node can never come back: its disk is lost, or it broke."""
+    """Return whether `node` is permanently down: it lost its disk, or broke."""
     last = last_of(moment, node, ev.Crashed)
     kind = getattr(last.event, "kind", "") if last is not None else "crash"
     return not moment.is_up(node) and kind not in ("crash", "power cut")

@@ -1,8 +1,8 @@
-"""Writes down what is said of each scenario, as a person reads it.
+"""Writes the golden files with the explanations of each scenario.
 
 python -m tests.why.tell
 
-The texts lie in `told/`, and a test holds them: read what has changed before it is committed.
+A test compares against the files in `told/`. Review their diff before committing.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ TOLD: Final = Path(__file__).parent / "told"
 
 
 def explained(performance: Performance) -> list[Explanation]:
-    """Return what is said, after a play, of each instance that it is about.
+    """Return the explanation of each relevant instance after a scenario has run.
 
     The sessions of clients come first in most of them, and are of no interest where nothing
     happened to them.
@@ -38,19 +38,19 @@ def explained(performance: Performance) -> list[Explanation]:
 
 
 def only_opens_session(evidence: Evidence, explanation: Explanation) -> bool:
-    """Say whether all that happened to an instance is that it holds the session of a client."""
+    """Return whether an instance only opened a client's session, uneventfully."""
     proposals = evidence.about(explanation.title.given["instance"], ev.Proposed)
     values = {event.value for _, event in proposals}
     return len(values) == 1 and all(isinstance(v, Command) and v.opens_session for v in values)
 
 
 def is_wrong(explanation: Explanation) -> bool:
-    """Say whether an explanation names a step that broke a rule."""
+    """Return whether an explanation names a step that broke a rule."""
     return any(reason.text.startswith("WRONG: ") for reason in explanation.lines)
 
 
 def told(performance: Performance) -> Iterator[str]:
-    """Yield the lines of a text; what is as with an instance before is not said again."""
+    """Yield the lines of the explanations, omitting repeats from earlier instances."""
     seen: dict[tuple[str, ...], int] = {}
     for explanation in explained(performance):
         title, *reasons = explanation.lines
@@ -63,12 +63,12 @@ def told(performance: Performance) -> Iterator[str]:
 
 
 def indented(text: str, by: int) -> str:
-    """Return a sentence in lines that are not too long."""
+    """Return `text`, wrapped and indented."""
     return textwrap.fill(text, 96, initial_indent=" " * by, subsequent_indent=" " * (by + 2))
 
 
 def text(scenario: Scenario) -> str:
-    """Return everything that is told of a scenario."""
+    """Return the content of a scenario's golden file."""
     lines = [f"{scenario.id}: {scenario.title}", "", textwrap.fill(scenario.question, 96)]
     lines += ["", "UNDER THE RIGHT RULES", *told(perform(scenario))]
     if scenario.wrong_rule:
@@ -78,7 +78,7 @@ def text(scenario: Scenario) -> str:
 
 
 def main() -> None:
-    """Write all texts anew."""
+    """Regenerate all golden files."""
     TOLD.mkdir(exist_ok=True)
     for old in TOLD.glob("*.txt"):
         old.unlink()

@@ -1,4 +1,4 @@
-"""Whatever happens to a cluster: who does what explanations say gets every command answered."""
+"""After random faults, applying the suggested remedies gets every command answered."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from tests.why.simulated import SimulatedCluster
 from tests.work import seeds
 
 PASSES_WITHIN = 12.0
-"""Seconds after which a cause is another one, if nothing has to be done about it."""
+"""Seconds within which a cause that needs no remedy must pass."""
 
 AT_MOST = 12
-"""Things to do until a command is answered."""
+"""The maximum number of remedies before a command must be answered."""
 
 
 def harm(cluster: SimulatedCluster, rng: random.Random) -> None:
-    """Let something go wrong."""
+    """Inject a random fault."""
     shape = cluster.world.plan.shape
     acceptors, servers = shape.acceptor_names, [*shape.leader_names, *shape.acceptor_names]
     some = rng.sample(servers, rng.randint(1, len(servers) - 1))
@@ -41,7 +41,7 @@ def harm(cluster: SimulatedCluster, rng: random.Random) -> None:
 
 
 def follow(seed: int) -> None:
-    """Harm a cluster, submit a command, and do what is said until it is answered."""
+    """Inject faults, submit a command, and apply remedies until it is answered."""
     rng = random.Random(seed)
     cluster = SimulatedCluster(Shape(leaders=rng.randint(1, 3), acceptors=rng.choice((3, 5))), seed)
     if rng.random() < 0.8:

@@ -1,4 +1,4 @@
-"""What the status line says of commands that wait, and of logs that do."""
+"""The status line's short reasons for waiting commands and blocked compaction."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Why a node stands as it does, what became of a command, and why something was refused."""
+"""Explanations of a node's status, a command's outcome and a refusal."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The tables of sentences, and how they quote words from outside."""
+"""The sentence templates, and how they quote user text."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is said of each scenario is what was read and approved; see `tell.py`."""
+"""Each scenario's explanations match its golden file; see `tell.py`."""
 
 from __future__ import annotations
 

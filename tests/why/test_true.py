@@ -1,4 +1,4 @@
-"""Whatever happens, each explanation can be made at each moment, and everything it says is true."""
+"""Every explanation can be produced at any moment of a run, and the oracle confirms it."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ from tests.why.tell import explained, is_wrong
 from tests.work import seeds
 
 Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
-"""What is asked at a moment, with the entries that are at hand."""
+"""Produces the explanations to check at a moment, from the available entries."""
 
 
 MESSAGES = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
-"""What a trace of the level "protocol" leaves out."""
+"""The events that trace level "protocol" omits."""
 
 LINES = 12
-"""What a person reads at once."""
+"""The maximum length of an explanation, in lines."""
 
 PLAYS = [
     pytest.param(scenario, wrong, id=f"{scenario.id}{' wrong' * wrong}")
@@ -49,25 +49,25 @@ PLAYS = [
 
 
 def run(seed: int, rules: Rules = RIGHT) -> list[Entry]:
-    """Return all that happens in a simulated run with faults of every kind."""
+    """Return the trace of a simulated run with faults of every kind."""
     entries: list[Entry] = []
     play(draw(seed, rules), (entries.append,))
     return entries
 
 
 def moments(entries: Sequence[Entry], seed: int) -> list[int]:
-    """Return how much has happened at some moments of a run, and at its end."""
+    """Return sample positions in a trace, including its end."""
     return [*sorted(random.Random(seed).sample(range(1, len(entries)), 3)), len(entries)]
 
 
 def each_instance(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Explanation]:
-    """Yield what is said of each instance, and of the next one."""
+    """Yield the explanation of each instance, and of the next unused one."""
     for instance in range(1, evidence.view.highest_instance + 2):
         yield explain_instance(evidence, instance)
 
 
 def everything_else(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Explanation]:
-    """Yield what is said of each node and command, and of some cells and events."""
+    """Yield the explanation of each node and command, and of some cells and events."""
     view, rng = evidence.view, random.Random(entries[-1].seq)
     cells = range(1, view.highest_instance + 2)
     for node in (*view.leaders, *view.acceptors):
@@ -90,14 +90,14 @@ def untrue(
     foresee: bool = True,
     ask: Questions = each_instance,
 ) -> list[tuple[int, str]]:
-    """Return what is said and not confirmed, each with its moment.
+    """Return the sentences that the oracle rejects, each with its position.
 
     Args:
-        entries: what happens.
-        when: how much of it has happened, at each moment.
-        known: how many entries before a moment are at hand; 0 for all.
-        foresee: whether what is said to hold for ever has to hold until the end.
-        ask: what is asked at each moment.
+        entries: the trace.
+        when: the positions to check.
+        known: how many entries before a position are available; 0 for all.
+        foresee: whether claims about the future must hold until the end of the trace.
+        ask: produces the explanations at each position.
     """
     view, seen, found = ClusterView(), 0, []
     end = Moment(entries) if foresee else None

@@ -1,4 +1,4 @@
-"""A violation is told in a dozen plain lines, with the events that show it."""
+"""A violation is explained in a dozen plain lines, with its evidence."""
 
 from __future__ import annotations
 

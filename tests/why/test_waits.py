@@ -1,7 +1,7 @@
-"""What a command waits for: the cause that is named is the true one.
+"""The explanation of a waiting command names the true cause.
 
-Each cause is produced in a simulated cluster. There the command is not answered until what the
-explanation says is done, and then it is answered. Each sentence is confirmed by the events as well.
+Each cause is produced in a simulated cluster. The command must stay unanswered until the suggested
+remedy is applied, and then be answered. The oracle also checks each sentence.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from tests.why.moment import Moment
 from tests.why.simulated import SimulatedCluster
 
 SOON = 10.0
-"""Seconds after which a command has its answer, if nothing holds it up any more."""
+"""Seconds within which an unblocked command must be answered."""
 
 USUAL = Shape()
 BRIEF = Shape(leaders=2, acceptors=3, snapshot_every=4, retain=12)
@@ -56,7 +56,7 @@ class Case(NamedTuple):
     has_history: bool = True
 
     def begin(self, seconds: float = 1.5) -> SimulatedCluster:
-        """Return a cluster in which a command has waited for so long."""
+        """Return a cluster in which a command has waited for `seconds`."""
         cluster = SimulatedCluster(self.shape)
         if self.has_history:
             cluster.ask("first")
@@ -69,7 +69,7 @@ class Case(NamedTuple):
 
 
 def acts(*given: tuple[str, ...]) -> Callable[[SimulatedCluster], None]:
-    """Return a trouble: what happens, and to whom."""
+    """Return a setup function that injects the given faults."""
 
     def happen(cluster: SimulatedCluster) -> None:
         for kind, *nodes in given:
@@ -79,12 +79,12 @@ def acts(*given: tuple[str, ...]) -> Callable[[SimulatedCluster], None]:
 
 
 def cuts(senders: str, receivers: str) -> list[tuple[str, ...]]:
-    """Return the cuts of all links from the one nodes to the others."""
+    """Return faults that cut every link from `senders` to `receivers`."""
     return [("cut", sender, to) for sender in senders.split() for to in receivers.split()]
 
 
 def lose(senders: str, receivers: str) -> Callable[[SimulatedCluster], None]:
-    """Return a trouble: a command is submitted, and these links lose what it needs."""
+    """Return a setup function that submits a command while these links lose its messages."""
 
     def happen(cluster: SimulatedCluster) -> None:
         acts(*cuts(senders, receivers))(cluster)
@@ -98,7 +98,7 @@ def lose(senders: str, receivers: str) -> Callable[[SimulatedCluster], None]:
 def ask_much_while(
     *before: tuple[str, ...], then: tuple[tuple[str, ...], ...] = ()
 ) -> Callable[[SimulatedCluster], None]:
-    """Return a trouble: many commands are submitted between what happens first and what last."""
+    """Return a setup function that submits many commands between the first and last faults."""
 
     def happen(cluster: SimulatedCluster) -> None:
         acts(*before)(cluster)
@@ -152,7 +152,7 @@ CASES = [
 
 
 def name(case: Case) -> str:
-    """Return what a case is about."""
+    """Return the test id of a case."""
     return " ".join((case.kind, *case.remedy))
 
 

@@ -1,4 +1,4 @@
-"""Every message there can be, and datagrams around whatever one likes."""
+"""Hypothesis strategies for all messages, and builders for datagrams with arbitrary content."""
 
 from __future__ import annotations
 
@@ -151,7 +151,7 @@ messages = st.one_of(*OF_EACH_KIND.values())
 
 
 def for_any(**examples: st.SearchStrategy[Any]) -> Callable[..., Any]:
-    """Have a property hold for a few examples of each, and for thousands in the long run."""
+    """Make a property test with 25 examples, and 1,000 under `make soak`."""
 
     def decorate(holds: Callable[..., None]) -> Callable[..., None]:
         @pytest.mark.parametrize("count", [25, pytest.param(1_000, marks=pytest.mark.soak)])
@@ -166,7 +166,7 @@ def for_any(**examples: st.SearchStrategy[Any]) -> Callable[..., Any]:
 
 
 def forge(head: Any = HEAD, content: Any = (), version: int = VERSION, key: bytes = KEY) -> bytes:
-    """Return a datagram with a right MAC around whatever stands in it (bytes go in as they are)."""
+    """Return a datagram with a valid MAC and any head and content; bytes are not re-encoded."""
     said, told = (x if isinstance(x, bytes) else msgpack.packb(x) for x in (head, content))
     said = (1).to_bytes(6, "big") + len(said).to_bytes(2, "big") + said
     mac = blake2b(bytes([version]), digest_size=MAC_BYTES, key=key, person=_person(told))

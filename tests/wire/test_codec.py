@@ -1,4 +1,4 @@
-"""Datagrams: what is said arrives as it was said."""
+"""The datagram codec: messages survive a round trip unchanged."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ class BsdSocket(socket.socket):
         self.granted[name] = value
 
     def getsockopt(self, level: int, name: int, *size: int) -> Any:
-        """Return what was granted."""
+        """Return the granted buffer size, or the real value of any other option."""
         return (
             self.granted[name] if name in self.granted else super().getsockopt(level, name, *size)
         )
@@ -52,13 +52,13 @@ class BsdSocket(socket.socket):
 
 
 def long(sequence: int) -> Reply:
-    """Return a message that needs several datagrams of such a system, and can be told apart."""
+    """Return a distinct reply that needs several fragments at the default buffer size."""
     return Reply("C1", sequence, 1, str(sequence) * 30_000)
 
 
 @pytest.fixture
 def bsd(monkeypatch: pytest.MonkeyPatch) -> type[BsdSocket]:
-    """Have all sockets be of such a system, which grants more if it is asked for."""
+    """Replace all sockets with `BsdSocket`, allowing buffers of up to 2 MiB."""
     monkeypatch.setattr(socket, "socket", BsdSocket)
     monkeypatch.setattr(BsdSocket, "most", 2 * 1024 * 1024, raising=False)
     return BsdSocket
@@ -66,7 +66,7 @@ def bsd(monkeypatch: pytest.MonkeyPatch) -> type[BsdSocket]:
 
 @pytest.fixture
 def net(bsd: type[BsdSocket], monkeypatch: pytest.MonkeyPatch) -> Iterator[Net]:
-    """Return pumps whose system grants no more than it gives by itself."""
+    """Return pumps whose buffers cannot grow beyond the default."""
     monkeypatch.setattr(bsd, "most", STOCK)
     made = Net(adversarial=True)
     yield made
@@ -104,7 +104,7 @@ def test_parts_of_a_stranger_are_refused(net: Net) -> None:
 
 
 def came(*parts: bytes) -> list[bytes]:
-    """Return the datagrams that are whole once these parts have come from one sender."""
+    """Return the datagrams completed by these fragments from one sender."""
     assembly = Assembly()
     whole = [assembly.take(part, ("127.0.0.1", 1)) for part in parts]
     return [datagram for datagram in whole if datagram is not None]

@@ -1,4 +1,4 @@
-"""Pumps over real sockets: what leaves, what arrives, what becomes of the rest."""
+"""Message pumps over real sockets: sending, receiving, errors and injected faults."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ STUCK = 30.0  # seconds after which a datagram on the loopback counts as never c
 
 
 class Net:
-    """The pumps of L1, A1 and A2 on free ports, and all that they say."""
+    """The pumps of L1, A1 and A2 on free ports, and the events that they publish."""
 
     def __init__(self, adversarial: bool, silent: bool = False) -> None:
         names = ("L1", "A1", "A2")
@@ -41,7 +41,7 @@ class Net:
             )
 
     def publish(self, node: str, event: Event) -> None:
-        """Take down what is said."""
+        """Record an event."""
         self.said.append((node, event))
 
     def send(self, to: str, *messages: Message, now: float = 0.0) -> None:
@@ -49,7 +49,7 @@ class Net:
         self.pumps["L1"].send({to: [Outgoing(to, message, 3) for message in messages]}, now)
 
     def receive(self, node: str, count: int) -> list[Envelope]:
-        """Wait until `count` messages have come, and return what came."""
+        """Wait for at least `count` messages, and return them."""
         came: list[Envelope] = []
         while len(came) < count:
             assert select.select([self.pumps[node]], [], [], STUCK)[0], f"only {len(came)} came"
@@ -57,7 +57,7 @@ class Net:
         return came
 
     def settle(self, node: str) -> list[Envelope]:
-        """Return what is there before a marker sent past all faults, so that nothing is missed."""
+        """Send a marker that bypasses the faults; return all messages received before it."""
         marker = Heartbeat(ProposalNumber(999, 1), 0)
         data, _ = self.codec.encode("L1", 999_999, [node], [marker])[0]
         self.sockets["L1"].sendto(data, self.sockets[node].getsockname())
@@ -72,7 +72,7 @@ class Net:
             stranger.sendto(data, self.sockets[node].getsockname())
 
     def events(self, kind: type[Event]) -> list[tuple[str, Event]]:
-        """Return what was said of one kind, in order."""
+        """Return the published events of one type, in order."""
         return [(node, event) for node, event in self.said if type(event) is kind]
 
     def close(self) -> None:
@@ -98,7 +98,7 @@ def hostile() -> Iterator[Net]:
 
 
 def beat(chosen: int) -> Heartbeat:
-    """Return a message that can be told from others."""
+    """Return a heartbeat identified by `chosen`."""
     return Heartbeat(NUMBER, chosen)
 
 
@@ -215,15 +215,15 @@ class BrokenSocket:
         self.errors = deque(errors)
 
     def fileno(self) -> int:
-        """Look open."""
+        """Return a descriptor, so that the socket appears open."""
         return 99
 
     def sendto(self, data: bytes, address: tuple[str, int]) -> int:
-        """Fail."""
+        """Raise the next error."""
         raise self.errors.popleft()
 
     def recvfrom(self, size: int) -> tuple[bytes, tuple[str, int]]:
-        """Fail, then be empty."""
+        """Raise the next error, or `BlockingIOError` if none is left."""
         raise self.errors.popleft() if self.errors else BlockingIOError
 
 

@@ -1,4 +1,4 @@
-"""Datagrams: nothing is believed but what makes sense, from one of the cluster."""
+"""The codec refuses datagrams that are malformed or not from a cluster member."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Everything that explanations say, by kind; what a sentence speaks of stands in braces."""
+"""The `str.format` templates of all explanation sentences, by kind."""
 
 from __future__ import annotations
 
@@ -15,4 +15,4 @@ SENTENCES: Final = {
 }
 
 IN_SHORT: Final = {**waits.IN_SHORT, **unseen.IN_SHORT}
-"""The same in a few words, where a line has no room for a sentence."""
+"""Short forms of some sentences, for status lines."""

@@ -1,4 +1,4 @@
-"""What is said of a command, of a takeover, and of a refusal."""
+"""Sentence templates for commands, takeovers, rejections and network changes."""
 
 from __future__ import annotations
 

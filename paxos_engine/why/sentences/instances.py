@@ -1,11 +1,11 @@
-"""What is said of an instance: what it holds or lacks, why, and which rule was broken there."""
+"""Sentence templates for instances: chosen values, missing votes and rule breaches."""
 
 from __future__ import annotations
 
 from typing import Final
 
 SENTENCES: Final = {
-    # --- how it stands -------------------------------------------------------------------
+    # --- status --------------------------------------------------------------------------
     "holds": "#{instance} holds {value}, and can never hold anything else.",
     "holds now": "#{instance} holds {value}, but a rule was broken there.",
     "two values": "#{instance} has two chosen values, {first} and {second}. Agreement is broken.",

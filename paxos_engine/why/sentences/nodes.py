@@ -1,4 +1,4 @@
-"""What is said of a node, and of what it holds of an instance."""
+"""Sentence templates for a node's status and its state in one instance."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ SENTENCES: Final = {
     "client": "{node} is a client: it submits commands, but neither votes nor stores instances.",
     "client id": "In this run, its commands carry the name {client}.",
     "client waits": "It is waiting for an answer to {commands}.",
-    # --- a node that is away -------------------------------------------------------------
+    # --- an unavailable node -------------------------------------------------------------
     "failed": "{node} failed at {t}: it neither receives nor sends anything. Its memory is kept.",
     "paused": "{node} has been paused since {t}. Messages to it wait until it resumes.",
     "crashed": "{node} crashed at {t}. What is on its disk is kept.",

@@ -1,17 +1,17 @@
-"""What is said of a command that waits: the one cause, in full and in short, and what helps."""
+"""Sentence templates for pending commands: causes, in long and short form, and remedies."""
 
 from __future__ import annotations
 
 from typing import Final
 
 CAUSES: Final = {
-    # --- nodes that are away -------------------------------------------------------------
+    # --- unavailable nodes ---------------------------------------------------------------
     "few acceptors": (
         "Only {count} of {total} acceptors can answer, and a leader needs {needed}.",
         "{count} of {total} acceptors up, {needed} needed",
     ),
     "no leader": ("No leader is up, so nobody can propose anything.", "no leader is up"),
-    # --- what is kept --------------------------------------------------------------------
+    # --- compaction and gaps -------------------------------------------------------------
     "full logs": (
         "The logs are full: nothing can be dropped from them without a snapshot from {leaders}.",
         "the logs are full, and wait for {leaders}: bring {them} back, or write {them} off",
@@ -98,13 +98,13 @@ CAUSES: Final = {
     ),
     "goes on": ("It is under way, and a leader can get it chosen.", "under way"),
 }
-"""Cause -> the sentence, and the few words that the status line has room for."""
+"""Cause -> (full sentence, short form for the status line)."""
 
 SENTENCES: Final = {
     **{kind: full for kind, (full, _) in CAUSES.items()},
     "away": "{nodes} cannot answer ({standing}).",
     "reaches": "{leader} reaches {acceptors}.",
-    # --- what helps ----------------------------------------------------------------------
+    # --- remedies ------------------------------------------------------------------------
     "help: recover": "Bring {nodes} back.",
     "help: resume": "Resume {nodes}.",
     "help: write off": "Write {nodes} off: then nothing waits for a snapshot of {nodes}.",

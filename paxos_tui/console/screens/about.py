@@ -1,4 +1,4 @@
-"""All about what runs; of a scenario the question, the rules, the answer, and what was expected."""
+"""The about screen: a run's configuration, or a scenario's question, rules and outcome."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ from paxos_tui.timeline.story import Story
 from paxos_tui.timeline.timeline import Timeline
 
 Paragraph: TypeAlias = tuple[str, list[tuple[str, str]]]
-"""A head, and lines with a paint each."""
+"""A heading and its (text, style name) lines."""
 
 
 class AboutText(Painter, Static):
-    """What is told of a run."""
+    """The description of a run or scenario."""
 
     def __init__(self, timeline: Timeline) -> None:
         super().__init__(markup=False)
         self._timeline = timeline
 
     def on_mount(self) -> None:
-        """Write it."""
+        """Render the paragraphs."""
         text, story = Text(), self._timeline.story
         told = _of_story(story) if story is not None else _of_run(self._timeline)
         for head, lines in told:
@@ -78,7 +78,7 @@ def _of_story(story: Story) -> Iterator[Paragraph]:
 
 
 class AboutScreen(ClosesOnce, ModalScreen[None]):
-    """Tells all about a run; scrolls where the terminal is small.
+    """A scrollable dialog that describes a run.
 
     Args:
         timeline: the run.

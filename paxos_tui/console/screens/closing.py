@@ -1,4 +1,4 @@
-"""How a screen that lies over another goes: once, and never another in its place."""
+"""A guard against dismissing a modal screen twice, which would close the one below it."""
 
 from __future__ import annotations
 
@@ -16,26 +16,27 @@ from paxos_tui.console.widgets.quoting import Quoting
 
 
 class ClosesOnce(UsesLatestSize, Quoting):
-    """Put before the base of a screen: only the screen on top can be taken away, and by itself.
+    """A screen mixin that ignores `dismiss` unless the screen is on top. List it first.
 
-    What closes a screen comes as a message. A second one may be under way when the first is heard,
-    and would take away whatever is on top by then. What lies behind is drawn already: it is quoted.
+    Close requests arrive as messages. A second one may already be queued when the first is handled,
+    and would pop whichever screen is then on top. `Quoting` keeps the background, which is already
+    rendered, from being converted to ASCII again.
     """
 
     @property
     def is_on_top(self) -> bool:
-        """Whether this is the screen that keys go to."""
+        """Whether this screen is on top of the stack."""
         assert isinstance(self, Screen)
         return self.app.screen_stack[-1:] == [self]
 
     def dismiss(self, result: Any = None) -> AwaitComplete:
-        """Go, with an answer; do nothing where this screen is gone already, or covered."""
+        """Close with `result`; do nothing if this screen is already closed or is covered."""
         assert isinstance(self, Screen)
         return Screen.dismiss(self, result) if self.is_on_top else AwaitComplete()
 
 
 class OneCommandPalette(ClosesOnce, CommandPalette):
-    """The command palette, which runs the command that was picked once."""
+    """A command palette that runs the selected command only once."""
 
     @on(Input.Submitted)
     @on(OptionList.OptionSelected)

@@ -1,4 +1,4 @@
-"""What the command palette finds: commands by their names, and by what they do."""
+"""Search for the command palette, by command name and description."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from textual.command import Hit, Hits
 from textual.system_commands import SystemCommandsProvider
 
 BEHIND: Final = 0.01
-"""The score of what only the description has: it stands behind every name that fits."""
+"""The score of a match in the description only, which ranks below every name match."""
 
 
 class Commands(SystemCommandsProvider):
-    """Looks in the names of commands first, and then in their descriptions."""
+    """Searches command names first, then their descriptions."""
 
     async def search(self, query: str) -> Hits:
-        """Yield what fits."""
+        """Yield the commands that match `query`."""
         named = set()
         async for hit in super().search(query):
             named.add(str(hit.text))

@@ -1,4 +1,4 @@
-"""Help: every key, every sign and every colour; and the screen that shows a violation."""
+"""The help screen (keys, glyphs and colours) and the safety violation screen."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from paxos_tui.picture.parts import Signs
 from paxos_tui.telling.text import visible
 
 SIDE_BY_SIDE: Final = 104
-"""Columns from which on signs and keys stand side by side."""
+"""Minimum terminal width for showing glyphs and keys side by side."""
 
 INTRO: Final = (
     "Clients (C) submit values to leaders (L), leaders propose them, and acceptors (A) vote. A"
@@ -33,26 +33,22 @@ INTRO: Final = (
 
 
 class HelpText(Painter, Static):
-    """The text of the help screen, in the colours of the theme.
-
-    Args:
-        signs: how things are drawn.
-    """
+    """The text of the help screen, in the theme's colours and the given glyph set."""
 
     def __init__(self, signs: Signs) -> None:
         super().__init__(markup=False)
         self._signs = signs
 
     def on_mount(self) -> None:
-        """Write it."""
+        """Render the help text."""
         self.update(self.text(self.app.size.width))
 
     def on_resize(self) -> None:
-        """Write it for the width that there is now."""
+        """Render the help text for the new width."""
         self.update(self.text(self.app.size.width))
 
     def text(self, width: int) -> Group:
-        """Return everything: signs first, beside the keys where there is room."""
+        """Return the glyph legend and the keys, side by side if `width` allows."""
         signs = Group(self._head("signs"), self._legend(), Text(), self._colours())
         keys = Group(*self._keys())
         if width < SIDE_BY_SIDE:
@@ -111,11 +107,7 @@ def _two_columns() -> Table:
 
 
 class HelpScreen(ClosesOnce, ModalScreen[None]):
-    """Explains keys and signs; scrolls where the terminal is small.
-
-    Args:
-        signs: how things are drawn.
-    """
+    """A scrollable dialog that explains the keys and the given glyph set."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,question_mark,q,f1", "dismiss", "Close"),
@@ -148,7 +140,7 @@ class HelpScreen(ClosesOnce, ModalScreen[None]):
 
 
 class ViolationScreen(ClosesOnce, ModalScreen[None]):
-    """Stops everything: a rule was broken, and here is the evidence.
+    """A dialog that shows a violated invariant and the evidence for it.
 
     Args:
         explanation: the rule, what happened, and the events that show it, line by line.
@@ -164,7 +156,7 @@ class ViolationScreen(ClosesOnce, ModalScreen[None]):
         self._explanation = explanation
 
     def compose(self) -> ComposeResult:
-        """Show rule, story and evidence."""
+        """Show the explanation."""
         with VerticalScroll(id="violation") as scroll:
             scroll.border_title = "SAFETY VIOLATION: the view is stopped"
             scroll.border_subtitle = "escape: look around   q: quit"

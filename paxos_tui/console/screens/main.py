@@ -1,4 +1,4 @@
-"""The main screen: a column for each node through heads, instances and messages. It lays out."""
+"""The main screen: lays out the node headers, the instance table, the ladder and side panes."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ from paxos_tui.picture.parts import SIGNS, Part, Signs
 from paxos_tui.timeline.timeline import Timeline
 
 LEAST: Final = (60, 16)
-"""Columns and rows below which nothing sensible can be shown."""
+"""Minimum usable terminal size, as (columns, rows)."""
 
 WIDE: Final = 160
-"""Columns from which on there is room for a list at the side."""
+"""Minimum terminal width for showing a side pane next to the ladder."""
 
 ROWS: Final = 40
-"""Rows before and behind the present one whose nodes have columns where not all have room."""
+"""If not all nodes fit, those active within this many rows of the cursor get a column."""
 
 SIDE: Final = {
     "node": "node",
@@ -57,21 +57,21 @@ SIDE: Final = {
     "state": "state",
     "hearts": "heartbeats",
 }
-"""Lists at the side; where there is no room, one of them takes the place of the messages."""
+"""Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
 
 SHORT: Final = {"log": "log", "hearts": "beats"}
-"""Names of tabs where there is little room."""
+"""Short tab titles for narrow terminals."""
 
 PANES: Final = ("ladder", "instances", *SIDE)
-"""In the order in which tab goes through them."""
+"""All panes, in tab order."""
 
 
 class MainScreen(UsesLatestSize, Screen[None]):
-    """The console's one big screen.
+    """The console's main screen.
 
     Args:
-        saying: returns what has just been said to the person.
-        signs: how things are drawn.
+        status_message: returns the current transient message for the status line.
+        glyphs: the glyph set to draw with.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -79,7 +79,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         Binding("shift+tab", "pane(-1)", "Previous list", show=False, priority=True),
         Binding("escape", "back", "Back", show=False),
     ]
-    AUTO_FOCUS = "#ladder"  # not the first list, which would have it for a moment
+    AUTO_FOCUS = "#ladder"  # otherwise the first table would briefly get the focus
 
     def __init__(self, saying: Callable[[], Part], signs: Signs = SIGNS) -> None:
         super().__init__()
@@ -92,7 +92,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._notes: list[str] = []
         self._seen: object = None
         self._columns: Columns | None = None
-        # Made once: to look a widget up at each frame costs more than to paint it.
+        # Keep references: querying for a widget every frame costs more than painting it.
         self._top, self._heads, self._instances = (
             TopLine(),
             Heads(id="heads"),
@@ -119,7 +119,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.footer = KeyLine()
 
     def compose(self) -> ComposeResult:
-        """Put the widgets in their places; the stylesheet says how large each is."""
+        """Build the widget tree; the stylesheet sets the sizes."""
         yield Static(id="too-small", markup=False)
         yield self._top
         with Vertical(id="body"):
@@ -139,46 +139,46 @@ class MainScreen(UsesLatestSize, Screen[None]):
         yield self.footer
 
     def on_mount(self) -> None:
-        """Begin in the messages."""
+        """Hide the filter and focus the ladder."""
         self.query_one("#filter").display = False
         self._instances.signs = self._node.signs = self.ladder.signs = self.signs
         self._mark_active("ladder")
         self.ladder.focus()
         self.ready = True
 
-    # --- asking it -----------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def is_whole(self) -> bool:
-        """Whether every widget is there: not before composing, not after taking down."""
+        """Whether all widgets are mounted; False before composing and after unmounting."""
         return self.ready and self._status.is_attached
 
     @property
     def is_too_small(self) -> bool:
-        """Whether the terminal is too small to show what a key would do."""
+        """Whether the terminal is smaller than `MIN_SIZE`."""
         return self.has_class("-too-small")
 
     @property
     def active(self) -> str:
-        """The name of the list in use."""
+        """The name of the active pane."""
         return self._active
 
     def table(self) -> LineTable | None:
-        """Return the list in use; None where that is the ladder."""
+        """Return the active table, or None if the ladder is active."""
         return self._lists.get(self._active)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Let no key act on panes that cannot be seen."""
+        """Disable pane navigation while the terminal is too small."""
         return not (self.is_too_small and action in ("pane", "back"))
 
     # --- painting ------------------------------------------------------------------------
 
     def show(self, timeline: Timeline, notes: list[str]) -> None:
-        """Paint everything that can be seen.
+        """Update all visible widgets.
 
         Args:
-            timeline: what is looked at.
-            notes: what is going on by itself.
+            timeline: the run to display.
+            notes: status line notes on background activity.
         """
         self._timeline, self._notes = timeline, notes
         view = timeline.view
@@ -228,12 +228,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._tabs.show(self._active)
 
     def show_again(self) -> None:
-        """Paint the same moment: something else of it is to be seen."""
+        """Repaint at the same cursor position, after a display setting has changed."""
         if self._timeline is not None and self.is_whole:
             self.show(self._timeline, self._notes)
 
     def look_at(self, node: str) -> None:
-        """Put a node into focus."""
+        """Select `node` and show it in the node pane."""
         self.node_in_focus = node
         self._node.focus_on(node)
         self.show_again()
@@ -246,7 +246,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     # --- the layout ----------------------------------------------------------------------
 
     def on_resize(self, event: events.Resize) -> None:
-        """Choose the layout, or a word of regret."""
+        """Choose the layout for the new size, or show that the terminal is too small."""
         width, height = event.size
         too_small = width < LEAST[0] or height < LEAST[1]
         self.set_class(too_small, "-too-small")
@@ -259,29 +259,29 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.call_after_refresh(self._take_up)
 
     def _take_up(self) -> None:
-        """Go on where one was: what cannot be seen for a while loses the focus."""
+        """Refocus the active pane, which loses the focus while hidden, and repaint."""
         if self.focused is None and not self.is_too_small and self.is_whole:
             self._focus_active()
         self.show_again()
 
     @property
     def zoomed(self) -> bool:
-        """Whether the list in use has all the room because the person wants it."""
+        """Whether the user has maximised the active pane."""
         return self.has_class("-zoomed")
 
     def zoom(self) -> None:
-        """Give the list in use all the room, or end that."""
+        """Maximise the active pane, or restore the layout."""
         self.toggle_class("-zoomed")
         self.call_after_refresh(self.show_again)
 
     # --- moving between lists --------------------------------------------------------------
 
     def action_pane(self, step: int) -> None:
-        """Go to the next or previous list."""
+        """Activate the next or previous pane."""
         self.activate(PANES[(PANES.index(self._active) + step) % len(PANES)])
 
     def activate(self, name: str) -> None:
-        """Use a list."""
+        """Show and focus the pane `name`."""
         self._mark_active(name)
         self._focus_active()
         self.call_after_refresh(self.show_again)
@@ -300,7 +300,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.set_class(name == "instances", "-instances")
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
-        """Remember which list is in use, however it was chosen."""
+        """Track the active pane, however it got the focus."""
         name = event.widget.id
         if name in PANES and name != self._active:
             self._mark_active(name)
@@ -323,13 +323,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
         remedy: str = "",
         headings: str = "",
     ) -> None:
-        """Show why something is so; the picture stays beside it.
+        """Open the explanation pane next to the ladder.
 
         Args:
-            explanation: the sentences; None for what needs none.
-            more: what else there is to read, below them.
-            remedy: what to do; empty for nothing.
-            headings: the list whose headings are explained, as `HEADINGS` has it.
+            explanation: the sentences, or None to show only the legend.
+            more: extra widgets to show below the sentences.
+            remedy: advice to the user, or "".
+            headings: the key in `HEADINGS` of the pane whose columns to explain.
         """
         drawn = self._heads.text if headings == "heads" else self._drawn_at_cursor()
         signs = [*signs_in(drawn, self.signs), *HEADINGS.get(headings, {}).items()]
@@ -339,7 +339,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.call_after_refresh(self.show_again)
 
     def _drawn_at_cursor(self) -> str:
-        """Return the columns of the line under the cursor, as they are drawn."""
+        """Return the text of the node columns in the line under the cursor."""
         drawn: Sequence[Part] = ()
         if self.table() is None:
             drawn = self.ladder.line_at_cursor().parts
@@ -351,9 +351,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
     # --- the filter ----------------------------------------------------------------------
 
     def open_filter(self) -> None:
-        """Let the person type a filter; the rows follow each letter."""
+        """Open the filter field; the rows are filtered as the user types."""
         field = self.query_one("#filter", Input)
-        # Shown and focused at once: a letter typed right after the key must not act as a command.
+        # Focus synchronously, so that the next character typed does not trigger an action.
         field.display = True
         self.set_focus(field)
 
@@ -367,7 +367,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._close_filter()
 
     def action_back(self) -> None:
-        """Close what is open, one thing after the other."""
+        """Leave the first that applies: explanation, filter, zoom, other pane, scenario."""
         field = self.query_one("#filter", Input)
         if self.has_class("-why"):
             self.remove_class("-why")

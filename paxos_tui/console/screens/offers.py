@@ -1,4 +1,4 @@
-"""What the footer offers: the actions that make sense at this moment, the most needed first."""
+"""Selects the actions that the footer shows in the current state."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ OF_THE_MOMENT: Final = {
     "time.violation",
     "time.other_rules",
 }
-"""Actions that the footer offers only while they make sense."""
+"""Actions that the footer shows only while they apply."""
 
 
 def offered(timeline: Timeline) -> list[Action]:
-    """Return the actions that the footer offers, the most needed first."""
+    """Return the footer's actions, most important first."""
     is_live, hidden = timeline.is_live, OF_THE_MOMENT - sensible(timeline)
     places = [(action.footer if is_live else action.past, action) for action in ACTIONS]
     places = [(place, action) for place, action in places if place and action.name not in hidden]
@@ -27,7 +27,7 @@ def offered(timeline: Timeline) -> list[Action]:
 
 
 def _worded(action: Action, timeline: Timeline) -> Action:
-    """Say what the key does now, where that changes."""
+    """Return `action`, with the label of a toggle adjusted to the current state."""
     view = timeline.latest
     is_calm = view.faults.get("profile", "calm") == "calm"
     if action.name == "network.adversary" and not is_calm:
@@ -38,7 +38,7 @@ def _worded(action: Action, timeline: Timeline) -> Action:
 
 
 def sensible(timeline: Timeline) -> frozenset[str]:
-    """Return the actions that make sense only now, and only now stand in the footer."""
+    """Return the names of the conditional actions that currently apply."""
     view = timeline.latest
     nodes = (*view.leaders, *view.acceptors)
     found = {

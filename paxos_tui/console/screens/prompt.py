@@ -1,4 +1,4 @@
-"""A question at the foot of the screen, with what was answered before."""
+"""Modal dialogs: a one-line prompt with history, and a confirmation."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from paxos_tui.telling.text import picture
 Answer = TypeVar("Answer")
 
 ASK_AGAIN = 0.2
-"""Seconds between two looks at what a confirmation would do."""
+"""Interval at which a confirmation dialog recomputes its text."""
 
 
 class ValueInput(Field):
-    """An input that keeps every character pasted into it, and shows those that would act."""
+    """An input that keeps all pasted characters and displays control characters safely."""
 
     @property
     def _value(self) -> Text:
@@ -38,7 +38,7 @@ class ValueInput(Field):
 
     async def _on_key(self, event: events.Key) -> None:
         if event.key == "enter":
-            # At once: as a binding it would come after the keys that were pressed after it.
+            # Submit directly: a binding would run after keys that were pressed later.
             event.stop()
             event.prevent_default()
             await self.action_submit()
@@ -55,39 +55,39 @@ class ValueInput(Field):
 
 
 class Asking(ClosesOnce, ModalScreen[Answer]):
-    """A screen that is answered: what is typed waits until it can take it, or has gone."""
+    """The base of dialogs. Keyboard input is queued while a dialog is busy."""
 
     class Ready(Message):
-        """What was typed meanwhile may come now."""
+        """Posted when queued keyboard input may be delivered."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.is_busy = False  # it cannot be typed into yet, or has an answer to take
+        self.is_busy = False  # still opening, or handling an answer
 
     def expect(self, event: events.Event) -> None:
-        """Note that what is typed next may end this screen."""
+        """Mark the dialog busy if `event`, which is delivered next, may close it."""
         self.is_busy = isinstance(event, events.Key) and event.key in ("enter", "escape")
 
     def go_on(self) -> None:
-        """Take what is typed from now on."""
+        """Clear the busy flag and request the queued input."""
         self.is_busy = False
         self.post_message(self.Ready())
 
     def dismiss(self, result: Any = None) -> AwaitComplete:
-        """Go, with an answer; one that is covered stays, and can be answered later."""
+        """Close with `result`; a covered dialog stays open and can be answered later."""
         if not self.is_on_top:
             self.go_on()
         return super().dismiss(result)
 
 
 class PromptScreen(Asking[str | None]):
-    """Asks for one line; None when the person backs out.
+    """Prompts for one line of text. The result is None if the user cancels.
 
     Args:
-        question: what is asked.
+        question: the text of the prompt.
         history: earlier answers, oldest first; up and down recall them.
-        initial: what stands there at first.
-        refuse: returns why an answer is none, or nothing; it may then be put right.
+        initial: the initial content of the field.
+        validate: returns an error message, which keeps the prompt open, or "".
     """
 
     AUTO_FOCUS = None
@@ -119,13 +119,13 @@ class PromptScreen(Asking[str | None]):
             yield ValueInput(self._history[-1])
 
     def on_mount(self) -> None:
-        """Give the input the focus, and then what was typed while it was made."""
+        """Focus the field, then accept the input that was queued while mounting."""
         self.set_focus(self.query_one(Input))
         self.go_on()
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
-        """Answer, or say why that is no answer."""
-        answer = event.value.rstrip("\r\n")  # whoever copies a whole line copies its end, too
+        """Close with the answer, or show the validation error."""
+        answer = event.value.rstrip("\r\n")  # a pasted line often includes its newline
         reason = self._refuse(answer) if self._refuse is not None and self.is_on_top else ""
         if reason:
             self.query_one(Said).update(f"{reason}\n{self._question}")
@@ -134,11 +134,11 @@ class PromptScreen(Asking[str | None]):
             self.dismiss(answer)
 
     async def action_answer(self) -> None:
-        """Answer with what stands there, wherever the focus is."""
+        """Submit the field's content, even if the field is not focused."""
         await self.query_one(Input).action_submit()
 
     def action_cancel(self) -> None:
-        """Back out."""
+        """Close without an answer."""
         self.dismiss(None)
 
     def action_recall(self, step: int) -> None:
@@ -150,10 +150,10 @@ class PromptScreen(Asking[str | None]):
 
 
 class ConfirmScreen(Asking[bool]):
-    """Says what is about to happen; enter goes on, escape does not.
+    """Asks for confirmation: enter confirms, escape cancels.
 
     Args:
-        tell: says what is about to happen; it is asked again while the question stands.
+        describe: returns the text to show; called periodically while the dialog is open.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -166,11 +166,11 @@ class ConfirmScreen(Asking[bool]):
         self._tell = tell
 
     def compose(self) -> ComposeResult:
-        """Show the text and the two ways on."""
+        """Show the text and the two keys."""
         with Vertical(id="prompt"):
             yield Said(self._tell())
             yield Said("enter: continue    escape: cancel")
 
     def on_mount(self) -> None:
-        """Follow what would happen: a disk that is slow is done while one reads."""
+        """Keep the text current: a slow fsync may complete while the user reads."""
         self.set_interval(ASK_AGAIN, lambda: self.query(Said).first().update(self._tell()))

@@ -1,4 +1,4 @@
-"""The scenarios, each with its question; the one that is picked is played."""
+"""The scenario picker."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ INDENT: Final = 5
 
 
 class ScenarioList(OptionList, Painter):
-    """A title and a question for each.
+    """The list of built-in scenarios, each with its title and question.
 
     Args:
-        playing: the id of the one that is played now, where the list begins; empty for none.
+        playing: the id of the current scenario, which is highlighted first, or "".
     """
 
     def __init__(self, playing: str = "") -> None:
@@ -36,7 +36,7 @@ class ScenarioList(OptionList, Painter):
         self._playing = playing
 
     def on_mount(self) -> None:
-        """List them."""
+        """Add an option for each scenario."""
         for scenario in self.scenarios:
             title = Text(f"{scenario.id:{INDENT}}", self.paint("primary"))
             title.append(scenario.title, self.paint("strong"))
@@ -48,7 +48,7 @@ class ScenarioList(OptionList, Painter):
 
 
 class ScenariosScreen(ClosesOnce, ModalScreen[Scenario | None]):
-    """Lets a person pick a scenario; escape picks none.
+    """A dialog for choosing a scenario; escape returns None.
 
     Args:
         playing: see `ScenarioList`.

@@ -1,4 +1,4 @@
-"""The client pane: what clients wait for, what they got, and how long that took."""
+"""The client pane: command counts by outcome, and latencies."""
 
 from __future__ import annotations
 
@@ -8,19 +8,19 @@ from paxos_tui.console.widgets.paint import bars
 from paxos_tui.picture.parts import Part
 
 SLOWEST = 0.5
-"""Seconds from submitting to the answer that make a full bar."""
+"""The latency, in seconds, that a full bar represents."""
 
 
 class ClientPane(LineTable):
-    """One row for each figure."""
+    """A table with one row per client statistic."""
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes with each command."""
+        """Return the command counters, for change detection."""
         counts = (view.answered, view.unknown, view.retried, view.duplicates_suppressed)
         return (len(view.pending), *counts)
 
     def row_count(self) -> int:
-        """Return how many figures there are."""
+        """Return the number of statistics."""
         return len(self._figures())
 
     def heading(self, width: int) -> list[Part]:
@@ -28,7 +28,7 @@ class ClientPane(LineTable):
         return [column("commands", 24), Part("count")]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one figure."""
+        """Return the row of one statistic."""
         name, figure, paint = self._figures()[number]
         parts = [column(name, 24)]
         if figure is None:

@@ -1,4 +1,4 @@
-"""The disk pane: what each node has written, and what of that is durable."""
+"""The disk pane: each node's pending and fsynced WAL records."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ from paxos_tui.console.widgets.line_table import LineTable, column, rest
 from paxos_tui.picture.parts import Part
 
 NARROW = 46
-"""Cells below which the kind of disk is left out."""
+"""Pane width below which the disk type column is omitted."""
 
 
 class DiskPane(LineTable):
     """One row for each node that keeps records."""
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes with every record and every tenth of a second."""
+        """Return a value that changes with every record and every tenth of a second."""
         return (int(view.now * 10), [(n.written, n.synced) for n in view.nodes.values()])
 
     def row_count(self) -> int:
@@ -29,7 +29,7 @@ class DiskPane(LineTable):
         return [*(column(name, size) for name, size in names), Part("last sync")]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one node."""
+        """Return the row of one node."""
         assert self.view is not None
         node = [*self.view.leaders, *self.view.acceptors][number]
         parts = [
@@ -54,6 +54,6 @@ def _size(count: int) -> str:
 
 
 def _pending(node: NodeView) -> Part:
-    # What a leader learned is written a little later, and nobody waits for it.
+    # A leader syncs learned values lazily, and no reply waits for them.
     waits = node.unsynced > 0 and node.role != "leader"
     return column(f"{node.unsynced}{' !' if waits else ''}", 7, "fault" if waits else "plain")

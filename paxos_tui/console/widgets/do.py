@@ -1,4 +1,4 @@
-"""What a widget wants done: the mouse does what keys do, by the same name."""
+"""The message by which widgets trigger the same actions as keys do."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from textual.message import Message
 
 
 class Do(Message):
-    """A person wants something done.
+    """A request to run a console action.
 
     Args:
-        name: of the action; see `console.actions`.
-        given: what it is given.
+        name: the action's name; see `console.actions`.
+        args: the action's arguments.
     """
 
     def __init__(self, name: str, *given: int | str) -> None:

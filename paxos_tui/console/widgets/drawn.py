@@ -1,4 +1,4 @@
-"""A widget that is drawn line by line, and painted again only where a line says something else."""
+"""A widget base class that repaints only the lines that have changed."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.picture.parts import Part
 
 STRIPS_KEPT: Final = 512
-"""Lines that are kept as they were painted: a row that only moves is not made anew."""
+"""Size of the cache of rendered lines, which saves rendering a row again when it scrolls."""
 
 
 class DrawnLine(NamedTuple):
-    """All that decides how one line looks, on one ground and in one width."""
+    """The content of one line; the cache key for a given background and width."""
 
     parts: tuple[Part, ...] = ()
     under_cursor: bool = False
 
 
 class Drawn(Painter):
-    """Base of what is shown again and again: to paint a line costs more than to compare it."""
+    """The base of frequently updated widgets: comparing a line is cheaper than painting it."""
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
@@ -34,15 +34,15 @@ class Drawn(Painter):
         self._ground: Style | None = None
 
     def line(self, y: int, width: int) -> DrawnLine:
-        """Return what line `y` from the top has to say in `width` cells."""
+        """Return the content of line `y`, for a width of `width` cells."""
         raise NotImplementedError
 
     def room(self) -> Size:
-        """Return the columns and rows that are drawn on."""
+        """Return the size of the drawable area."""
         return self.size
 
     def refresh_changed(self) -> None:
-        """Have those lines painted that say something else than what is on the screen."""
+        """Refresh the lines whose content differs from the last paint."""
         width, height = self.room()
         lines = [
             Region(0, y, width, 1)
@@ -53,7 +53,7 @@ class Drawn(Painter):
             self.refresh(*lines)
 
     def render_lines(self, crop: Region) -> list[Strip]:
-        """Return what is to be seen; what lies behind the text is looked up once."""
+        """Render the region `crop`, looking up the background style only once."""
         self._ground = None
         return super().render_lines(crop)
 
@@ -71,7 +71,7 @@ class Drawn(Painter):
         return self._strips[line]
 
     def notify_style_update(self) -> None:
-        """Forget what was painted: the theme has changed, or what of it applies here."""
+        """Clear the cache of rendered lines, because the theme or the styles have changed."""
         self._strips.clear()
         super().notify_style_update()
 
@@ -81,7 +81,7 @@ class Drawn(Painter):
         return Strip(segments).adjust_cell_length(width, base)
 
     def _cursor_style(self) -> Style:
-        """Return what the theme says of the cursor; a tint is laid over the ground of the table."""
+        """Return the cursor style, with its tint blended over the widget's background."""
         tint = self.painting.style_of("cursor").background
         _, ground = self.background_colors
         return self.paint("cursor") + Style(bgcolor=(ground + tint).rich_color)

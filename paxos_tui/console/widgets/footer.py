@@ -1,4 +1,4 @@
-"""The footer: the keys that make sense now. A click on one does the same."""
+"""The footer: clickable hints for the keys that currently apply."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ class KeyLine(Line):
         self._offered: Sequence[Action] = ()
 
     def show(self, offered: Sequence[Action]) -> None:
-        """Offer these actions, the most needed first."""
+        """Show `actions`, which are ordered by importance."""
         if offered != self._offered:
             self._offered = offered
             self._say_what_fits()
 
     def on_resize(self) -> None:
-        """Choose anew what fits."""
+        """Recompute which hints fit."""
         self._say_what_fits()
 
     def on_click(self, event: events.Click) -> None:
-        """Do what the key under the mouse does."""
+        """Run the action that was clicked."""
         for action, start, end in self._fitting():
             if start <= event.x < end:
                 self.post_message(Do(action.name, *action.given))
@@ -44,7 +44,7 @@ class KeyLine(Line):
         self.say(part for pair in parts for part in pair)
 
     def _fitting(self) -> Iterator[tuple[Action, int, int]]:
-        """Yield what fits, each with its first cell and the one behind its last."""
+        """Yield (action, start, end) for each hint that fits; `end` is exclusive."""
         start = 0
         for action in self._offered:
             end = start + cell_len(f"{action.shown} {action.word}")

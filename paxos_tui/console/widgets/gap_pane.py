@@ -1,4 +1,4 @@
-"""The gap pane: which instance was open, why, and what came out."""
+"""The gap pane: gaps in the log, their causes and how they were filled."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from paxos_tui.telling.text import Quoted, fit
 
 
 def outcome_text(gap: GapLine) -> str:
-    """Say in words what came out of a gap."""
+    """Describe how a gap was filled."""
     match gap.outcome:
         case "no-op":
             return "no-op chosen"
@@ -27,12 +27,12 @@ def outcome_text(gap: GapLine) -> str:
 
 
 class GapPane(LineTable):
-    """The last gaps."""
+    """A table of the most recent gaps."""
 
     TELLS_TIME = True
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes when a gap is found or filled."""
+        """Return a value that changes when a gap is found or filled."""
         return [(gap.t, gap.outcome) for gap in view.gaps][-64:], len(view.gaps)
 
     def row_count(self) -> int:
@@ -55,7 +55,7 @@ class GapPane(LineTable):
         ]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one gap."""
+        """Return the row of one gap."""
         assert self.view is not None
         gap = self.view.gaps[-1 - number]
         paint = "gap" if gap.outcome == "open" else "dim" if gap.outcome == "no-op" else "chosen"

@@ -1,4 +1,4 @@
-"""The heads of the columns; a click on one puts its node into focus."""
+"""The widget for the column headers; a click selects a node."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from paxos_tui.picture.parts import Part, Signs
 
 
 class Heads(Drawn):
-    """Which node each column is, and how it stands."""
+    """Shows each node's name and status above its column."""
 
     class Chosen(Message):
         """A node was clicked."""
@@ -26,14 +26,14 @@ class Heads(Drawn):
     _columns: Columns | None = None
 
     def show(self, view: ClusterView, columns: Columns, focus: str, signs: Signs) -> None:
-        """Paint every head."""
+        """Update the headers from `view`."""
         self._columns = columns
         self._lines = heads(view, columns, focus, self.size.height, signs)
         self.refresh_changed()
 
     @property
     def text(self) -> str:
-        """What stands there."""
+        """The headers as plain text."""
         lines = self._lines if self._columns is not None else []
         return "".join(part.text for line in lines for part in line)
 
@@ -44,7 +44,7 @@ class Heads(Drawn):
         return DrawnLine(tuple(self._lines[y]))
 
     def on_click(self, event: events.Click) -> None:
-        """Put the node under the mouse into focus."""
+        """Select the node that was clicked."""
         if self._columns is not None:
             for node, x in self._columns.places.items():
                 if abs(event.x - x) <= self._columns.step // 2:

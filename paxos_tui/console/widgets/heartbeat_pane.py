@@ -1,4 +1,4 @@
-"""The heartbeat pane: who hears the primary, how long ago, and every beat of the last seconds."""
+"""The heartbeat pane: the sender, age and recent history of each node's heartbeats."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ BUCKET_SECONDS = 0.25
 
 
 def beats(node: NodeView, now: float, width: int) -> str:
-    """Return a strip of the last seconds, newest right: a bar where a beat was heard.
+    """Return a strip chart with a bar for each heartbeat received, newest on the right.
 
-    It is blank where beats are no longer remembered: a dot would say that there was silence.
+    Time before the retained history is blank, because a dot would mean silence.
     """
     marks = ["·"] * width
     if len(node.heartbeats) == node.heartbeats.maxlen:
@@ -26,10 +26,10 @@ def beats(node: NodeView, now: float, width: int) -> str:
 
 
 class HeartbeatPane(LineTable):
-    """One row for each node that can hear a primary."""
+    """A table with one row per leader and acceptor."""
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes with each bucket of time."""
+        """Return a value that changes with each time bucket."""
         return (int(view.now / BUCKET_SECONDS), view.primaries, len(view.nodes))
 
     def row_count(self) -> int:
@@ -41,7 +41,7 @@ class HeartbeatPane(LineTable):
         return [column("node", 5), column("hears", 11), column("since", 7), Part("beats")]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one node."""
+        """Return the row of one node."""
         assert self.view is not None
         node = [*self.view.leaders, *self.view.acceptors][number]
         failed = node.status != "up"

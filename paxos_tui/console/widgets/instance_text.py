@@ -1,4 +1,4 @@
-"""All that is known of one instance: its whole value, who accepted what, and who learned it."""
+"""The details of one instance: its values in full, and each node's state."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _NONE: Final[Mapping[Command, int]] = MappingProxyType({})
 
 
 class Holder(NamedTuple):
-    """What one node holds for the instance, how that is shown, and whether a power cut takes it."""
+    """One node's state for the instance, its glyph, and whether it still awaits an fsync."""
 
     node: str
     is_leader: bool
@@ -31,15 +31,14 @@ class Holder(NamedTuple):
 
 
 class Facts(NamedTuple):
-    """What a view tells of one instance.
+    """The details of one instance, extracted from a view.
 
     Args:
-        state: how far the instance has come, in words.
-        values: every value that a node holds for it; what is chosen first, or else that of the
-            highest vote.
-        chosen: how many of them are chosen, from the first on: two only where a rule is broken.
-        holders: every node, with what it holds.
-        again: commands that had no effect here, and the instance where they had it, 0 if unknown.
+        state: a description of the instance's progress.
+        values: all values that nodes hold, the chosen one or else the highest vote first.
+        chosen: how many leading `values` are chosen; more than one is a safety violation.
+        holders: the state of every node.
+        duplicates: duplicate command -> the instance that applied it, or 0 if unknown.
     """
 
     state: str
@@ -50,7 +49,7 @@ class Facts(NamedTuple):
 
 
 def facts_of(view: ClusterView, instance: int, signs: Signs = SIGNS) -> Facts:
-    """Gather what `view` tells of `instance`."""
+    """Collect the details of `instance` from `view`."""
     chosen = [value for _, value in view.chosen_values(instance)]
     if not chosen and instance <= view.before_trace:
         return Facts(NOT_SEEN)
@@ -95,18 +94,14 @@ def _state(view: ClusterView, instance: int) -> str:
 
 
 class InstanceText(Quoting, Painter, Static):
-    """What is known of an instance.
-
-    Args:
-        facts: what a view tells of it.
-    """
+    """A widget that shows the details of one instance."""
 
     def __init__(self, facts: Facts) -> None:
         super().__init__(markup=False, classes="facts")
         self._facts = facts
 
     def on_mount(self) -> None:
-        """Write it."""
+        """Render the details."""
         self.update(self.text(self._facts))
 
     def text(self, facts: Facts) -> Text:
@@ -147,7 +142,7 @@ class InstanceText(Quoting, Painter, Static):
 
 
 def _does(holder: Holder) -> str:
-    """Say what a node holds; an acceptor has voted for what is chosen, and learns nothing."""
+    """Describe a node's state; an acceptor only votes for the chosen value, never learns it."""
     state = holder.cell.state
     voted = not holder.is_leader and state in (CellState.CHOSEN, CellState.NOOP)
     said = "accepted what is chosen" if voted else _WORDS.get(state, state.value)
@@ -168,11 +163,11 @@ def _kind(value: Value) -> str:
 
 
 def lines_of(value: Value, again: Mapping[Command, int] = _NONE) -> Iterator[str]:
-    """Yield a value in full, a line for each of its commands: whose it is, and what it asks.
+    """Yield one line per command in `value`: client, sequence number and full operation.
 
     Args:
-        value: what is chosen, or may be.
-        again: see `Facts`.
+        value: a chosen or proposed value.
+        duplicates: see `InstanceFacts`.
     """
     commands = value.commands if isinstance(value, Batch) else (value,)
     for command in commands:

@@ -1,4 +1,4 @@
-"""The tables of instances: what every node holds of each, and what one node does."""
+"""The instance tables: one for all nodes, and one for the selected node."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from paxos_tui.telling.text import fit, visible
 
 
 def value_text(value: Value | None, width: int) -> str:
-    """Return a value as it may be painted; the no-op is a word, no value is nothing."""
+    """Return `value` escaped and truncated for display, or "" for None."""
     return "" if value is None else visible(words(value), width)
 
 
@@ -31,7 +31,7 @@ class InstanceTable(LineTable):
         return self.view.highest_instance if self.view is not None else 0
 
     def place_of(self, number: int) -> tuple[int, int]:
-        """Return the instance of a row, and which of its chosen values stands there."""
+        """Return the instance in row `number`, and the index of the chosen value shown."""
         assert self.view is not None
         return self.view.highest_instance - number, 0
 
@@ -48,14 +48,14 @@ class InstanceTable(LineTable):
                 return
 
     def on_click(self, event: events.Click) -> None:
-        """Read the instance under the mouse at the second click."""
+        """Explain the instance on a double click."""
         place = event.get_content_offset(self)
         if event.chain == 2 and place is not None and place.y > 0:
             self.post_message(Do("why.here"))
 
 
 class Instances(InstanceTable):
-    """What every node holds of each instance, in the column of that node."""
+    """A table of each instance's state, with one column per node."""
 
     columns: Columns = lay_out(["L1"], 80)
 
@@ -66,7 +66,7 @@ class Instances(InstanceTable):
         return super().row_count() + sum(map(len, self.view.matrix.conflicts.values()))
 
     def place_of(self, number: int) -> tuple[int, int]:
-        """Return the instance of a row, and which of its chosen values stands there."""
+        """Return the instance in row `number`, and the index of the chosen value shown."""
         assert self.view is not None
         conflicts = self.view.matrix.conflicts
         for instance in sorted(conflicts, reverse=True):
@@ -79,11 +79,11 @@ class Instances(InstanceTable):
         return super().place_of(number)
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes with the instances, and with the place that there is."""
+        """Return a value that changes with the instances and the column layout."""
         return (view.matrix.version, self.columns, view.now // 1 if view.pending else 0)
 
     def heading(self, width: int) -> list[Part]:
-        """Return the title, and what the signs mean."""
+        """Return the title and the glyph legend."""
         signs = self.signs
         legend = f"{signs.knows} knows it is chosen  {signs.accepted} has accepted it"
         if width < 100:
@@ -98,19 +98,19 @@ class Instances(InstanceTable):
         ]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one instance."""
+        """Return the row of one instance."""
         assert self.view is not None
         instance, which = self.place_of(number)
         return instance_row(self.view, instance, self.columns, self.signs, which)
 
 
 class NodeTable(InstanceTable):
-    """What one node did with each instance, and its counters."""
+    """A table of each instance's state on one node, with the node's counters."""
 
     node = "L1"
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes with the node and its rows."""
+        """Return a value that changes with the instances and the selected node."""
         return (view.matrix.version, self.node)
 
     def focus_on(self, node: str) -> None:
@@ -122,7 +122,7 @@ class NodeTable(InstanceTable):
         return [column("instance", 8), column("state", 10), column("number", 8), Part("value")]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one instance as this node has it."""
+        """Return the row of one instance on this node."""
         assert self.view is not None
         instance, _ = self.place_of(number)
         cell = self.view.cell(self.node, instance)
@@ -141,7 +141,7 @@ class NodeTable(InstanceTable):
         ]
 
     def counters(self) -> str:
-        """Return what the node did as one line; heartbeats would have it change all the time."""
+        """Format the node's counters, omitting heartbeats, which change constantly."""
         if self.view is None or self.node not in self.view.nodes:
             return ""
         node = self.view.nodes[self.node]

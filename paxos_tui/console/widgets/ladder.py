@@ -1,4 +1,4 @@
-"""The ladder: who said what to whom, row by row, as it was at the moment that is looked at."""
+"""The ladder pane: a message sequence diagram of the run around the cursor."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
 LETTERS_SHOWN: Final = 12
-"""Messages of an open row that have a line each, where there is room."""
+"""Maximum number of messages listed under an expanded row."""
 
 NO_MESSAGES: Final = "messages: not recorded at this trace level"
 
 TEXTS_KEPT: Final = 5_000
 
 WHEEL: Final = 3
-"""Rows by which a turn of the mouse wheel goes."""
+"""Rows moved per step of the mouse wheel."""
 
 
 class Shown(NamedTuple):
-    """A line, and the row that it is of: 0 for a heading."""
+    """A screen line, and the `seq` of its ladder row (0 for a heading)."""
 
     row: int
     parts: tuple[Part, ...]
@@ -40,7 +40,7 @@ class Shown(NamedTuple):
 
 
 class LadderPane(Drawn, can_focus=True):
-    """The rows around the moment that is looked at; what comes later stands below, and is dim."""
+    """Shows the ladder rows around the cursor; later rows are dimmed."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up,k", "app.do('time.rows', -1)", "Earlier", show=False),
@@ -50,14 +50,14 @@ class LadderPane(Drawn, can_focus=True):
     ]
 
     words = ""
-    since = 0  # rows up to this event are cleared away
+    since = 0  # rows up to this event are hidden
     signs: Signs = SIGNS
 
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
         super().__init__(id=id)
-        self.opened: set[int] = set()  # rows that show their messages, by their first events
+        self.opened: set[int] = set()  # the `seq` of each row that lists its messages
         self._shown: list[Shown] = []
-        self._top = 0  # the row that stands on top while somebody looks back
+        self._top = 0  # `seq` of the top row while the cursor is in the past
         self._painted: tuple[Timeline, Columns] | None = None
         self._looked: tuple[object, ...] = ()
         self._newest: dict[int, tuple[object, list[Shown]]] = {}  # row -> its state, and its lines
@@ -67,7 +67,7 @@ class LadderPane(Drawn, can_focus=True):
     # --- which rows ----------------------------------------------------------------------
 
     def shows(self, rung: Rung) -> bool:
-        """Say whether a row is shown: its words are asked for, and it was not cleared away."""
+        """Return whether a row matches the filter and has not been cleared."""
         if rung.seq <= self.since:
             return False
         if not self.words:
@@ -86,11 +86,11 @@ class LadderPane(Drawn, can_focus=True):
     # --- painting ------------------------------------------------------------------------
 
     def show(self, timeline: Timeline, columns: Columns) -> None:
-        """Paint the rows around the moment that is looked at."""
+        """Paint the rows around the cursor."""
         self._painted = timeline, columns
         ladder, looks = timeline.playback.rows(), self._looks(timeline, columns)
         if (ladder, ladder.version, looks) == self._looked:
-            return  # most often: heartbeats have no rows
+            return  # the common case: heartbeats add no rows
         self._looked = ladder, ladder.version, looks
         acceptors = len(timeline.playback.source.header.acceptors)
         room = max(1, self.size.height - 1)
@@ -111,18 +111,18 @@ class LadderPane(Drawn, can_focus=True):
         self.refresh_changed()
 
     def _looks(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
-        """Return all that decides how rows are shown."""
+        """Return a cache key of all settings that affect how rows are displayed."""
         at = None if timeline.playback.follows else (timeline.seq, timeline.cursor)
         wanted = (self.words, self.since, frozenset(self.opened), self.signs)
         return (timeline, at, timeline.view.tells_messages, columns, self.size, wanted)
 
     def on_resize(self) -> None:
-        """Fill the new height: a pane beside this one has changed."""
+        """Repaint for the new height, such as after a neighbouring pane has changed."""
         if self._painted is not None:
             self.show(*self._painted)
 
     def _last(self, painter: _Painter, newest_first: Iterable[Rung], room: int) -> list[Shown]:
-        """Return the last lines; a row in which nothing has happened since is not drawn again."""
+        """Return the last `height` lines, reusing the cached lines of unchanged rows."""
         before, self._newest = self._newest, {}
         lines: list[Shown] = []
         for rung in newest_first:
@@ -136,17 +136,17 @@ class LadderPane(Drawn, can_focus=True):
         return lines[:room][::-1]
 
     def _around(self, painter: _Painter, rungs: list[Rung], at: int, room: int) -> list[Shown]:
-        """Return the rows around the cursor; they stay where they are while it is among them."""
+        """Return the lines around the cursor, scrolling only if it has left the viewport."""
         top = row_at(rungs, self._top) if self._top else -1
-        free = room if at == len(rungs) - 1 else room - 1  # the heading of what comes later
+        free = room if at == len(rungs) - 1 else room - 1  # one line for the "later" heading
         if not top <= at < top + free or top < 0:
             top = at - 2 * room // 3
-        top = max(0, min(top, len(rungs) - free))  # no room is left empty below
+        top = max(0, min(top, len(rungs) - free))  # leave no empty lines at the bottom
         before = [line for rung in rungs[top : max(0, at)] for line in painter.row(rung)]
         if at >= 0:
             before += painter.row(rungs[at], under_cursor=True)
         before = before[-free:]
-        begun = row_at(rungs, painter.at)  # a row may have begun before the one here was over
+        begun = row_at(rungs, painter.at)  # later rows may overlap the cursor's row in time
         before += [line for rung in rungs[at + 1 : begun + 1] for line in painter.row(rung)]
         later = [
             line for rung in rungs[max(at, begun) + 1 : at + room] for line in painter.later(rung)
@@ -162,7 +162,7 @@ class LadderPane(Drawn, can_focus=True):
         return DrawnLine(self._shown[y].parts, self._shown[y].under_cursor)
 
     def line_at_cursor(self) -> DrawnLine:
-        """Return the row at the moment that is looked at: the last, where time runs on."""
+        """Return the line under the cursor, or the last line when following a live run."""
         rows = [line for line in self._shown if line.row]
         here = [line for line in rows if line.under_cursor] or rows[-1:]
         return DrawnLine(here[0].parts) if here else DrawnLine()
@@ -174,7 +174,7 @@ class LadderPane(Drawn, can_focus=True):
         self._do("time.rows", pages * max(1, self.size.height - 3))
 
     def toggle(self, seq: int) -> None:
-        """Open a row into its messages, or close it."""
+        """Expand the row `seq` into its messages, or collapse it."""
         self.opened ^= {seq}
 
     def on_click(self, event: events.Click) -> None:
@@ -199,7 +199,7 @@ class LadderPane(Drawn, can_focus=True):
 
 
 class _Painter:
-    """Makes lines of rows."""
+    """Renders ladder rows as screen lines."""
 
     def __init__(
         self,
@@ -218,7 +218,7 @@ class _Painter:
         self._letters = letters
 
     def row(self, rung: Rung, *, under_cursor: bool = False) -> Iterator[Shown]:
-        """Yield a row that has happened, and its messages if it is open."""
+        """Yield the line of a row that has begun, and its messages if it is expanded."""
         first, *parts = draw(rung, self.columns, self._acceptors, self.at, self._signs)
         if under_cursor:
             parts = [Part(first.text[1:], first.paint), *parts]
@@ -234,7 +234,7 @@ class _Painter:
                 yield Shown(rung.seq, (Part(" " * self.columns.words), Part(more, "dim")))
 
     def later(self, rung: Rung) -> Iterator[Shown]:
-        """Yield a row that has not happened yet."""
+        """Yield the dimmed line of a row after the cursor."""
         parts = draw(rung, self.columns, self._acceptors, signs=self._signs)
         yield Shown(rung.seq, tuple(Part(part.text, "dim") for part in parts))
 
@@ -254,7 +254,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
 
 
 def _rule(title: str, columns: Columns, right: str) -> list[Part]:
-    """Return a heading: a line with a title, and what explains the rows below at its end."""
+    """Return a horizontal rule with `title` on the left and `right`, if it fits, at the end."""
     free = columns.width - cell_len(title) - 5 - (cell_len(right) + 2 if right else 0)
     if free < 2:
         return _rule(title, columns, "")
@@ -267,7 +267,7 @@ def _rule(title: str, columns: Columns, right: str) -> list[Part]:
 
 
 def _has(rung: Rung, text: str, word: str) -> bool:
-    """Say whether a row has a word: it has #4 also where it is about #2 to #7, but not by #42."""
+    """Return whether a row matches `word`; "#4" matches the range #2 to #7, but not #42."""
     if word[:1] != "#" or not word[1:].isdecimal():
         return word in text
     instance = int(word[1:])
@@ -276,6 +276,6 @@ def _has(rung: Rung, text: str, word: str) -> bool:
 
 
 def _text_of(rung: Rung) -> str:
-    """Return all by which a row can be found, in small letters."""
+    """Return the lower-case text that the filter searches for a row."""
     told = " ".join(piece.text for piece in tell_rung(rung))
     return f"{rung.what} {rung.kind} {' '.join(rung.takes_part())} {told} ".lower()

@@ -1,4 +1,4 @@
-"""A table that paints only the rows on screen: a million rows scroll like ten."""
+"""A virtualised table that renders only the visible rows, however many there are."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class LineTable(ScrollView, Drawn, can_focus=True):
-    """Base of the big tables: a heading, then rows made when they are painted."""
+    """The base of all tables: a heading, then rows that are built on demand."""
 
     # Styles are inherited from the first base alone, which has to be the one that scrolls.
 
@@ -34,7 +34,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     ]
 
     TELLS_TIME: ClassVar = False
-    """Whether row 0 is the newest: it stands at the foot then, and the table follows it."""
+    """Whether row 0 is the newest. If so, it is shown at the bottom and the table follows it."""
 
     cursor: reactive[int] = reactive(0, repaint=False)
     follow: reactive[bool] = reactive(True, repaint=False)
@@ -46,7 +46,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self._count = 0
         self._titles = ("", "")
 
-    # --- what a table says ---------------------------------------------------------------
+    # --- content, supplied by subclasses -------------------------------------------------
 
     def heading(self, width: int) -> list[Part]:
         """Return the heading for a table of `width` cells."""
@@ -61,13 +61,13 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         raise NotImplementedError
 
     def stamp(self, view: ClusterView) -> object:
-        """Return something that changes when what is painted changes."""
+        """Return a value that changes whenever the table's content changes."""
         raise NotImplementedError
 
     # --- painting ------------------------------------------------------------------------
 
     def show(self, view: ClusterView) -> Self:
-        """Paint `view`, if anything of it that is seen here has changed."""
+        """Paint `view` if its fingerprint has changed."""
         self.view = view
         stamp = self.stamp(view)
         if stamp != self._painted:
@@ -77,11 +77,11 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         return self
 
     def forget_painted(self) -> None:
-        """Paint at the next `show`, whatever has changed."""
+        """Force an update at the next `show`."""
         self._painted = None
 
     def entitle(self, head: str, foot: str) -> None:
-        """Write into the frame, if that is not what stands there; never read as markup."""
+        """Set the border title and subtitle if they differ; neither is parsed as markup."""
         if head != self._titles[0]:
             self.border_title = Content(head)
         if foot != self._titles[1]:
@@ -89,7 +89,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self._titles = (head, foot)
 
     def room(self) -> Size:
-        """Return the columns and rows that are drawn on."""
+        """Return the size of the drawable area."""
         return self.scrollable_content_region.size
 
     def line(self, y: int, width: int) -> DrawnLine:
@@ -109,25 +109,25 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         return DrawnLine(tuple(self.row(number, width)), number == self.cursor and self.has_focus)
 
     def watch_cursor(self) -> None:
-        """Paint the row that the cursor leaves, and the one that it comes to."""
+        """Repaint the cursor's old and new rows."""
         self.refresh_changed()
 
     def _at(self, place: int) -> int:
-        """Return which row stands at a place, counted from the top; and the place of a row."""
+        """Convert a position from the top into a row number, or vice versa."""
         return self._count - 1 - place if self.TELLS_TIME else place
 
     def _resize_to(self, count: int) -> None:
         grown = count - self._count
         self._count = count
         if self.TELLS_TIME and not self.follow and grown > 0:
-            self.cursor += grown  # what is being read stays where it is
+            self.cursor += grown  # keep the cursor on the same item
         self.cursor = max(0, min(self.cursor, count - 1))
         self._give_room(Size(self.scrollable_content_region.width, count + 1))
         if self.follow:
             self._show_cursor()
 
     def _give_room(self, room: Size) -> None:
-        """Let the scroll bar know, which shows or hides itself: no pane is laid out anew."""
+        """Update the virtual size and the scroll bar without triggering a layout."""
         if room != self.virtual_size:
             self.set_reactive(LineTable.virtual_size, room)
             self._scroll_update(room)
@@ -135,7 +135,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     # --- moving --------------------------------------------------------------------------
 
     def action_move(self, rows: int) -> None:
-        """Move the cursor down by `rows`; where time is told, leaving the newest ends following."""
+        """Move the cursor down by `rows`; the table follows new rows only from row 0."""
         place = max(0, min(self._count - 1, self._at(self.cursor) + rows))
         self.cursor = max(0, self._at(place))
         self.follow = self.cursor == 0
@@ -146,7 +146,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self.action_move(pages * max(1, self.size.height - 2))
 
     def go_to_newest(self) -> None:
-        """Go to the first row, which is the newest where time is told, and follow it."""
+        """Go to row 0, the newest in a chronological table, and follow new rows."""
         self.cursor, self.follow = 0, True
         self._show_cursor()
 

@@ -1,4 +1,4 @@
-"""The top line and the status line: what is unusual, whether it is safe, and how things stand."""
+"""The top line (title, active faults, safety verdict) and the status line."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Line(Drawn):
 
     @property
     def text(self) -> str:
-        """What it says."""
+        """The line as plain text."""
         return "".join(part.text for part in self.parts)
 
     def line(self, y: int, width: int) -> DrawnLine:
@@ -37,10 +37,10 @@ class Line(Drawn):
 
 
 class TopLine(Line):
-    """What runs, what about it is unusual, which moment is looked at, and whether it is safe."""
+    """Shows the title, active faults, how far back the cursor is, and the safety verdict."""
 
     def show(self, timeline: Timeline) -> None:
-        """Paint it: the verdict at the right end, where it is always found."""
+        """Update the line, always keeping the verdict at the right end."""
         width = self.size.width
         alarm = "alarm" if timeline.verdict.broken else "doubt"
         verdict = Part(
@@ -66,15 +66,15 @@ class TopLine(Line):
 
 
 class StatusLine(Line):
-    """How things stand, in sentences; before them what is going on by itself."""
+    """Shows notes on background activity, followed by the cluster's status."""
 
     def show(self, timeline: Timeline, notes: Sequence[str], saying: Part) -> None:
-        """Paint it.
+        """Update the line.
 
         Args:
-            timeline: what is looked at.
-            notes: further words: a workload, a recording that failed.
-            saying: what has just been said to the person; it stands here for a while.
+            timeline: the displayed run.
+            notes: background activity, such as a workload or a failed recording.
+            message: a transient message that replaces everything else, unless it is empty.
         """
         if saying.text:
             self.say([Part(" "), _quoted(saying)])
@@ -93,13 +93,13 @@ class StatusLine(Line):
 def whole(
     first: Sequence[Part], told_above: Sequence[Part], others: Sequence[Part], room: int
 ) -> list[Part]:
-    """Leave out sentences for which there is no room: a half one helps nobody.
+    """Drop whole sentences until the rest fits, since a truncated one is useless.
 
     Args:
-        first: these stay.
-        told_above: these go first, since the top line and the heads say the same.
-        others: of these the last go.
-        room: cells for them all.
+        first: the most important sentences.
+        redundant: dropped first, because the top line and the headers repeat them.
+        others: dropped next, from the end.
+        width: the available cells.
     """
     above = [*told_above]
     while above and _width([*first, *above, *others]) > room:
@@ -115,7 +115,7 @@ def _width(sentences: list[Part]) -> int:
 
 
 def _quoted(sentence: Part) -> Part:
-    """Sentences draw nothing, and may name a value."""
+    """Mark a sentence as `Quoted`: it has no drawing glyphs and may contain a user's value."""
     return sentence._replace(text=Quoted(sentence.text))
 
 

@@ -1,4 +1,4 @@
-"""The single messages: who said what to whom, and what became of each."""
+"""The message log pane: the sender, receiver and fate of each message."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from paxos_tui.picture.parts import Part
 from paxos_tui.telling.text import counted, fit, visible
 
 LOST, DELAYED, DELIVERED, IN_FLIGHT = "✗", "»", "→", "~"
-"""What became of a message, as a sign."""
+"""The glyph for each fate of a message."""
 
 
 def sign_of(line: LogLine) -> tuple[str, str]:
-    """Return how a message's fate is shown: a sign, and its paint."""
+    """Return the glyph and style name for a message's fate."""
     if line.fate.startswith(("lost", "refused")):
         return LOST, "lost"
     if line.delays or line.fate.startswith("delayed"):
@@ -29,7 +29,7 @@ class MessageLog(LineTable):
     _rows: list[LogLine]
 
     def stamp(self, view: ClusterView) -> object:
-        """Return the log's version; the rows are picked when it changes."""
+        """Return the log's version and the filter; refilter the rows if either changed."""
         stamp = (view.messages.version, self.filter)
         if stamp != self._painted:
             words = self.filter.lower().split()
@@ -51,7 +51,7 @@ class MessageLog(LineTable):
         return self._rows[self.cursor] if self.cursor < len(self._rows) else None
 
     def line(self, y: int, width: int) -> DrawnLine:
-        """Say below the heading that a filter hides everything, where that is so."""
+        """Return line `y`, or a notice below the heading if the filter hides every row."""
         if y == 1 and self.filter and self.view is not None and self.view.log and not self._rows:
             hidden = counted(len(self.view.log), "message")
             return DrawnLine((Part(fit(f"nothing matches: {hidden} hidden", width), "dim"),))
@@ -70,7 +70,7 @@ class MessageLog(LineTable):
         ]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one message."""
+        """Return the row of one message."""
         line = self._rows[number]
         sign, paint = sign_of(line)
         size = _value_width(width)
@@ -94,29 +94,29 @@ SHORT_KINDS = {
     "snapshot-request": "asks snap",
     "snapshot-chunk": "snapshot",
 }
-"""Words for messages whose names are longer than the column."""
+"""Abbreviations for message kinds that are wider than their column."""
 
 FATE_CELLS = 17
-"""Cells that a fate needs in its shortest words."""
+"""Minimum width of the fate column."""
 
 
 def _slot_width(width: int) -> int:
-    """Return the cells of the instances: a range of long ones where there is room for it."""
+    """Return the width of the instance column; wide panes fit a range of large numbers."""
     return 12 if width >= 84 else 8
 
 
 def _value_width(width: int) -> int:
-    """Return the cells of the value: a third of what is free, but never what a fate needs."""
+    """Return the width of the value column: half the free cells, leaving `FATE_CELLS`."""
     free = width - 37 - _slot_width(width)
     return max(4, min(free // 2, free - FATE_CELLS))
 
 
 def fate_text(fate: str, width: int) -> str:
-    """Return a fate in full where that fits, else in short words."""
+    """Return `fate`, abbreviated if it exceeds `width`."""
     if len(fate) <= width:
         return fate
     if fate.startswith(("lost", "refused")):
-        return fate.partition(", ")[0]  # however long it was under way before
+        return fate.partition(", ")[0]  # omit any delay before the loss
     short = fate.replace(", delayed ", " +").replace("delayed ", "+").replace(" ms", "ms")
     short = short.replace(", duplicated", " x2").replace("duplicated", "x2")
     return short if len(short) <= width else short.replace("delivered", "arrived")

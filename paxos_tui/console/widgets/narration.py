@@ -1,4 +1,4 @@
-"""What a scenario tells at the moment that is looked at, and how it came out in the end."""
+"""The narration pane: a scenario's commentary at the cursor, and its final outcome."""
 
 from __future__ import annotations
 
@@ -13,29 +13,29 @@ from paxos_tui.telling.text import Quoted, fit, visible
 from paxos_tui.timeline.timeline import Timeline
 
 LEAST: Final = 20
-"""Cells in which a line can be read."""
+"""Minimum width for wrapping the text, in cells."""
 
 USUAL: Final = 4
-"""Lines while it is told."""
+"""The pane's height during the scenario."""
 
 MOST: Final = 8
-"""Lines at its end, where the answer has to be read as well."""
+"""The pane's height at the end, when the answer is shown too."""
 
 FEW: Final = 6
-"""The same on a screen of the usual 24 lines, which has room for the answer alone."""
+"""The height at the end on a 24-line screen, which fits only the answer."""
 
 STANDARD: Final = 24
 HIGH: Final = 30
-"""Lines of a screen that has room for them."""
+"""Minimum screen height for using `MAX_LINES`."""
 
 
 class NarrationPane(Drawn):
-    """The title, the line that is told now, and the outcome once that is seen."""
+    """Shows the scenario's title, the current narration line and, at the end, the outcome."""
 
     _lines: list[tuple[Part, ...]]
 
     def show(self, timeline: Timeline) -> None:
-        """Tell it."""
+        """Update the pane for the cursor position."""
         story = timeline.story
         if story is None:
             return
@@ -65,7 +65,7 @@ class NarrationPane(Drawn):
 
     @property
     def text(self) -> str:
-        """What it says."""
+        """The pane as plain text."""
         return "\n".join("".join(part.text for part in line[1:]) for line in self._lines)
 
     def line(self, y: int, width: int) -> DrawnLine:
@@ -73,7 +73,7 @@ class NarrationPane(Drawn):
         return DrawnLine(self._lines[y]) if y < len(self._lines) else DrawnLine()
 
     def on_mount(self) -> None:
-        """Have nothing to tell yet."""
+        """Start with no lines."""
         self._lines = []
 
 

@@ -1,6 +1,6 @@
-"""Colours by name: the words in which every widget says what a thing is.
+"""Named styles ("paints"), which widgets use and the theme defines.
 
-A colour is never the only carrier of a meaning: each has a sign or a word of its own too.
+Colour never carries a meaning alone: there is always a glyph or a word as well.
 """
 
 from __future__ import annotations
@@ -36,10 +36,10 @@ PAINTS: Final = (
 
 
 class PaintingApp(App[None]):
-    """Base of an application whose widgets paint by the names of `PAINTS`, as the theme has them.
+    """An application base class that resolves the style names in `PAINTS` from the theme.
 
-    The theme is asked here, once for all widgets: each would have to be asked for every name
-    whenever one begins, or its state changes, which is most of the work of a start.
+    Styles are resolved once for all widgets. Resolving every name per widget, on each mount and
+    state change, would dominate the startup time.
     """
 
     COMPONENT_CLASSES: ClassVar[set[str]] = {f"paint--{name}" for name in PAINTS}
@@ -49,7 +49,7 @@ class PaintingApp(App[None]):
         self._paints: dict[str, Style] = {}
 
     def style_of(self, name: str) -> RenderStyles:
-        """Return everything that the theme says of a name."""
+        """Return the theme's full component styles for `name`."""
         return self.get_component_styles(f"paint--{name}")
 
     def paint(self, name: str) -> Style:
@@ -59,7 +59,7 @@ class PaintingApp(App[None]):
         return self._paints[name]
 
     def refresh_css(self, animate: bool = True) -> None:
-        """Paint anew what is painted by name: another theme is worn."""
+        """Clear the style cache and repaint all `Painter` widgets after a theme change."""
         super().refresh_css(animate)
         self._paints.clear()
         for screen in self.screen_stack:
@@ -77,7 +77,7 @@ class Painter(Widget):
 
     @property
     def painting(self) -> PaintingApp:
-        """The application, which knows how everything is painted."""
+        """The application, which resolves style names."""
         assert isinstance(self.app, PaintingApp)
         return self.app
 

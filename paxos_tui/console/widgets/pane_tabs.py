@@ -1,4 +1,4 @@
-"""The names of panes that share one place; a click chooses."""
+"""The clickable tab bar of the side panes."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class PaneTabs(Line):
         self._active = ""
 
     def show(self, active: str) -> None:
-        """Paint the tabs; where the active pane is none of them, the last one stays marked."""
+        """Paint the tabs; if `active` is not a tab, the previous tab stays marked."""
         if active in self._names or not self._active:
             self._active = active if active in self._names else next(iter(self._names))
         parts = []

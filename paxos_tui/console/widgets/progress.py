@@ -1,4 +1,4 @@
-"""Where in a recording one stands, and what just happened."""
+"""The progress line of a recording or scenario."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from paxos_tui.telling.text import visible
 from paxos_tui.timeline.timeline import Timeline
 
 LEAST_BAR, MOST_BAR = 8, 30
-"""Cells that a progress bar has; where there is no room for the least, there is none."""
+"""Width limits of the progress bar, in cells. The bar is omitted if the minimum does not fit."""
 
 WORDS: Final = 60
-"""Cells that the last event gets before there is a bar."""
+"""Cells reserved for the last event's description before the bar gets any."""
 
 ROOMY: Final = 100
-"""Cells from which on there are words for what signs and figures say below."""
+"""Minimum width at which the playback state is spelled out next to its glyph."""
 
 
 class Progress(Line):
-    """Whether time passes, how far it is, and the last event in words."""
+    """Shows the playback state, the cursor position and the last event."""
 
     def show(self, timeline: Timeline) -> None:
-        """Paint where one stands."""
+        """Update the line for the cursor position."""
         playback = timeline.playback
         entry, growing = playback.place.entry, playback.source.is_growing
         playing, width = timeline.player.playing, self.size.width

@@ -1,4 +1,4 @@
-"""Letters in the place of signs, where a terminal has no others; but not in words from outside."""
+"""Line filters that convert the console's glyphs to ASCII but preserve user-supplied text."""
 
 from __future__ import annotations
 
@@ -16,15 +16,15 @@ from paxos_tui.telling.text import Quoted
 
 
 class InAscii(LineFilter):
-    """Draws what is on its way to the screen in letters, where the terminal has no other signs."""
+    """Converts output to ASCII glyphs, for terminals that cannot draw the others."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        """Return the same line, with each sign replaced that is ours."""
+        """Return the segments with the console's own glyphs replaced."""
         return [Segment(in_ascii(text), style, control) for text, style, control in segments]
 
 
 class _QuotedInAscii(LineFilter):
-    """The same for lines that are quoted as a whole."""
+    """An ASCII filter that treats the entire line as user-supplied text."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         return [
@@ -36,21 +36,21 @@ _QUOTED_IN_ASCII: Final = _QuotedInAscii()
 
 
 class Quoting:
-    """Put before the base of a widget that shows words from outside, and draws nothing itself."""
+    """A mixin for widgets that show user-supplied text and draw no glyphs. List it first."""
 
     def get_line_filters(self) -> Sequence[LineFilter]:
-        """Leave the signs in these words as they are."""
+        """Replace the ASCII filter by one that preserves user-supplied text."""
         assert isinstance(self, Widget)
         filters = self.app.get_line_filters()
         return [_QUOTED_IN_ASCII if isinstance(each, InAscii) else each for each in filters]
 
 
 class Said(Quoting, Static):
-    """A text that may have words from outside; never read as markup."""
+    """A label that may contain user-supplied text; never parsed as markup."""
 
     def __init__(self, text: str) -> None:
         super().__init__(text, markup=False)
 
 
 class Field(Quoting, Input):
-    """An input that shows what is typed as it is."""
+    """An input whose content is exempt from ASCII conversion."""

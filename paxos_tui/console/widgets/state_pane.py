@@ -1,4 +1,4 @@
-"""The state pane: how far each leader has applied the history, and what the state is."""
+"""The state pane: each leader's applied index and state hash, and the key-value store."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class StatePane(LineTable):
     """One row for each leader, then one for each key that has changed since the trace began."""
 
     def stamp(self, view: ClusterView) -> object:
-        """Return what changes with each applied instance."""
+        """Return a value that changes with each applied instance."""
         return [(n.applied_up_to, n.state_hash, n.fetched, view.behind(n)) for n in view.leaders]
 
     def row_count(self) -> int:
@@ -31,7 +31,7 @@ class StatePane(LineTable):
         return [column("leader or key", 14), Part("progress or value")]
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return one leader, or one key."""
+        """Return the row of one leader or one key."""
         assert self.view is not None
         leaders = self.view.leaders
         if number < len(leaders):
@@ -56,7 +56,7 @@ class StatePane(LineTable):
 
 
 def progress(node: NodeView, ahead: int) -> str:
-    """Say how far a leader's history goes, and of what, while it catches up with `ahead`."""
+    """Format a leader's progress in fetching a snapshot or catching up to instance `ahead`."""
     if node.fetched is not None:
         return f"snapshot {node.fetched * 100:.0f} %"
     return f"log {100 * node.chosen_up_to // ahead} % of {_short(ahead)}"

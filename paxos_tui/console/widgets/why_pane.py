@@ -1,4 +1,4 @@
-"""Why something is so: sentences, each a way to the event that it rests on."""
+"""The explanation pane: sentences that link to the events that support them."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from paxos_tui.console.widgets.quoting import Quoting
 from paxos_tui.telling.text import visible
 
 WORDS_TOLD: Final = 4
-"""Words of the field that are explained below."""
+"""Maximum number of glossary terms defined below an explanation."""
 
 Signed: TypeAlias = Sequence[tuple[str, str]]
-"""Signs, and what each means."""
+"""Pairs of a glyph or heading and its meaning."""
 
 
 class ReasonLine(Quoting, Painter, Static):
-    """One sentence.
+    """One sentence of an explanation.
 
     Args:
-        reason: what it says, and the events that show it.
-        is_title: whether it says what the others explain.
+        reason: the sentence and its supporting events.
+        is_title: whether this is the statement that the other sentences explain.
     """
 
     def __init__(self, reason: Reason, *, is_title: bool = False) -> None:
@@ -37,19 +37,19 @@ class ReasonLine(Quoting, Painter, Static):
         self.reason = reason
 
     def on_mount(self) -> None:
-        """Write it."""
+        """Render the sentence."""
         wrong = self.reason.text.startswith("WRONG")
         style = self.paint("down" if wrong else "strong" if self.has_class("title") else "plain")
         self.update(Text(visible(self.reason.text, whole=True), style))
 
     def on_click(self) -> None:
-        """Go to its event."""
+        """Seek to the sentence's last supporting event."""
         if self.reason.events:
             self.post_message(Do("time.event", self.reason.events[-1]))
 
 
 class WhyPane(VerticalScroll, can_focus=True):
-    """An explanation, which stays while its events are looked at."""
+    """Shows an explanation, and stays open while the user visits its events."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up,k", "move(-1)", "Up", show=False),
@@ -66,19 +66,19 @@ class WhyPane(VerticalScroll, can_focus=True):
 
     @property
     def text(self) -> str:
-        """Everything that it says."""
+        """The pane as plain text."""
         return "\n".join(str(each.content) for each in self.children if isinstance(each, Static))
 
     async def tell(
         self, explanation: Explanation | None, more: Sequence[Static], signs: Signed, remedy: str
     ) -> None:
-        """Say why something is so.
+        """Replace the pane's content.
 
         Args:
-            explanation: the sentences; None where only signs are explained.
-            more: what else there is to read, below them.
-            signs: those of what is explained and its headings, with their meanings.
-            remedy: what to do; empty for nothing.
+            explanation: the sentences, or None to show only the legend.
+            more: extra widgets to show below the sentences.
+            legend: the relevant glyphs and headings, with their meanings.
+            remedy: advice to the user, or "".
         """
         await self.remove_children()
         reasons = explanation.lines if explanation is not None else ()
@@ -91,7 +91,7 @@ class WhyPane(VerticalScroll, can_focus=True):
 
     @property
     def event(self) -> int:
-        """The event of the sentence that is chosen; 0 if there is none."""
+        """The `seq` of the selected sentence's latest event; 0 if there is none."""
         if not 0 <= self._at < len(self._lines):
             return 0
         return max(self._lines[self._at].reason.events, default=0)
@@ -114,12 +114,12 @@ class WhyPane(VerticalScroll, can_focus=True):
         self.scroll_relative(y=pages * max(1, self.size.height - 1), animate=False)
 
     def on_click(self, event: events.Click) -> None:
-        """Take the keys."""
+        """Focus the pane."""
         self.focus()
 
 
 class WordsText(Painter, Static):
-    """What the words of an explanation mean, and the signs of what it explains."""
+    """The glossary terms and the legend below an explanation."""
 
     def __init__(self, reasons: Sequence[Reason], signs: Signed) -> None:
         super().__init__(markup=False, classes="words")
@@ -129,7 +129,7 @@ class WordsText(Painter, Static):
         self._words = [word for word in words if word not in named][:WORDS_TOLD]
 
     def on_mount(self) -> None:
-        """Write them."""
+        """Render the definitions."""
         text = Text()
         for word in self._words:
             text.append(f"\n{word}  ", self.paint("head"))
