@@ -23,8 +23,8 @@ from benchmarks.storage import version_of_lmdb
 from paxos_engine.roles.effects import AcceptRecord, Record
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_engine.storage.disk import StorageError
-from paxos_engine.storage.durable import DurableDisk
-from paxos_engine.storage.recordform import pack
+from paxos_engine.storage.record_codec import pack
+from paxos_engine.storage.wal import DurableDisk
 
 try:
     import lmdb  # optional: used only as a reference

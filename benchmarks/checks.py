@@ -18,9 +18,9 @@ from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
 from benchmarks.trace import record
 from paxos_engine import Entry, Header, SafetyChecker, read_trace
+from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import AgreementChecker
-from paxos_engine.checks.base import Check
-from paxos_engine.checks.holdings import Holdings
+from paxos_engine.checks.base import InvariantCheck
 from paxos_engine.checks.invariants import all_checks
 from paxos_engine.roles.events import ALL_EVENTS, Sent
 from paxos_engine.roles.messages import KINDS
@@ -30,13 +30,13 @@ BARE: Final = "bare loop"
 DISPATCH_ONLY: Final = "dispatch only"
 ALL: Final = "all together"
 
-DEPENDENCIES: dict[str, tuple[type[Check], ...]] = {
-    "ReportsTrue": (Holdings,),
-    "DurableBeforeSent": (Holdings,),
-    "DurableSurvives": (Holdings,),
-    "LearnedIsChosen": (Holdings, AgreementChecker),
-    "ChosenWasSubmitted": (Holdings, AgreementChecker),
-    "AnsweredOnce": (AgreementChecker,),
+DEPENDENCIES: dict[str, tuple[type[InvariantCheck], ...]] = {
+    "PromiseReportCheck": (AcceptorTracker,),
+    "WriteAheadCheck": (AcceptorTracker,),
+    "RestartCheck": (AcceptorTracker,),
+    "LearnerCheck": (AcceptorTracker, AgreementChecker),
+    "ValidityCheck": (AcceptorTracker, AgreementChecker),
+    "ReplyOnceCheck": (AgreementChecker,),
 }
 """For each check, the checks that must observe an entry before it does."""
 
@@ -76,7 +76,7 @@ def time_pass(entries: Sequence[Entry], make: Callable[[], Observe]) -> Sample:
     return {"us an event": (time.process_time() - start) / len(entries) * 1e6}
 
 
-def dispatch(checks: Sequence[Check]) -> Observe:
+def dispatch(checks: Sequence[InvariantCheck]) -> Observe:
     """Return an observer that dispatches entries by type, as `SafetyChecker` does."""
     watching: dict[type[Any], list[Observe]] = {kind: [] for kind in (*ALL_EVENTS, *KINDS)}
     for check in checks:
@@ -93,7 +93,7 @@ def dispatch(checks: Sequence[Check]) -> Observe:
     return observe
 
 
-def select_checks(quorums: Quorums, wanted: Sequence[str]) -> list[Check]:
+def select_checks(quorums: Quorums, wanted: Sequence[str]) -> list[InvariantCheck]:
     """Return new checks of these names, in the order in which they must observe."""
     every = all_checks(quorums, AgreementChecker(quorums))
     return [check for check in every if type(check).__name__ in wanted]

@@ -16,7 +16,7 @@ from typing import Final
 from benchmarks import bare_app, frames, terminal, versions
 from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows, percentile
 from benchmarks.scale import Scale
-from paxos_tui.console.submitting import RATE
+from paxos_tui.console.handlers.submit import RATE_PROMPT
 
 CONSOLE: Final = (sys.executable, "-m", "paxos_tui")
 BARE: Final = (sys.executable, "-m", "benchmarks.bare_app")
@@ -178,7 +178,7 @@ def _is_saturated(tried: Mapping[int, float], load: int, target: int) -> bool:
 def _set_workload(screen: terminal.Terminal, commands: int) -> float:
     """Set the workload to `commands` per second, and return the events per second."""
     screen.press("W")
-    screen.wait_for(RATE)
+    screen.wait_for(RATE_PROMPT)
     screen.press(CLEAR)
     screen.drain(1.0)  # bindings are handled later than letters, which could overtake them
     screen.press(f"{commands}\r")

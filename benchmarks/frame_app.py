@@ -23,8 +23,8 @@ from paxos_engine import ClusterView, Command, Entry, Event, Header, Place, Prop
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept
 from paxos_tui.console.app import PaxosApp
-from paxos_tui.timeline.sources import LivePast
-from paxos_tui.timeline.survey import Survey
+from paxos_tui.timeline.index import TraceIndex
+from paxos_tui.timeline.sources import LiveSource
 from paxos_tui.timeline.timeline import Timeline
 
 FRAMES: Final = 20
@@ -57,7 +57,7 @@ def _one_instance(instance: int, command: Command) -> Iterator[tuple[str, Event]
         yield node, ev.Learned(instance, NUMBER, command, "votes", ACCEPTORS[:3])
 
 
-class SyntheticRun(Survey):
+class SyntheticRun(TraceIndex):
     """A run that produces a fixed number of events per frame."""
 
     behind = 0.0
@@ -66,20 +66,20 @@ class SyntheticRun(Survey):
 
     def __init__(self, instances: int, events: int) -> None:
         header = Header(ACCEPTORS, LEADERS, (3, 3), "multi", 1, {"profile": "calm"})
-        self.source = LivePast(Entry(0, 0.0, "cluster", header), None)
+        self.source = LiveSource(Entry(0, 0.0, "cluster", header), None)
         super().__init__(self.source.start, ClusterView())
         self._events = events
         self._history = history(max(1, instances - RETAINED))
         self.started = False
         self.at_end = True
         while self.view.highest_instance < instances:
-            self.fold(Place(self.place.line + 1, next(self._history)))
+            self.apply(Place(self.place.line + 1, next(self._history)))
 
-    def go(self, most: int) -> None:
+    def advance(self, max_entries: int) -> None:
         """Apply one frame's events, and advance the view's clock by a quarter of a second."""
         if self.started:
             for entry in itertools.islice(self._history, self._events):
-                self.fold(Place(self.place.line + 1, entry))
+                self.apply(Place(self.place.line + 1, entry))
             self.view.advance(self.view.now + 0.25)
 
 
@@ -88,8 +88,8 @@ class SyntheticTimeline(Timeline):
 
     is_live = True
 
-    def __init__(self, survey: SyntheticRun) -> None:
-        super().__init__(survey.source, survey, "paxos-tui", follows=True)
+    def __init__(self, index: SyntheticRun) -> None:
+        super().__init__(index.source, index, "paxos-tui", follows=True)
 
 
 class FrameApp(PaxosApp):

@@ -11,11 +11,11 @@ from typing import Final, TypeAlias
 from benchmarks.harness import Progress, Table, make_rows
 from benchmarks.scale import Scale
 from paxos_engine.faults.profiles import PROFILES
-from paxos_engine.roles.assembly import Shape
-from paxos_engine.roles.election import Standing
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import Answered, Entry
 from paxos_engine.roles.leader import PaxosLeader
-from paxos_engine.simulation.plan import Act, Ask, Plan
+from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.world import World
 
 SEEDS: Final = (1, 2, 3, 4, 5)
@@ -46,12 +46,12 @@ class LossyWorld(World):
         self, network: str, seed: int, commands: int = 1, failed: Sequence[str] = ()
     ) -> None:
         self.answered = 0
-        plan = Plan(
+        plan = SimulationPlan(
             seed,
-            Shape(seed=seed),
+            ProtocolConfig(seed=seed),
             faults=PROFILES[network],
-            acts=tuple(Act(0.0, "fail", (name,)) for name in failed),
-            asks=(Ask(0.0, "C1", "incr n"),) * commands,
+            acts=tuple(PlannedFault(0.0, "fail", (name,)) for name in failed),
+            asks=(PlannedCommand(0.0, "C1", "incr n"),) * commands,
         )
         super().__init__(plan, (self._count,))
 
@@ -76,7 +76,7 @@ def serial_rate(network: str, seed: int) -> float:
     run.until_answered(1)
     end = run.now + SERIAL_SECONDS
     while run.now < end:
-        run.ask("C1", "incr n")
+        run.submit("C1", "incr n")
         run.until_answered(run.answered + 1, end - run.now)
     return (run.answered - 1) / SERIAL_SECONDS
 
@@ -94,11 +94,11 @@ def _takeover(network: str, seed: int) -> float:
     [primary, *_] = [
         name
         for name, role in roles.items()
-        if isinstance(role, PaxosLeader) and role.standing is Standing.PRIMARY
+        if isinstance(role, PaxosLeader) and role.state is LeaderState.PRIMARY
     ]
     start = run.now
-    run.perform(Act(start, "fail", (primary,)))
-    run.ask("C1", "incr n")
+    run.inject(PlannedFault(start, "fail", (primary,)))
+    run.submit("C1", "incr n")
     run.until_answered(run.answered + 1)
     return run.now - start
 

@@ -17,12 +17,12 @@ from benchmarks.harness import Progress, Sample, Sampler, Samples, Table, interl
 from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
 from paxos_engine.roles.acceptor import PaxosAcceptor
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.storage.durable import DurableDisk
+from paxos_engine.storage.wal import DurableDisk
 
 TIMEOUT: Final = 300.0
 OUTSTANDING: Final = 64
@@ -110,7 +110,7 @@ def restart(node: str, records: Sequence[Record]) -> tuple[Role, Sample]:
         disk.close()
         start = time.perf_counter()
         disk = DurableDisk(Path(name), "bench", node)
-        role = Shape().make(node, 1)
+        role = ProtocolConfig().make(node, 1)
         role.restore(disk.records(), disk.mark)
         seconds = time.perf_counter() - start
         disk.close()

@@ -21,8 +21,8 @@ from benchmarks.machine import peak_rss
 from benchmarks.scale import Scale
 from benchmarks.trace import MIB, PARSE, parse, read, record, time_reader
 from paxos_engine import TraceFile, relax_collector
-from paxos_tui.timeline.playback import Playback
-from paxos_tui.timeline.survey import ReadSurvey
+from paxos_tui.timeline.cursor import Cursor
+from paxos_tui.timeline.index import RecordedIndex
 
 SEEKS: Final = 8
 STEPS_BACK: Final = 20
@@ -91,7 +91,7 @@ def replay(path: Path) -> Sample:
     relax_collector()
     before, now, start = peak_rss(), time.process_time, time.process_time()
     trace = TraceFile(path)
-    playback = Playback(trace, ReadSurvey(trace))
+    playback = Cursor(trace, RecordedIndex(trace))
     playback.step()
     first, start = now() - start, now()
     while playback.source.look():
@@ -100,7 +100,7 @@ def replay(path: Path) -> Sample:
     while playback.work(INDEX_BATCH):
         pass
     survey = now() - start
-    if playback.damage or playback.survey.violation is not None:
+    if playback.damage or playback.index.violation is not None:
         raise RuntimeError(
             f"cannot replay the trace: {playback.damage or 'an invariant was violated'}"
         )
@@ -114,7 +114,7 @@ def replay(path: Path) -> Sample:
     }
 
 
-def _time_seeks(playback: Playback) -> tuple[list[float], list[float]]:
+def _time_seeks(playback: Cursor) -> tuple[list[float], list[float]]:
     """Return the CPU seconds of each seek, and of each step back."""
     rng, now = random.Random(1), time.process_time
     seeks: list[float] = []
@@ -122,7 +122,7 @@ def _time_seeks(playback: Playback) -> tuple[list[float], list[float]]:
     while len(seeks) < SEEKS:
         playback.go_to_event(rng.randrange(playback.count))
         start = now()
-        playback.settle()
+        playback.finish_seek()
         seeks.append(now() - start)
         for _ in range(STEPS_BACK):
             start = now()

@@ -18,9 +18,9 @@ from benchmarks.harness import Progress, Sampler, Table, interleave, make_rows
 from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
 from paxos_engine import relax_collector
-from paxos_engine.roles.assembly import Shape
-from paxos_engine.simulation.plan import LATENCY, Ask, Plan
-from paxos_engine.simulation.trial import Referee
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.simulation.plan import LATENCY, PlannedCommand, SimulationPlan
+from paxos_engine.simulation.trial import RunChecker
 from paxos_engine.simulation.world import World
 
 COMMANDS: Final = 2_000
@@ -60,11 +60,12 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
 def simulated(commands: int, *, checks: bool) -> dict[str, float]:
     """Time a fault-free simulation, with the garbage collector tuned as in `explore`."""
     relax_collector()
-    referee = Referee()
+    referee = RunChecker()
     asks = tuple(
-        Ask(ELECTION_SECONDS + n * INTERVAL, "C1", f"set k{n % 9} {n}") for n in range(commands)
+        PlannedCommand(ELECTION_SECONDS + n * INTERVAL, "C1", f"set k{n % 9} {n}")
+        for n in range(commands)
     )
-    plan = Plan(1, Shape(leaders=LEADERS, acceptors=ACCEPTORS), asks=asks)
+    plan = SimulationPlan(1, ProtocolConfig(leaders=LEADERS, acceptors=ACCEPTORS), asks=asks)
     world = World(plan, (referee.observe,) if checks else ())
     world.run(ELECTION_SECONDS - INTERVAL)
     first, entries = len(world.steps), world.count

@@ -15,9 +15,9 @@ from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, mak
 from benchmarks.scale import Scale
 from paxos_engine.roles.effects import AcceptRecord
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.storage import durable
-from paxos_engine.storage.durable import DurableDisk
-from paxos_engine.storage.recordform import pack
+from paxos_engine.storage import wal
+from paxos_engine.storage.record_codec import pack
+from paxos_engine.storage.wal import DurableDisk
 
 try:
     import lmdb  # optional: used only as a reference
@@ -62,7 +62,7 @@ def bare(directory: Path, batch: int) -> None:
 class GrowingDisk(DurableDisk):
     """The log without preallocation: each sync also writes a new file length."""
 
-    def _reserve(self, end: int) -> None:
+    def _preallocate(self, end: int) -> None:
         pass
 
 
@@ -78,11 +78,11 @@ def append_log(directory: Path, batch: int) -> None:
 
 def large_steps(directory: Path, batch: int) -> None:
     """Append to the log of a node, with space reserved in steps of 16 MiB."""
-    before, durable.RESERVE = durable.RESERVE, 16 << 20  # type: ignore[misc]
+    before, wal.PREALLOCATE_BYTES = wal.PREALLOCATE_BYTES, 16 << 20  # type: ignore[misc]
     try:
         append_log(directory, batch)
     finally:
-        durable.RESERVE = before  # type: ignore[misc]
+        wal.PREALLOCATE_BYTES = before  # type: ignore[misc]
 
 
 def fill(disk: DurableDisk, batch: int) -> None:

@@ -11,11 +11,11 @@ from collections.abc import Iterator
 
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 from paxos_engine.simulation.campaign import Tally
-from paxos_engine.simulation.failing import shrunken_plan, smallest_of
 from paxos_engine.simulation.plan import so_many
-from paxos_engine.simulation.shrink import Shrunk
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import Outcome, play
+from paxos_engine.simulation.record_failures import shrunken_plan, smallest_of
+from paxos_engine.simulation.shrink.safety import Shrunk
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import RunResult, run_plan
 
 BLIND = 2_000
 """Random search must find a shrinkable failure within this many runs."""
@@ -75,10 +75,10 @@ def line(rule: WrongRule, begin: int = 0) -> str:
     return f"{row} {cluster} |"
 
 
-def failures(rule: WrongRule, begin: int) -> Iterator[Outcome]:
+def failures(rule: WrongRule, begin: int) -> Iterator[RunResult]:
     """Run the seeds from `begin` on, and yield the failing outcomes."""
     for seed in range(begin, BLIND):
-        outcome = play(draw(seed, rule.rules))
+        outcome = run_plan(generate_plan(seed, rule.rules))
         if outcome.violation is not None if rule.breaks == "safety" else outcome.stuck:
             yield outcome
 

@@ -12,10 +12,10 @@ from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screenshot import screenshot
 
 SIZE = (120, 36)
-PICTURE = Path(__file__).parent / "console.svg"
+SCREENSHOT = Path(__file__).parent / "console.svg"
 
 
-async def play(pilot: Pilot[None], app: PaxosApp, cluster: Cluster) -> None:
+async def run_demo(pilot: Pilot[None], app: PaxosApp, cluster: Cluster) -> None:
     """Get a value chosen without any leader learning it, then fail the leader that proposed it."""
 
     async def ask(value: str) -> None:
@@ -31,12 +31,12 @@ async def play(pilot: Pilot[None], app: PaxosApp, cluster: Cluster) -> None:
     for acceptor in cluster.acceptors:
         for other in cluster.leaders:
             cluster.faults.cut(acceptor, other)
-    found = cluster.submit("pay Ann")
+    pending = cluster.submit("pay Ann")
     while app.timeline.view.chosen_count < 4:
         await pilot.pause(0.01)
     cluster.fail(leader)
     cluster.faults.heal()
-    await asyncio.wrap_future(found)
+    await asyncio.wrap_future(pending)
     await ask("set y 7")
 
 
@@ -45,9 +45,9 @@ async def main() -> None:
     cluster = Cluster(ClusterConfig(seed=9))
     app = PaxosApp(cluster)
     async with app.run_test(size=SIZE) as pilot:
-        await play(pilot, app, cluster)
+        await run_demo(pilot, app, cluster)
         await pilot.pause(1.0)
-        PICTURE.write_text(screenshot(app), encoding="utf-8")
+        SCREENSHOT.write_text(screenshot(app), encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -13,26 +13,22 @@ import os
 if os.name == "nt":  # no file locks (fcntl), among others
     raise ImportError("paxos_engine runs on Linux and macOS; on Windows, use WSL")
 
+from paxos_engine.aliases import Letter, Piece, Rung, Seldom, Waypoints, tell_letter, tell_rung
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.explain import explain
-from paxos_engine.checks.linear import LINEARIZABLE, check_linearizable
+from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
+from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.offline import Judgement, judge_trace
-from paxos_engine.checks.orders import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.faults.profiles import PROFILES
-from paxos_engine.journal.form import JournalError
+from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.recorded import read_past
-from paxos_engine.journal.rerun import Hole
-from paxos_engine.journal.seldom import Seldom
-from paxos_engine.journal.waypoints import Waypoints
+from paxos_engine.journal.replay import Hole
 from paxos_engine.ladder.fold import Ladder
-from paxos_engine.ladder.rungs import Letter, Rung
-from paxos_engine.ladder.words import Piece, tell_letter
-from paxos_engine.ladder.words import tell as tell_rung
-from paxos_engine.roles.assembly import RIGHT, Rules
 from paxos_engine.roles.client import check_value
+from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.roles.events import Entry, Event, Header, Skipped, Violation
 from paxos_engine.roles.machine import Outcome, StateMachine, StateMachineError
 from paxos_engine.roles.messages import Reply
@@ -43,26 +39,26 @@ from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
 from paxos_engine.runtime.process import relax_collector
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
 from paxos_engine.storage.disk import StorageError
-from paxos_engine.trace.jsonform import TraceFormatError
+from paxos_engine.trace.json_codec import TraceFormatError
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.messagelog import MessageLog
 from paxos_engine.trace.milestones import instance_of, is_turn
 from paxos_engine.trace.nodeview import NodeView
+from paxos_engine.trace.reader import Damage, EntryReader, Recording, read_trace
 from paxos_engine.trace.recorder import RecorderError, write_trace
-from paxos_engine.trace.replay import Damage, EntryReader, Recording, read_trace
 from paxos_engine.trace.tracefile import Place, TraceFile
+from paxos_engine.trace.value_text import words
 from paxos_engine.trace.view import Cell, CellState, ClusterView, GapLine, LogLine
-from paxos_engine.trace.words import words
 from paxos_engine.why.cell import explain_cell
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.event import explain_event
+from paxos_engine.why.event_text import tell
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
 from paxos_engine.why.instance import explain_instance
-from paxos_engine.why.kept import why_kept
 from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation, Reason
-from paxos_engine.why.telling import tell
+from paxos_engine.why.retention import why_kept
 from paxos_engine.why.violation import warn_of
 from paxos_engine.why.waits import explain_wait, why_pending, why_waiting
 from paxos_engine.wire.pump import PortInUse

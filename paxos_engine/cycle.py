@@ -11,12 +11,12 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Protocol
 
+from paxos_engine.roles.coalesce import coalesce_outbox
 from paxos_engine.roles.effects import Effects, Outgoing, Record, Role
 from paxos_engine.roles.events import Delivered, Event, Synced, TimerRanOut
-from paxos_engine.roles.joining import all_together
 from paxos_engine.roles.messages import Envelope
 
-NOTED_FOR: Final = 0.1
+LAZY_SYNC_DELAY: Final = 0.1
 """Seconds for which lazy records (`Effects.record_lazily`) may stay unsynced."""
 
 
@@ -72,15 +72,15 @@ class NodeCycle:
         transport: Transport,
         publish: Publish,
         sync_after: Callable[[], float] = lambda: 0.0,
-        tells_messages: bool = True,
+        traces_messages: bool = True,
     ) -> None:
         self.role = role
-        self.answers: list[int | float] = []  # for the journal; `Node` clears it
-        self._tells_messages = tells_messages
+        self.disk_results: list[int | float] = []  # for the journal; `Node` clears it
+        self._traces_messages = traces_messages
         self.sync_at: float | None = None  # when the pending records will be synced
         self._mark = 0
-        self._count = 0
-        self.holds_back = False  # the outbox depends on records that are not durable yet
+        self._unsynced = 0
+        self.awaits_sync = False  # the outbox depends on records that are not durable yet
         self._compact = False
         self._outbox: dict[str, list[Outgoing]] = defaultdict(list)
         self._sync_after = sync_after
@@ -90,8 +90,8 @@ class NodeCycle:
 
     def resume(self, other: NodeCycle) -> None:
         """Copy the sync state and the outbox of `other`, to continue from a checkpoint."""
-        self.sync_at, self.holds_back = other.sync_at, other.holds_back
-        self._mark, self._count, self._compact = other._mark, other._count, other._compact
+        self.sync_at, self.awaits_sync = other.sync_at, other.awaits_sync
+        self._mark, self._unsynced, self._compact = other._mark, other._unsynced, other._compact
         self._outbox.update((to, batch.copy()) for to, batch in other._outbox.items())
 
     def receive(self, envelope: Envelope, now: float) -> None:
@@ -100,9 +100,9 @@ class NodeCycle:
         Raises:
             DiskFailure: appending to the WAL failed.
         """
-        if self._tells_messages:
+        if self._traces_messages:
             self._publish(self.role.name, Delivered(envelope.id, envelope.sender))
-        self.take(self.role.receive(envelope, now), envelope.id)
+        self.apply_effects(self.role.receive(envelope, now), envelope.id)
 
     def tick(self, now: float) -> None:
         """Tick the role; if that has any effect, publish which timers expired.
@@ -115,9 +115,9 @@ class NodeCycle:
         if effects.events or effects.messages:
             due = tuple([name for name, at in timers.items() if at is not None and at <= now])
             self._publish(self.role.name, TimerRanOut(due))
-        self.take(effects, "timer")
+        self.apply_effects(effects, "timer")
 
-    def take(self, effects: Effects, cause: str = "") -> None:
+    def apply_effects(self, effects: Effects, cause: str = "") -> None:
         """Publish a step's events, append its records and queue its messages.
 
         Args:
@@ -132,10 +132,10 @@ class NodeCycle:
         if effects.records:
             self._disk.append(effects.records)
             self._mark = effects.mark
-            self._count += len(effects.records)
-            if effects.binds and not self.holds_back:
+            self._unsynced += len(effects.records)
+            if effects.needs_sync and not self.awaits_sync:
                 # Reschedule the sync; pending lazy records are written with this one.
-                self.holds_back, self.sync_at = True, None
+                self.awaits_sync, self.sync_at = True, None
         if effects.compact:
             self._compact = True
         for outgoing in effects.messages:
@@ -151,26 +151,26 @@ class NodeCycle:
         Raises:
             DiskFailure: the write or fsync failed; no message that depends on it was sent.
         """
-        if not self.holds_back:
-            self._speak(now)
-        if self._count and self.sync_at is None:
+        if not self.awaits_sync:
+            self._flush_outbox(now)
+        if self._unsynced and self.sync_at is None:
             wait = self._sync_after()
-            self.answers.append(wait)
-            self.sync_at = now + (wait if self.holds_back else max(wait, NOTED_FOR))
+            self.disk_results.append(wait)
+            self.sync_at = now + (wait if self.awaits_sync else max(wait, LAZY_SYNC_DELAY))
         if self.sync_at is not None and now >= self.sync_at:
             self._sync()
-            self._speak(now)
+            self._flush_outbox(now)
 
     def _sync(self) -> None:
         written = self._disk.sync()
-        self.answers.append(written)
-        self._publish(self.role.name, Synced(self._mark, self._count, written, self._disk.kind))
-        self.sync_at, self._count, self.holds_back = None, 0, False
+        self.disk_results.append(written)
+        self._publish(self.role.name, Synced(self._mark, self._unsynced, written, self._disk.kind))
+        self.sync_at, self._unsynced, self.awaits_sync = None, 0, False
 
-    def _speak(self, now: float) -> None:
+    def _flush_outbox(self, now: float) -> None:
         """Send the outbox, whose records must be durable, then compact the WAL if requested."""
         if self._outbox:
-            outbox = all_together(self._outbox)
+            outbox = coalesce_outbox(self._outbox)
             self._outbox.clear()
             # Only `end_turn` may call this: a crash could undo a promise or vote that was sent
             # before its record was synced.
@@ -178,4 +178,4 @@ class NodeCycle:
         if self._compact:
             self._compact = False
             self._disk.replace(self.role.checkpoint())
-            self.answers.append(0)
+            self.disk_results.append(0)

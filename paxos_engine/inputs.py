@@ -15,7 +15,7 @@ from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
 
-Name: TypeAlias = Literal[
+CallName: TypeAlias = Literal[
     "submit", "open session", "ask first", "give up", "fill gaps", "write off", "suspect"
 ]
 
@@ -23,7 +23,7 @@ Name: TypeAlias = Literal[
 class Call(Struct, frozen=True, array_like=True):
     """A driver's call to a role, other than delivering a message or a tick."""
 
-    name: Name
+    name: CallName
     arguments: tuple[Any, ...] = ()
 
 
@@ -33,7 +33,7 @@ OPEN_SESSION: Final = Call("open session")
 SUSPECT: Final = Call("suspect")
 
 
-def carry_out(call: Call, role: Role, now: float) -> Effects:
+def dispatch_call(call: Call, role: Role, now: float) -> Effects:
     """Invoke the role method that `call` names, and return its effects.
 
     Raises:
@@ -45,7 +45,7 @@ def carry_out(call: Call, role: Role, now: float) -> Effects:
         case Call("open session"), PaxosClient():
             return role.open(now)
         case Call("ask first", (str() as leader,)), PaxosClient():
-            role.ask_first(leader)
+            role.prefer_leader(leader)
             return Effects()
         case Call("give up"), PaxosClient():
             return role.give_up(now)
@@ -80,7 +80,7 @@ class Turn(Struct, frozen=True, array_like=True, tag=0):
     failure: str = ""
 
 
-class Aside(Struct, frozen=True, array_like=True, tag=1):
+class RoleCall(Struct, frozen=True, array_like=True, tag=1):
     """A call to a role between two turns."""
 
     now: float
@@ -114,9 +114,9 @@ class Order(Struct, frozen=True, array_like=True, tag=2):
 MISSED: Final = Order("missed")
 """Marks dropped inputs: the node cannot be replayed past this point."""
 
-Input: TypeAlias = Turn | Aside | Order
+Input: TypeAlias = Turn | RoleCall | Order
 
 
 def written_off(role: Role) -> tuple[str, ...]:
     """Return the leaders that `role` has written off; empty unless it is a leader."""
-    return tuple(sorted(role.copies.written_off)) if isinstance(role, PaxosLeader) else ()
+    return tuple(sorted(role.snapshot_tracker.written_off)) if isinstance(role, PaxosLeader) else ()

@@ -12,7 +12,7 @@ from itertools import islice
 from typing import Final, Literal, TypeAlias
 
 from paxos_engine.cycle import NodeCycle, Publish, Transport
-from paxos_engine.inputs import Aside, Call, Input, Order, Turn, carry_out, written_off
+from paxos_engine.inputs import Call, Input, Order, RoleCall, Turn, dispatch_call, written_off
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import (
     AcceptRecord,
@@ -40,7 +40,7 @@ from paxos_engine.storage.disk import EMPTY_NOTE, Disk, DiskFailure, StorageErro
 Action: TypeAlias = Callable[[float], Effects]
 """A call into the role: now -> effects. It must use `Node.call` to be replayable."""
 
-Write: TypeAlias = Callable[[Input], None]
+InputSink: TypeAlias = Callable[[Input], None]
 """Called with each input of a node, in order."""
 
 Status: TypeAlias = Literal["up", "failed", "paused", "crashed", "broken"]
@@ -50,8 +50,8 @@ A failed node neither sends nor receives but keeps its memory, a paused node doe
 node has lost its memory, and a broken node has had a disk failure or hit a bug.
 """
 
-TOLD: Final = 500
-TOLD_BYTES: Final = 100_000
+MAX_REPORTED: Final = 500
+MAX_REPORTED_BYTES: Final = 100_000
 """Limits on the instances, and value bytes, in the `Restarted` event at the start of a trace."""
 
 CRASHES: Final = ("crash", "power cut", "wipe")
@@ -75,31 +75,31 @@ class Node:
 
     def __init__(
         self,
-        make: Callable[[], Role],
+        make_role: Callable[[], Role],
         disk: Disk,
         transport: Transport,
         publish: Publish,
         sync_after: Callable[[], float] = lambda: 0.0,
         allow_empty: bool = False,
-        tells_messages: bool = True,
+        traces_messages: bool = True,
     ) -> None:
-        self.write: Write | None = None
-        self.letters: list[bytes] = []  # received since the last turn
-        self._taken = 0  # messages of this turn
+        self.on_input: InputSink | None = None
+        self.payloads: list[bytes] = []  # received since the last turn
+        self._consumed = 0  # messages of this turn
         self._calls: list[Call] = []  # of this turn
         self._in_turn = False
-        self.standing: Status = "up"
+        self.status: Status = "up"
         self.defect = ""  # why it is broken
         self.error: BaseException | None = None  # the exception behind `defect`
         self.disk = disk
-        self.lives = 1  # incremented by each crash
-        self.role = make()
-        self._make = make
+        self.incarnation = 1  # incremented by each crash
+        self.role = make_role()
+        self._make_role = make_role
         self._transport = transport
         self._publish = publish
         self._sync_after = sync_after
         self._allow_empty = allow_empty
-        self._tells_messages = tells_messages
+        self._traces_messages = traces_messages
         self._cycle = self._new_cycle()
         self._has_to_start = True
 
@@ -111,7 +111,7 @@ class Node:
     @property
     def deadline(self) -> float | None:
         """The time of the next timer or sync; None if there is none or the node is down."""
-        if self.standing != "up":
+        if self.status != "up":
             return None
         tick_at, sync_at = self.role.deadline, self._cycle.sync_at
         if tick_at is None or sync_at is None:
@@ -119,27 +119,27 @@ class Node:
         return min(tick_at, sync_at)
 
     @property
-    def holds_back(self) -> bool:
+    def awaits_sync(self) -> bool:
         """Whether outgoing messages are waiting for a WAL sync."""
-        return self._cycle.holds_back
+        return self._cycle.awaits_sync
 
     def turn(self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float) -> None:
         """Handle messages, actions and expired timers, then sync once and send.
 
         A node that is not up loses the messages. A paused one must not be given any.
         """
-        self._taken, self._in_turn = 0, True
+        self._consumed, self._in_turn = 0, True
         failure = ""
         try:
-            if self.standing == "up":
-                self._take_turn(envelopes, actions, now)
+            if self.status == "up":
+                self._run_turn(envelopes, actions, now)
             else:
-                self._lose(envelopes)
+                self._drop_messages(envelopes)
         except DiskFailure as error:
             failure, self.error = str(error), error
         finally:
             self._in_turn = False
-            self._write_turn(now, failure)
+            self._journal_turn(now, failure)
         if failure:
             self._break(f"disk: {failure}")
 
@@ -148,7 +148,7 @@ class Node:
 
         The role has to be a copy of that node's; what is on its disk is not copied.
         """
-        self.standing, self.defect, self.lives = other.standing, other.defect, other.lives
+        self.status, self.defect, self.incarnation = other.status, other.defect, other.incarnation
         self._has_to_start = other._has_to_start
         self._cycle.resume(other._cycle)
 
@@ -158,16 +158,16 @@ class Node:
         Within a turn, the calling action returns the effects for the turn to apply. Between turns,
         the caller is responsible for them.
         """
-        if self.write is not None:
+        if self.on_input is not None:
             if self._in_turn:
                 self._calls.append(call)
             else:
-                self.write(Aside(now, call))
-        return carry_out(call, self.role, now)
+                self.on_input(RoleCall(now, call))
+        return dispatch_call(call, self.role, now)
 
     def forgets(self, kind: str) -> str:
         """Describe in one line the state that a crash of this kind would lose now."""
-        counts = Counter(_word(record) for record in [*self.disk.pending])
+        counts = Counter(_record_label(record) for record in [*self.disk.pending])
         unsynced = ", ".join(f"{n} {word}{'s' if n > 1 else ''}" for word, n in counts.items())
         waiting = f"{unsynced} not yet on disk" if unsynced else "nothing else: all is on disk"
         match kind:
@@ -183,31 +183,31 @@ class Node:
 
     def fail(self) -> None:
         """Stop sending and receiving, and keep the memory. A broken node stays broken."""
-        if self.standing == "broken":
+        if self.status == "broken":
             return
-        self._note(Order("fail"))
-        self.standing = "failed"
+        self._journal_order(Order("fail"))
+        self.status = "failed"
         self._publish(self.name, Failed())
 
     def pause(self) -> None:
         """Stop running."""
-        if self.standing == "broken":
+        if self.status == "broken":
             return
-        self._note(Order("pause"))
-        self.standing = "paused"
+        self._journal_order(Order("pause"))
+        self.status = "paused"
         self._publish(self.name, Paused())
 
     def crash(self, kind: str) -> None:
         """Lose the memory (`crash`), unsynced records too (`power cut`), or the disk (`wipe`)."""
-        if self.standing == "broken":
+        if self.status == "broken":
             return
-        self.standing = "crashed"
+        self.status = "crashed"
         forgotten = self.forgets(kind)
         if kind == "wipe":
             try:
                 self.disk.wipe()
             except StorageError as error:
-                self._note(Order(kind, failure=str(error)))
+                self._journal_order(Order(kind, failure=str(error)))
                 self.error = error
                 self._break(f"disk: {error}")
                 return
@@ -216,23 +216,23 @@ class Node:
         self._publish(self.name, Crashed(kind, forgotten))
         # No volatile state may survive: neither the role, nor messages that were waiting for a
         # sync.
-        self.lives += 1
-        self.role = self._make()
+        self.incarnation += 1
+        self.role = self._make_role()
         self._cycle = self._new_cycle()
-        self._note(Order(kind, written_off=written_off(self.role)))
+        self._journal_order(Order(kind, written_off=written_off(self.role)))
 
     def recover(self) -> None:
         """Resume a failed or paused node, or restart a crashed node from its WAL."""
-        match self.standing:
+        match self.status:
             case "crashed":
                 self.restore()
             case "failed":
-                self._note(Order("recover"))
-                self.standing, self._has_to_start = "up", True
+                self._journal_order(Order("recover"))
+                self.status, self._has_to_start = "up", True
                 self._publish(self.name, Recovered())
             case "paused":
-                self._note(Order("recover"))
-                self.standing = "up"
+                self._journal_order(Order("recover"))
+                self.status = "up"
                 self._publish(self.name, Resumed())
 
     def restore(self, note: str = "", *, is_first: bool = False) -> None:
@@ -242,23 +242,25 @@ class Node:
             note: any anomaly of the disk, for the `Restarted` event.
             is_first: whether the trace starts here, so that the event must carry the log's tail.
         """
-        disk, role, self.standing = self.disk, self.role, "up"
-        mark, held, failure = disk.mark, None, ""
-        answers: list[int | float] = []
+        disk, role, self.status = self.disk, self.role, "up"
+        mark, records, failure = disk.mark, None, ""
+        disk_results: list[int | float] = []
         try:
             if disk.wiped:
                 self._renew()
-                answers.append(0)
+                disk_results.append(0)
                 note = EMPTY_NOTE
             unsynced = len(disk.pending)
             if unsynced:
-                answers.append(written := disk.sync())
+                disk_results.append(written := disk.sync())
                 self._publish(self.name, Synced(disk.mark, unsynced, written, disk.kind))
-            held = disk.records()
-            role.restore(held, disk.mark)
+            records = disk.records()
+            role.restore(records, disk.mark)
         except StorageError as error:
             failure, self.error = str(error), error
-        self._note(Order("restore", note, is_first, mark, held, (), answers, failure))
+        self._journal_order(
+            Order("restore", note, is_first, mark, records, (), disk_results, failure)
+        )
         if failure:
             self._break(f"disk: {failure}")
             return
@@ -271,18 +273,18 @@ class Node:
         elif isinstance(role, PaxosLeader):
             applied, state = role.log.applied_up_to, role.log.state
             newest = role.log.newest()
-        told = _as_many_as_told(newest) if is_first else ()
+        reports = _limit_reports(newest) if is_first else ()
         self._publish(
-            self.name, Restarted(promised, accepted, applied, disk.mark, note, state, told)
+            self.name, Restarted(promised, accepted, applied, disk.mark, note, state, reports)
         )
 
     def break_down(self, reason: str) -> None:
         """Stop permanently and report `reason`: a wrong answer would be worse than none."""
-        self._note(Order("break down", reason))
+        self._journal_order(Order("break down", reason))
         self._break(reason)
 
     def _break(self, reason: str) -> None:
-        self.standing, self.defect = "broken", reason
+        self.status, self.defect = "broken", reason
         self._publish(self.name, Crashed(reason, "everything in memory"))
 
     def _renew(self) -> None:
@@ -293,44 +295,44 @@ class Node:
 
     # --- inside --------------------------------------------------------------------------
 
-    def _take_turn(
+    def _run_turn(
         self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
     ) -> None:
         cycle, role = self._cycle, self.role
         if self._has_to_start:
             self._has_to_start = False
-            cycle.take(role.start(now))
+            cycle.apply_effects(role.start(now))
         for envelope in envelopes:
-            self._taken += 1
+            self._consumed += 1
             cycle.receive(envelope, now)
         for action in actions:
-            cycle.take(action(now))
+            cycle.apply_effects(action(now))
         deadline = role.deadline
         if deadline is not None and deadline <= now:
             cycle.tick(now)
         cycle.end_turn(now)
 
-    def _lose(self, envelopes: Iterable[Envelope]) -> None:
+    def _drop_messages(self, envelopes: Iterable[Envelope]) -> None:
         """Consume and drop the messages; any left in the inbox would trigger another turn."""
         for envelope in envelopes:
-            self._taken += 1
-            if self._tells_messages:
-                self._publish(self.name, Lost(envelope.id, envelope.sender, self.standing))
+            self._consumed += 1
+            if self._traces_messages:
+                self._publish(self.name, Lost(envelope.id, envelope.sender, self.status))
 
-    def _write_turn(self, now: float, failure: str) -> None:
+    def _journal_turn(self, now: float, failure: str) -> None:
         """Pass the inputs of this turn to `on_input`."""
-        answers = self._cycle.answers
-        if self.write is not None:
-            given = tuple(answers) if failure or any(answers) else ()
-            letters, calls = tuple(self.letters), tuple(self._calls)
-            self.write(Turn(now, letters, self._taken, calls, given, failure))
-            self.letters.clear()
+        disk_results = self._cycle.disk_results
+        if self.on_input is not None:
+            recorded = tuple(disk_results) if failure or any(disk_results) else ()
+            payloads, calls = tuple(self.payloads), tuple(self._calls)
+            self.on_input(Turn(now, payloads, self._consumed, calls, recorded, failure))
+            self.payloads.clear()
             self._calls.clear()
-        answers.clear()
+        disk_results.clear()
 
-    def _note(self, order: Order) -> None:
-        if self.write is not None:
-            self.write(order)
+    def _journal_order(self, order: Order) -> None:
+        if self.on_input is not None:
+            self.on_input(order)
 
     def _new_cycle(self) -> NodeCycle:
         return NodeCycle(
@@ -339,23 +341,23 @@ class Node:
             self._transport,
             self._publish,
             self._sync_after,
-            self._tells_messages,
+            self._traces_messages,
         )
 
 
-def _as_many_as_told(newest: Iterable[AcceptedReport]) -> tuple[AcceptedReport, ...]:
+def _limit_reports(newest: Iterable[AcceptedReport]) -> tuple[AcceptedReport, ...]:
     """Return as many of the newest reports as fit one event, in ascending order of instance."""
-    told: list[AcceptedReport] = []
-    left = TOLD_BYTES
-    for report in islice(newest, TOLD):
-        left -= value_size(report.value)
-        if left < 0:
+    reports: list[AcceptedReport] = []
+    budget = MAX_REPORTED_BYTES
+    for report in islice(newest, MAX_REPORTED):
+        budget -= value_size(report.value)
+        if budget < 0:
             break
-        told.append(report)
-    return tuple(reversed(told))
+        reports.append(report)
+    return tuple(reversed(reports))
 
 
-def _word(record: Record) -> str:
+def _record_label(record: Record) -> str:
     match record:
         case PromiseRecord():
             return "promise"

@@ -8,7 +8,7 @@ import os
 import sys
 import traceback
 
-DEFECT = 70
+EXIT_INTERNAL_ERROR = 70
 """The exit code for an uncaught exception. Python's default, 1, means a violation here."""
 
 
@@ -29,7 +29,7 @@ def main() -> None:
     except Exception:
         with contextlib.suppress(OSError):
             traceback.print_exc()
-        sys.exit(DEFECT)
+        sys.exit(EXIT_INTERNAL_ERROR)
 
 
 if __name__ == "__main__":

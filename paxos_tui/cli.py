@@ -31,13 +31,12 @@ from paxos_engine import (
     relax_collector,
 )
 from paxos_tui.commands.bench import bench
-from paxos_tui.commands.complaints import in_flags, plain
 from paxos_tui.commands.explain import explain
 from paxos_tui.commands.files import record_option, trace_argument
 from paxos_tui.commands.help import show_help
 from paxos_tui.commands.options import (
-    OF_BOTH,
-    OF_EXHAUSTIVE,
+    EXHAUSTIVE_OPTIONS,
+    SHARED_OPTIONS,
     campaign_options,
     cluster_options,
     console_options,
@@ -45,6 +44,7 @@ from paxos_tui.commands.options import (
     node_names,
 )
 from paxos_tui.commands.repeats import check_repeats
+from paxos_tui.commands.usage_errors import simplify_message, with_flag_name
 from paxos_tui.commands.workloads import WORKLOADS
 from paxos_tui.picture.selection import Span, parse_span
 from paxos_tui.signals import handle_signals
@@ -53,7 +53,7 @@ PAST_BYTES: Final = 256 << 20
 """Size limit of the console's temporary journal: about twenty million events."""
 
 
-class Commands(click.Group):
+class CommandGroup(click.Group):
     """A click group that suggests the right command when given a file name instead."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -77,7 +77,7 @@ class Commands(click.Group):
 
 
 @click.group(
-    cls=Commands,
+    cls=CommandGroup,
     invoke_without_command=True,
     context_settings={"help_option_names": ["-h", "--help"]},
 )
@@ -104,20 +104,20 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
             "the console can show nothing with --trace counters: choose protocol or everything,"
             " or use paxos-tui run"
         )
-    need_terminal("paxos-tui run")
+    require_terminal("paxos-tui run")
     if options["record"] == Path("/dev/stdout") and os.isatty(1):
         fail("--record - would write over the console: redirect standard output, or name a file")
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - Textual, only when it is needed
 
-    look = looks(theme, plain)
+    appearance = appearance_options(theme, plain)
     if options["threads"] == "auto":
         options["threads"] = "each"
     cluster = make_cluster(make_config(**options, past_bytes=PAST_BYTES))
-    app = PaxosApp(cluster, notice=price(cluster.config), **look)
+    app = PaxosApp(cluster, notice=even_acceptors_warning(cluster.config), **appearance)
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
 
 
-def need_terminal(instead: str) -> None:
+def require_terminal(instead: str) -> None:
     """Exit with an error unless on a terminal; `instead` is the headless command to suggest."""
     if not (sys.stdin.isatty() and sys.stderr.isatty()):
         fail(f"the console needs a terminal; without one, use: {instead}")
@@ -125,7 +125,7 @@ def need_terminal(instead: str) -> None:
         fail(f"the console cannot draw with TERM={term}: set TERM=xterm, or use: {instead}")
 
 
-def looks(theme: str, plain: bool) -> dict[str, Any]:
+def appearance_options(theme: str, plain: bool) -> dict[str, Any]:
     """Return the `PaxosApp` keyword arguments for the theme and the glyph set.
 
     Args:
@@ -133,15 +133,15 @@ def looks(theme: str, plain: bool) -> dict[str, Any]:
         plain: whether to draw only ASCII glyphs.
     """
     from paxos_tui.console.terminal import draws_wide  # noqa: PLC0415 - as above
-    from paxos_tui.picture.parts import SIGNS, signs_for  # noqa: PLC0415 - as above
+    from paxos_tui.picture.parts import GLYPHS, glyphs_for  # noqa: PLC0415 - as above
 
     # Only in CJK locales do some terminals draw these glyphs two cells wide.
     is_eastern = str(locale.getlocale(locale.LC_CTYPE)[0])[:2] in ("ja", "ko", "zh")
-    wide = is_eastern and not plain and draws_wide("".join(SIGNS))
-    return {**_themed(theme), "signs": signs_for(plain=plain or wide)}
+    wide = is_eastern and not plain and draws_wide("".join(GLYPHS))
+    return {**_theme_options(theme), "glyphs": glyphs_for(plain=plain or wide)}
 
 
-def _themed(theme: str) -> dict[str, Any]:
+def _theme_options(theme: str) -> dict[str, Any]:
     from paxos_tui.console.themes import ThemeError, load_shipped, load_theme  # noqa: PLC0415 - as above
 
     shipped = [each.name for each in load_shipped()]
@@ -178,7 +178,7 @@ def _span(context: click.Context, parameter: click.Parameter, text: str | None) 
         raise click.BadParameter(str(error)) from error
 
 
-def price(config: ClusterConfig) -> str:
+def even_acceptors_warning(config: ClusterConfig) -> str:
     """Return a warning if the number of acceptors is even, else ""."""
     return config.explain() if config.acceptors % 2 == 0 else ""
 
@@ -236,8 +236,8 @@ def run(
     if unknown:
         fail(f"--fail: there is no node {unknown[0]}: choose from {', '.join(known)}")
     cluster = make_cluster(config)
-    if price(cluster.config):
-        click.echo(price(cluster.config), err=True)
+    if even_acceptors_warning(cluster.config):
+        click.echo(even_acceptors_warning(cluster.config), err=True)
     with stopping(cluster):
         report = run_demo(cluster, commands, nodes, timeout, WORKLOADS[workload])
         report.print(as_json=as_json, full=full)
@@ -256,10 +256,10 @@ def check(file: Path, as_json: bool) -> None:
     The exit code is 0 if it is safe, 1 if an invariant is violated, 2 if FILE is no recording, and
     3 if it cannot be checked completely, because entries are missing or the file is damaged.
     """
-    from paxos_tui.commands.check import EXIT_CODES, judged, show  # noqa: PLC0415 - as above
+    from paxos_tui.commands.check import EXIT_CODES, check_file, show  # noqa: PLC0415 - as above
 
     try:
-        judgement = judged(file)
+        judgement = check_file(file)
     except TraceFormatError as error:
         fail(str(error))
     except OSError as error:
@@ -314,7 +314,7 @@ def replay(
     if not (ladder or mermaid):
         if instances or events:
             fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
-        need_terminal(f"paxos-tui replay {file} --ladder")
+        require_terminal(f"paxos-tui replay {file} --ladder")
     try:
         if ladder or mermaid:
             from paxos_tui.commands.ladder import show  # noqa: PLC0415 - as above
@@ -329,11 +329,11 @@ def replay(
     except OSError as error:
         fail(f"cannot read {file}: {error.strerror or error}")
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.telling.text import visible  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.timeline import Recorded  # noqa: PLC0415 - as above
+    from paxos_tui.text import visible  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.timeline import RecordedTimeline  # noqa: PLC0415 - as above
 
-    timeline = Recorded(trace, f"paxos-tui replay {visible(file.name, 40)}")
-    app = PaxosApp(timeline=timeline, **looks(theme, plain))
+    timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
+    app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
 
 
@@ -374,9 +374,9 @@ def play(
     from paxos_engine.scenarios import ScenarioError  # noqa: PLC0415 - as above
     from paxos_tui.commands.scenarios import (  # noqa: PLC0415 - as above
         find_scenario,
-        performed,
         play_all,
         play_one,
+        run_and_record,
     )
 
     if every and not headless:
@@ -393,15 +393,17 @@ def play(
             fail(f"{scenario.id} has no wrong rule: leave out --wrong")
         if headless:
             sys.exit(0 if play_one(scenario, wrong, record) else 1)
-        need_terminal(f"paxos-tui play {name} --headless")
-        performance = performed(scenario, wrong, record)
+        require_terminal(f"paxos-tui play {name} --headless")
+        performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.story import Story  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.timeline import Told  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.story import NarratedScenario  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.timeline import ScenarioTimeline  # noqa: PLC0415 - as above
 
-    app = PaxosApp(timeline=Told(Story(performance)), **looks(theme, plain))
+    app = PaxosApp(
+        timeline=ScenarioTimeline(NarratedScenario(performance)), **appearance_options(theme, plain)
+    )
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
 
 
@@ -421,13 +423,13 @@ def explore(exhaustive: bool, **options: Any) -> None:
     not be played, and 130 after Ctrl-C. It is 3 if an exhaustive search is incomplete, also after
     Ctrl-C.
     """
-    small = {name: options.pop(name) for name in OF_EXHAUSTIVE}
-    _refuse_strangers(exhaustive)
+    search_options = {name: options.pop(name) for name in EXHAUSTIVE_OPTIONS}
+    _refuse_inapplicable(exhaustive)
     if exhaustive:
         from paxos_tui.commands.exhaustive import exhaustive_command  # noqa: PLC0415 - as above
 
-        both = {name: options[name] for name in OF_BOTH}
-        sys.exit(exhaustive_command(**small, **both, command=command_line()))
+        both = {name: options[name] for name in SHARED_OPTIONS}
+        sys.exit(exhaustive_command(**search_options, **both, command=command_line()))
     from paxos_tui.commands.explore import explore_command  # noqa: PLC0415 - as above
 
     sys.exit(explore_command(**options))
@@ -438,13 +440,17 @@ cli.add_command(explain)
 cli.add_command(show_help)
 
 
-def _refuse_strangers(exhaustive: bool) -> None:
+def _refuse_inapplicable(exhaustive: bool) -> None:
     """Exit with an error if an option does not apply to the selected kind of search."""
     context = click.get_current_context()
     for parameter in context.command.params:
         name = parameter.name or ""
         given = context.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE
-        if given and name not in (*OF_BOTH, "exhaustive") and (name in OF_EXHAUSTIVE) != exhaustive:
+        if (
+            given
+            and name not in (*SHARED_OPTIONS, "exhaustive")
+            and (name in EXHAUSTIVE_OPTIONS) != exhaustive
+        ):
             wrong = "cannot be used with" if exhaustive else "needs"
             fail(f"{parameter.opts[0]} {wrong} --exhaustive")
 
@@ -454,7 +460,7 @@ def make_config(**options: Any) -> ClusterConfig:
     try:
         return ClusterConfig(command=command_line(), **options)
     except ConfigError as error:
-        fail(in_flags(error, click.get_current_context().command))
+        fail(with_flag_name(error, click.get_current_context().command))
 
 
 def make_cluster(config: ClusterConfig) -> Cluster:
@@ -498,7 +504,7 @@ def main() -> None:
         if code := cli.main(prog_name="paxos-tui", standalone_mode=False, obj=typed):
             sys.exit(code)
     except click.ClickException as error:
-        fail(plain(error.format_message()))
+        fail(simplify_message(error.format_message()))
     except (click.Abort, KeyboardInterrupt):
         click.echo("paxos-tui: stopped", err=True)
         sys.exit(130)

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 from typing import Final
 
-from paxos_tui.telling.text import picture
+from paxos_tui.text import display_character
 
 MAX_RECORDS: Final = 20
 """How many log records are printed. The first ones usually hold the cause."""
@@ -41,4 +41,4 @@ def deferred_log() -> Iterator[None]:
             buffer.lines.append(f"... and {buffer.count - MAX_RECORDS:,} more")
         with contextlib.suppress(OSError):  # the terminal is gone
             for line in buffer.lines:
-                print("".join(map(picture, line)), file=sys.stderr)
+                print("".join(map(display_character, line)), file=sys.stderr)

@@ -9,14 +9,14 @@ import sys
 from collections.abc import Iterator
 from typing import Any, Final
 
-UNWRITTEN: Final = 2
+EXIT_WRITE_ERROR: Final = 2
 """The exit code when writing to standard output fails."""
 
-READER_LEFT: Final = 128 + signal.SIGPIPE
+EXIT_BROKEN_PIPE: Final = 128 + signal.SIGPIPE
 """The exit code when a reader such as `head` closes the pipe: the same as death by SIGPIPE."""
 
 
-class Unwritten(Exception):
+class OutputError(Exception):
     """Writing to standard output failed.
 
     Not an `OSError`, so that code which reads a file and prints cannot mistake it for a read error.
@@ -26,15 +26,15 @@ class Unwritten(Exception):
 @contextlib.contextmanager
 def checked_output() -> Iterator[None]:
     """Wrap standard output, and exit with the matching code if a write fails."""
-    given = sys.stdout
-    if not isinstance(given, io.TextIOWrapper):  # missing, or already redirected
+    original = sys.stdout
+    if not isinstance(original, io.TextIOWrapper):  # missing, or already redirected
         yield
         return
     checked = io.TextIOWrapper(
-        io.BufferedWriter(_Output(given.fileno(), "w", closefd=False)),
-        encoding=given.encoding,
+        io.BufferedWriter(_Output(original.fileno(), "w", closefd=False)),
+        encoding=original.encoding,
         errors="backslashreplace",  # for characters that the locale cannot encode
-        line_buffering=given.line_buffering,
+        line_buffering=original.line_buffering,
     )
     try:
         with contextlib.redirect_stdout(checked):
@@ -42,12 +42,12 @@ def checked_output() -> Iterator[None]:
                 yield
             finally:
                 checked.flush()
-    except Unwritten as error:
+    except OutputError as error:
         if isinstance(error.__cause__, BrokenPipeError):
-            sys.exit(READER_LEFT)
+            sys.exit(EXIT_BROKEN_PIPE)
         with contextlib.suppress(OSError):
             print(f"paxos-tui: {error}", file=sys.stderr)
-        sys.exit(UNWRITTEN)
+        sys.exit(EXIT_WRITE_ERROR)
 
 
 class _Output(io.FileIO):
@@ -63,4 +63,4 @@ class _Output(io.FileIO):
             return super().write(data)
         except OSError as error:
             self._has_failed = True
-            raise Unwritten(f"the output cannot be written: {error.strerror}") from error
+            raise OutputError(f"the output cannot be written: {error.strerror}") from error

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 
 from paxos_engine import relax_collector
-from tests.work import bounded_work
+from tests.work_budget import bounded_work
 
 settings.register_profile(
     "few",

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 import pytest
 
-from paxos_engine.cycle import NOTED_FOR, NodeCycle
+from paxos_engine.cycle import LAZY_SYNC_DELAY, NodeCycle
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import ChosenRecord, Effects, Outgoing, Record, Role, RoundRecord
 from paxos_engine.roles.events import Event
@@ -24,7 +24,7 @@ from paxos_engine.storage.disk import DiskFailure
 ONE, TWO = ProposalNumber(1, 1), ProposalNumber(2, 2)
 
 
-class Notebook:
+class RecordingIo:
     """A fake disk, network and trace that log all calls to one list."""
 
     kind = "notebook"
@@ -68,7 +68,7 @@ def accept(instance: int, number: ProposalNumber = ONE) -> Accept:
 
 
 def test_everything_is_written_and_synced_before_anything_is_sent() -> None:
-    book = Notebook()
+    book = RecordingIo()
     book.run(Prepare(ONE, 1, None, 1), accept(1))
     written = [n for n, line in enumerate(book.lines) if line.startswith("write")]
     sent = [n for n, line in enumerate(book.lines) if line.startswith("send")]
@@ -78,7 +78,7 @@ def test_everything_is_written_and_synced_before_anything_is_sent() -> None:
 
 
 def test_each_answer_carries_the_mark_of_the_sync_that_covers_it() -> None:
-    book = Notebook()
+    book = RecordingIo()
     book.run(Prepare(ONE, 1, None, 1), accept(1))
     promise = next(o for o in book.sent if isinstance(o.message, Promise))
     vote = next(o for o in book.sent if isinstance(o.message, Accepted))
@@ -86,7 +86,7 @@ def test_each_answer_carries_the_mark_of_the_sync_that_covers_it() -> None:
 
 
 def test_a_slow_disk_holds_back_every_answer_until_its_sync() -> None:
-    book = Notebook(wait=0.5)
+    book = RecordingIo(wait=0.5)
     book.run(accept(1), now=0.0)
     book.run(accept(2), now=0.4)
     assert not book.sent
@@ -101,7 +101,7 @@ def test_a_slow_disk_holds_back_every_answer_until_its_sync() -> None:
 
 
 def test_a_checkpoint_replaces_the_log_only_after_the_sync_and_what_was_said() -> None:
-    book = Notebook()
+    book = RecordingIo()
     book.run(accept(1), accept(2))
     book.lines.clear()
     book.run(accept(3), Heartbeat(ONE, 3, 2))  # up to 2 may be dropped
@@ -112,7 +112,7 @@ def test_a_checkpoint_replaces_the_log_only_after_the_sync_and_what_was_said() -
 
 
 def test_a_slow_disk_holds_back_the_checkpoint_too() -> None:
-    book = Notebook(wait=0.5)
+    book = RecordingIo(wait=0.5)
     book.run(accept(1), Heartbeat(ONE, 1, 1), now=0.0)
     assert "replace" not in book.lines
     book.run(now=0.5)
@@ -120,13 +120,13 @@ def test_a_slow_disk_holds_back_the_checkpoint_too() -> None:
 
 
 def test_a_disk_that_fails_lets_nothing_leave() -> None:
-    book = Notebook(broken=True)
+    book = RecordingIo(broken=True)
     with pytest.raises(DiskFailure):
         book.run(accept(1))
     assert not book.sent
 
 
-class Secretary(Role):
+class LazyRecordRole(Role):
     """Writes a lazy record per accept and a round record per prepare, and replies to both."""
 
     name = "L1"
@@ -137,54 +137,56 @@ class Secretary(Role):
     def receive(self, envelope: Envelope, now: float) -> Effects:
         effects = Effects(self._mark, self._bound)
         if isinstance(envelope.message, Accept):
-            effects.note(ChosenRecord(envelope.message.instance, ONE, NOOP))
+            effects.record_lazily(ChosenRecord(envelope.message.instance, ONE, NOOP))
         else:
             effects.record(RoundRecord(1))
         effects.send("C1", Accepted(ONE, ((effects.mark, effects.mark),)))
-        self._mark, self._bound = effects.mark, effects.bound
+        self._mark, self._bound = effects.mark, effects.required_mark
         return effects
 
 
-def noting(wait: float = 0.0) -> Notebook:
-    return Notebook(wait, role=Secretary())
+def with_lazy_records(wait: float = 0.0) -> RecordingIo:
+    return RecordingIo(wait, role=LazyRecordRole())
 
 
-def test_what_is_only_noted_holds_no_answer_back() -> None:
-    book = noting()
+def test_a_lazy_record_delays_no_reply() -> None:
+    book = with_lazy_records()
     book.run(accept(1), now=2.0)
     assert "sync" not in book.lines
     assert [outgoing.after for outgoing in book.sent] == [0]
 
 
-def test_what_is_only_noted_is_synced_before_long_if_nothing_else_is() -> None:
-    book = noting()
+def test_a_lazy_record_is_eventually_synced_on_its_own() -> None:
+    book = with_lazy_records()
     book.run(accept(1), now=2.0)
-    book.run(accept(2), now=2.0 + NOTED_FOR / 2)
-    assert book.cycle.sync_at == 2.0 + NOTED_FOR  # the first one waits no longer for the second
-    book.run(now=2.0 + NOTED_FOR)
+    book.run(accept(2), now=2.0 + LAZY_SYNC_DELAY / 2)
+    assert (
+        book.cycle.sync_at == 2.0 + LAZY_SYNC_DELAY
+    )  # the first one waits no longer for the second
+    book.run(now=2.0 + LAZY_SYNC_DELAY)
     assert book.lines[-2:] == ["sync", "synced"]
     assert book.cycle.sync_at is None
 
 
-def test_not_even_the_turn_in_which_a_note_is_due_makes_an_answer_wait_for_it() -> None:
-    book = noting()
+def test_a_reply_does_not_wait_for_a_lazy_sync_due_in_its_turn() -> None:
+    book = with_lazy_records()
     book.run(accept(1), now=0.0)
     book.lines.clear()
-    book.run(accept(2), now=NOTED_FOR)
+    book.run(accept(2), now=LAZY_SYNC_DELAY)
     order = [line.split()[0] for line in book.lines]
     assert order.index("send") < order.index("sync")
 
 
-def test_a_note_lets_nothing_that_binds_through_before_a_slow_disk_is_done() -> None:
-    book = noting()
+def test_a_lazy_record_releases_no_reply_that_awaits_a_slow_sync() -> None:
+    book = with_lazy_records()
     book.run(accept(1), now=0.0)
     book.wait = 0.5
     book.run(Prepare(ONE, 1, None, 1), now=0.05)
     assert book.cycle.sync_at == 0.55
 
 
-def test_what_binds_takes_along_to_the_disk_what_was_noted_before_it() -> None:
-    book = noting()
+def test_a_required_sync_includes_earlier_lazy_records() -> None:
+    book = with_lazy_records()
     book.run(accept(1), now=0.0)
     book.lines.clear()
     book.run(Prepare(ONE, 1, None, 1), now=0.01)
@@ -194,26 +196,26 @@ def test_what_binds_takes_along_to_the_disk_what_was_noted_before_it() -> None:
     assert book.cycle.sync_at is None  # the note is on disk, too
 
 
-def test_an_answer_to_what_is_noted_waits_where_one_before_it_waits_for_a_slow_disk() -> None:
-    book = noting(wait=0.5)
+def test_a_reply_after_a_lazy_record_queues_after_one_awaiting_a_sync() -> None:
+    book = with_lazy_records(wait=0.5)
     book.run(Prepare(ONE, 1, None, 1), now=0.0)
     book.run(accept(1), now=0.2)
-    assert book.cycle.holds_back
+    assert book.cycle.awaits_sync
     assert not book.sent  # what is said leaves in the order in which it was said
     book.run(now=0.5)
     assert [outgoing.message for outgoing in book.sent] == [Accepted(ONE, ((1, 2),))]
     assert [outgoing.after for outgoing in book.sent] == [1]
 
 
-def test_a_slow_disk_delays_what_is_noted_and_holds_nothing_back() -> None:
-    book = noting(wait=0.5)
+def test_a_slow_disk_delays_lazy_records_but_no_replies() -> None:
+    book = with_lazy_records(wait=0.5)
     book.run(accept(1), now=0.0)
     assert len(book.sent) == 1
     assert book.cycle.sync_at == 0.5
 
 
 def test_votes_of_one_turn_share_an_acknowledgement_that_names_each_of_them() -> None:
-    book = Notebook()
+    book = RecordingIo()
     book.run(accept(1), accept(2), accept(5), accept(7, TWO))
     to_l1 = [outgoing.message for outgoing in book.sent if outgoing.to == "L1"]
     assert to_l1 == [Accepted(ONE, ((1, 2), (5, 5))), Accepted(TWO, ((7, 7),))]

@@ -18,6 +18,7 @@ TUI = ROOT / "paxos_tui"
 MAY_IMPORT = {
     "roles": set(),
     "inputs": {"roles"},
+    "aliases": {"journal", "ladder"},
     "cycle": {"roles"},
     "wire": {"roles"},
     "storage": {"roles"},
@@ -40,17 +41,36 @@ MAY_IMPORT = {
 }
 """Engine package -> the other engine packages that it may import."""
 
-FACES = {"paxos_engine", "paxos_engine.scenarios", "paxos_engine.simulation"}
+PUBLIC_PACKAGES = {"paxos_engine", "paxos_engine.scenarios", "paxos_engine.simulation"}
 """The packages that export the public API."""
 
-PURE = {"socket", "threading", "time", "os", "asyncio", "selectors", "pathlib", "secrets", "io"}
+IO_MODULES = {
+    "socket",
+    "threading",
+    "time",
+    "os",
+    "asyncio",
+    "selectors",
+    "pathlib",
+    "secrets",
+    "io",
+}
 """Modules that roles must not import: the protocol does no I/O and has no clock."""
 
 
-SCREEN = {"paxos_tui", "textual", "rich", "click"}
+UI_MODULES = {"paxos_tui", "textual", "rich", "click"}
 """Modules that the engine must not import."""
 
-ACTS = {"open", "eval", "exec", "compile", "__import__", "input", "print", "breakpoint"}
+FORBIDDEN_BUILTINS = {
+    "open",
+    "eval",
+    "exec",
+    "compile",
+    "__import__",
+    "input",
+    "print",
+    "breakpoint",
+}
 """Built-in functions that roles must not call."""
 
 
@@ -76,39 +96,41 @@ def imports(source: str) -> set[str]:
     return found
 
 
-def only_types(source: str) -> set[str]:
+def type_only_imports(source: str) -> set[str]:
     """Return the modules imported under `if TYPE_CHECKING`."""
     blocks = [node for node in ast.walk(tree(source)) if isinstance(node, ast.If)]
     found = [node for node in blocks if ast.unparse(node.test) == "TYPE_CHECKING"]
     return {module for node in found for module in imports("\n".join(map(ast.unparse, node.body)))}
 
 
-def violations(source: str, room: str) -> list[str]:
+def violations(source: str, package: str) -> list[str]:
     """Return the forbidden imports and calls in a module of an engine package."""
     wrong = []
-    for module in sorted(imports(source) - only_types(source)):
+    for module in sorted(imports(source) - type_only_imports(source)):
         top, *inside = module.split(".")
         if module.startswith("."):
             wrong.append(f"imports {module}: say the whole name")
-        elif module in FACES and inside in ([], [room]):
+        elif module in PUBLIC_PACKAGES and inside in ([], [package]):
             wrong.append("imports a public face that it is part of")
-        elif top == "paxos_engine" and inside[0] not in {room, *MAY_IMPORT[room]}:
-            wrong.append(f"imports {module}, and {room} lies below it")
-        elif top in SCREEN or (room == "roles" and top in PURE):
+        elif top == "paxos_engine" and inside[0] not in {package, *MAY_IMPORT[package]}:
+            wrong.append(f"imports {module}, and {package} lies below it")
+        elif top in UI_MODULES or (package == "roles" and top in IO_MODULES):
             wrong.append(f"imports {module}")
     calls = [node.func for node in ast.walk(tree(source)) if isinstance(node, ast.Call)]
     named = {func.id for func in calls if isinstance(func, ast.Name)}
-    return wrong + [f"calls {name}" for name in sorted(named & ACTS) if room == "roles"]
+    return wrong + [
+        f"calls {name}" for name in sorted(named & FORBIDDEN_BUILTINS) if package == "roles"
+    ]
 
 
-def files(room: str) -> list[Path]:
+def files(package: str) -> list[Path]:
     """Return the source files of an engine package."""
-    folder = ENGINE / room
-    return sorted(folder.rglob("*.py")) if folder.is_dir() else [ENGINE / f"{room}.py"]
+    folder = ENGINE / package
+    return sorted(folder.rglob("*.py")) if folder.is_dir() else [ENGINE / f"{package}.py"]
 
 
 @pytest.mark.parametrize("room", MAY_IMPORT)
-def test_a_room_imports_only_the_rooms_below_it_and_the_roles_are_pure(room: str) -> None:
+def test_a_package_imports_only_lower_layers_and_the_roles_are_pure(room: str) -> None:
     for path in files(room):
         assert violations(path.read_text(encoding="utf-8"), room) == [], path.name
 
@@ -139,7 +161,7 @@ def test_a_room_imports_only_the_rooms_below_it_and_the_roles_are_pure(room: str
         ("roles", "print('x')"),
     ],
 )
-def test_each_of_these_breaks_a_rule(room: str, source: str) -> None:
+def test_forbidden_code_is_reported(room: str, source: str) -> None:
     assert len(violations(source, room)) == 1
 
 
@@ -153,20 +175,20 @@ def test_each_of_these_breaks_a_rule(room: str, source: str) -> None:
         ("why", "if TYPE_CHECKING:\n    from paxos_engine.runtime.cluster import Cluster"),
     ],
 )
-def test_and_none_of_these_does(room: str, source: str) -> None:
+def test_allowed_code_is_not_reported(room: str, source: str) -> None:
     assert violations(source, room) == []
 
 
-def test_every_room_has_a_rule() -> None:
+def test_every_package_has_an_import_rule() -> None:
     rooms = {path.name for path in ENGINE.iterdir() if path.is_dir()} - {"__pycache__"}
     modules = {path.stem for path in ENGINE.glob("*.py")} - {"__init__"}
     assert rooms | modules == set(MAY_IMPORT)
 
 
-def test_the_engine_knows_no_screen() -> None:
+def test_the_engine_imports_no_ui_module() -> None:
     for path in ENGINE.rglob("*.py"):
         used = {module.split(".")[0] for module in imports(path.read_text(encoding="utf-8"))}
-        assert not used & SCREEN, path.name
+        assert not used & UI_MODULES, path.name
 
 
 def test_only_the_command_that_runs_them_imports_the_benchmarks() -> None:
@@ -178,8 +200,8 @@ def test_only_the_command_that_runs_them_imports_the_benchmarks() -> None:
     assert users == {"paxos_tui/commands/bench.py"}
 
 
-@pytest.mark.parametrize("face", sorted(FACES))
-def test_a_public_face_names_what_it_exports(face: str) -> None:
+@pytest.mark.parametrize("face", sorted(PUBLIC_PACKAGES))
+def test_a_public_package_lists_its_exports(face: str) -> None:
     module = importlib.import_module(face)
     for name in module.__all__:
         assert hasattr(module, name)

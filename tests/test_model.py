@@ -46,10 +46,10 @@ def run(*arguments: str, path: str | None = None) -> subprocess.CompletedProcess
     )
 
 
-def put_program(folder: Path, name: str, says: str) -> None:
+def write_fake_program(folder: Path, name: str, output: str) -> None:
     """Write a script into `folder` that prints one line and exits with status 0."""
     program = folder / name
-    program.write_text(f"#!/bin/sh\necho '{says}'\n", encoding="utf-8")
+    program.write_text(f"#!/bin/sh\necho '{output}'\n", encoding="utf-8")
     program.chmod(0o755)
 
 
@@ -97,29 +97,29 @@ def test_the_document_explains_every_wrong_rule(case: Any) -> None:
 # ---- The runner, without SPIN --------------------------------------------------------------------
 
 
-def test_without_spin_it_says_that_it_is_skipped_and_is_content(tmp_path: Path) -> None:
+def test_the_runner_skips_without_spin(tmp_path: Path) -> None:
     done = run(path=str(tmp_path))
     assert done.stdout == "skipped: spin is not installed (Debian: apt install spin gcc)\n"
     assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_without_a_compiler_it_says_that_it_is_skipped_and_is_content(tmp_path: Path) -> None:
-    put_program(tmp_path, "spin", "Spin Version 6.5.2 -- 6 December 2019")
+def test_the_runner_skips_without_a_compiler(tmp_path: Path) -> None:
+    write_fake_program(tmp_path, "spin", "Spin Version 6.5.2 -- 6 December 2019")
     done = run(path=str(tmp_path))
     assert done.stdout == "skipped: a C compiler is not installed (Debian: apt install spin gcc)\n"
     assert done.returncode == 0
 
 
 def test_another_program_of_the_same_name_is_not_taken_for_spin(tmp_path: Path) -> None:
-    put_program(tmp_path, "spin", "spin 3.1.2 (a cloud platform)")
-    put_program(tmp_path, "cc", "")
+    write_fake_program(tmp_path, "spin", "spin 3.1.2 (a cloud platform)")
+    write_fake_program(tmp_path, "cc", "")
     done = run(path=str(tmp_path))
     assert done.stdout.startswith(f"skipped: {tmp_path / 'spin'} is not the model checker SPIN")
     assert done.returncode == 0
 
 
 def test_a_compiler_that_fails_is_said_in_one_line(tmp_path: Path) -> None:
-    put_program(tmp_path, "spin", "Spin Version 6.5.2 -- 6 December 2019")
+    write_fake_program(tmp_path, "spin", "Spin Version 6.5.2 -- 6 December 2019")
     (tmp_path / "cc").write_text("#!/bin/sh\necho 'cc: error: no space left'\nexit 1\n")
     (tmp_path / "cc").chmod(0o755)
     done = run("--small", path=str(tmp_path))
@@ -155,7 +155,7 @@ def test_only_the_models_own_assertion_counts_and_only_a_complete_search(
 
 
 def test_a_path_is_told_with_the_names_of_numbers_and_values() -> None:
-    told = (
+    text = (
         "     - L1 begins #3\n"
         "         - A2 promises #3, reports #2\n"
         "     = L1 proposes $2 under #3\n"
@@ -163,7 +163,7 @@ def test_a_path_is_told_with_the_names_of_numbers_and_values() -> None:
         "   - A2 accepts $4 under #2\n"
         "spin: trail ends after 57 steps\n"
     )
-    story = model.read_story(model.Case("right", numbers=3), told)
+    story = model.read_story(model.Case("right", numbers=3), text)
     assert story == (
         "- L1 begins 2.L1",
         "- A2 promises 2.L1, reports 1.L2",

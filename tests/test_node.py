@@ -19,7 +19,7 @@ from paxos_engine.storage.memory import MemoryDisk
 ONE, TWO = ProposalNumber(1, 1), ProposalNumber(2, 2)
 
 
-class Nowhere:
+class DroppingNetwork:
     """A network in which nothing arrives."""
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
@@ -31,13 +31,13 @@ def acceptor(sync_after: float) -> Node:
     return Node(
         lambda: PaxosAcceptor("A1", ["L1", "L2"]),
         MemoryDisk(),
-        Nowhere(),
+        DroppingNetwork(),
         lambda node, event: None,
         lambda: sync_after,
     )
 
 
-def hear(node: Node, *messages: tuple[str, Message]) -> None:
+def deliver(node: Node, *messages: tuple[str, Message]) -> None:
     """Deliver messages to a node in one turn."""
     envelopes = [
         Envelope(f"{sender}.{n}", sender, "A1", message)
@@ -54,9 +54,9 @@ def hear(node: Node, *messages: tuple[str, Message]) -> None:
         ("wipe", "its memory and its disk: 0 records on it"),
     ],
 )
-def test_what_is_not_on_disk_is_named_before_a_crash_forgets_it(kind: str, said: str) -> None:
+def test_unsynced_state_is_described_before_a_crash_loses_it(kind: str, said: str) -> None:
     node = acceptor(sync_after=10.0)
-    hear(
+    deliver(
         node,
         ("L1", Prepare(ONE, 1, None, 1)),
         ("L2", Prepare(TWO, 1, None, 1)),
@@ -73,9 +73,9 @@ def test_what_is_not_on_disk_is_named_before_a_crash_forgets_it(kind: str, said:
         ("wipe", "its memory and its disk: 1 record on it"),
     ],
 )
-def test_what_is_on_disk_only_a_wipe_forgets(kind: str, said: str) -> None:
+def test_only_a_wipe_loses_synced_state(kind: str, said: str) -> None:
     node = acceptor(sync_after=0.0)
-    hear(node, ("L1", Prepare(ONE, 1, None, 1)))
+    deliver(node, ("L1", Prepare(ONE, 1, None, 1)))
     assert node.forgets(kind) == said
 
 
@@ -83,7 +83,7 @@ def test_a_crash_keeps_what_was_written_and_a_power_cut_does_not() -> None:
     promises = []
     for kind in ("crash", "power cut"):
         node = acceptor(sync_after=10.0)
-        hear(node, ("L1", Prepare(ONE, 1, None, 1)))
+        deliver(node, ("L1", Prepare(ONE, 1, None, 1)))
         node.crash(kind)
         node.recover()
         assert isinstance(node.role, PaxosAcceptor)
@@ -92,31 +92,31 @@ def test_a_crash_keeps_what_was_written_and_a_power_cut_does_not() -> None:
 
 
 @pytest.mark.parametrize("failed", [False, True])
-def test_a_node_that_tells_of_no_message_does_and_says_all_else(failed: bool) -> None:
-    said: list[str] = []
+def test_disabling_message_events_changes_nothing_else(failed: bool) -> None:
+    events: list[str] = []
     node = Node(
         lambda: PaxosAcceptor("A1", ["L1"]),
         MemoryDisk(),
-        Nowhere(),
-        lambda node, event: said.append(event.name),
-        tells_messages=False,
+        DroppingNetwork(),
+        lambda node, event: events.append(event.name),
+        traces_messages=False,
     )
     if failed:
         node.fail()
-    hear(node, ("L1", Prepare(ONE, 1, None, 1)))
-    assert said == (["failed"] if failed else ["promised", "synced"])
+    deliver(node, ("L1", Prepare(ONE, 1, None, 1)))
+    assert events == (["failed"] if failed else ["promised", "synced"])
 
 
 @pytest.mark.parametrize("tells", [False, True])
-def test_a_node_that_has_failed_takes_what_comes_to_it_whether_it_tells_or_not(
+def test_a_failed_node_drains_its_input_with_or_without_message_events(
     tells: bool,
 ) -> None:
     node = Node(
         lambda: PaxosAcceptor("A1", ["L1"]),
         MemoryDisk(),
-        Nowhere(),
+        DroppingNetwork(),
         lambda node, event: None,
-        tells_messages=tells,
+        traces_messages=tells,
     )
     node.fail()
     coming = iter([Envelope("L1.1", "L1", "A1", Prepare(ONE, 1, None, 1))])
@@ -132,19 +132,19 @@ class Unwipeable(MemoryDisk):
         raise DiskFailure("read-only file system")
 
 
-def test_a_node_whose_disk_fails_is_broken_and_nothing_more_befalls_it() -> None:
-    said: list[Event] = []
+def test_a_node_whose_disk_fails_is_broken_and_ignores_further_faults() -> None:
+    events: list[Event] = []
     node = Node(
         lambda: PaxosAcceptor("A1", ["L1"]),
         Unwipeable(),
-        Nowhere(),
-        lambda node, event: said.append(event),
+        DroppingNetwork(),
+        lambda node, event: events.append(event),
     )
     node.crash("wipe")
-    assert (node.standing, node.defect) == ("broken", "disk: read-only file system")
+    assert (node.status, node.defect) == ("broken", "disk: read-only file system")
     for befalls in (node.fail, node.pause, lambda: node.crash("crash")):
         befalls()
-    assert (node.standing, len(said)) == ("broken", 1)
+    assert (node.status, len(events)) == ("broken", 1)
 
 
 def test_a_disk_that_cannot_be_used_takes_nothing_and_says_why() -> None:

@@ -13,7 +13,7 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.simulation import local_players, play_campaign, processors
 from tests.roles.stage import Stage
-from tests.roles.test_properties import ACTS, prefixes_are_identical, tell
+from tests.roles.test_properties import ACTIONS, prefixes_are_identical, run_actions
 
 pytestmark = pytest.mark.soak
 
@@ -49,9 +49,9 @@ def test_every_property_holds_for_many_examples() -> None:
 def test_a_thousand_stories_keep_agreement_and_end_in_answers(part: int, classic: bool) -> None:
     for seed in range(part * 250, part * 250 + 250):
         rng = random.Random(seed)
-        story = [(rng.choice((*ACTS, "lead")), rng.randrange(10**6)) for _ in range(250)]
+        story = [(rng.choice((*ACTIONS, "lead")), rng.randrange(10**6)) for _ in range(250)]
         stage = Stage(acceptors=3, leaders=2, classic=classic, seed=seed)
-        tell(stage, story)
+        run_actions(stage, story)
         assert prefixes_are_identical(stage), f"seed {seed}"
         for node in list(stage.failed):
             stage.recover(node)

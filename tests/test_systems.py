@@ -28,9 +28,9 @@ def test_on_windows_the_program_names_the_supported_systems() -> None:
 
 
 def test_on_windows_importing_the_engine_names_them_too() -> None:
-    _, said = run(ON_WINDOWS + "import paxos_engine")
+    _, output = run(ON_WINDOWS + "import paxos_engine")
     why = "ImportError: paxos_engine runs on Linux and macOS; on Windows, use WSL"
-    assert said.splitlines()[-1] == why
+    assert output.splitlines()[-1] == why
 
 
 WITHOUT_ZSTD = """
@@ -57,9 +57,9 @@ for what in (
 
 def test_without_zstd_only_files_that_need_it_are_refused(tmp_path: Path) -> None:
     (tmp_path / "there.jsonl.zst").write_bytes(b"\x28\xb5\x2f\xfd")
-    code, said = run(WITHOUT_ZSTD, str(tmp_path))
-    assert code == 0, said
-    refusals = said.splitlines()
+    code, output = run(WITHOUT_ZSTD, str(tmp_path))
+    assert code == 0, output
+    refusals = output.splitlines()
     assert len(refusals) == 2
     assert all("this Python has no zstd module" in refusal for refusal in refusals)
 
@@ -80,6 +80,6 @@ except OSError as error:
     ("most", "said"), [(1_024, "ok"), (64, "only 64 are allowed: raise the limit (ulimit -n)")]
 )
 def test_a_large_cluster_raises_the_limit_of_open_files_if_it_can(most: int, said: str) -> None:
-    code, told = run(LIMITED, str(most))
-    assert (code, len(told.splitlines())) == (0, 1), told
-    assert said in told
+    code, output = run(LIMITED, str(most))
+    assert (code, len(output.splitlines())) == (0, 1), output
+    assert said in output

@@ -19,16 +19,18 @@ ROOT = Path(__file__).parent.parent
 @pytest.fixture(scope="module")
 def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Build the wheel and install it; return the environment's folder of programs."""
-    place = tmp_path_factory.mktemp("wheel")
-    source = place / "source"
+    directory = tmp_path_factory.mktemp("wheel")
+    source = directory / "source"
     source.mkdir()
     for name in ("pyproject.toml", "README.md", "LICENSE"):
         shutil.copy(ROOT / name, source)
     for name in ("paxos_engine", "paxos_tui", "themes", "docs"):
         shutil.copytree(ROOT / name, source / name)
-    _run(sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(place), cwd=source)
-    (wheel,) = place.glob("*.whl")
-    home = place / "home"
+    _run(
+        sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(directory), cwd=source
+    )
+    (wheel,) = directory.glob("*.whl")
+    home = directory / "home"
     venv.create(home, with_pip=False)
     (packages,) = home.glob("lib/python*/site-packages")
     _run(sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--prefix", str(home),
@@ -53,8 +55,8 @@ def program(installed: Path) -> tuple[str, str]:
 
 def test_the_installed_program_is_that_of_the_wheel(installed: Path, tmp_path: Path) -> None:
     where = "import paxos_tui; print(paxos_tui.__file__)"
-    said = _run(str(installed / "python"), "-c", where, cwd=tmp_path)
-    assert Path(said).is_relative_to(installed.parent)
+    output = _run(str(installed / "python"), "-c", where, cwd=tmp_path)
+    assert Path(output).is_relative_to(installed.parent)
     assert "version" in _run(*program(installed), "--version", cwd=tmp_path)
 
 
@@ -71,16 +73,16 @@ def test_the_benchmarks_stay_in_the_checkout_and_it_says_so(
 
 
 def test_the_installed_program_brings_its_scenarios(installed: Path, tmp_path: Path) -> None:
-    said = _run(str(installed / "paxos-tui"), "play", "S04", "--headless", cwd=tmp_path)
-    assert "as expected, safe" in said
+    output = _run(str(installed / "paxos-tui"), "play", "S04", "--headless", cwd=tmp_path)
+    assert "as expected, safe" in output
 
 
 def test_the_installed_program_brings_its_manual_and_nothing_else_of_docs(
     installed: Path, tmp_path: Path
 ) -> None:
     page = ROOT / "docs" / "console.md"
-    said = _run(*program(installed), "help", "console", cwd=tmp_path)
-    assert said == page.read_text(encoding="utf-8")
+    output = _run(*program(installed), "help", "console", cwd=tmp_path)
+    assert output == page.read_text(encoding="utf-8")
     (folder,) = installed.parent.glob("lib/python*/site-packages/paxos_tui/docs")
     assert {file.name for file in folder.iterdir()} == {
         file.name for file in page.parent.glob("*.md")
@@ -92,10 +94,10 @@ def test_the_installed_console_opens_on_a_terminal_in_a_theme_that_ships(
 ) -> None:
     command = [str(installed / "paxos-tui"), "--theme", "paxos-light"]
     with Terminal(command, size=(120, 36), cwd=tmp_path) as terminal:
-        terminal.see(" is primary.")
-        terminal.see_raw(b"48;2;250;250;247")
+        terminal.expect(" is primary.")
+        terminal.expect_raw(b"48;2;250;250;247")
         terminal.type("sfrom a wheel\r")
-        terminal.see("from a wheel -> ok, in #")
+        terminal.expect("from a wheel -> ok, in #")
         terminal.type("q")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
     assert not list(tmp_path.iterdir())

@@ -12,24 +12,24 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import ClassVar, Final, NamedTuple, TypeAlias
 
+from paxos_engine.checks.acceptor_state import WIPE
 from paxos_engine.checks.base import (
-    FORGETFUL,
-    Check,
-    Durability,
+    DURABILITY_EVENTS,
+    DurabilityTracker,
     Invariant,
-    Watched,
+    InvariantCheck,
+    WatchedTypes,
     digest,
 )
-from paxos_engine.checks.holdings import WIPE
 from paxos_engine.roles.events import AcceptedValue, Crashed, Dropped, Entry, Skipped, Violation
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
-from paxos_engine.trace.words import brief
+from paxos_engine.trace.value_text import brief
 
 ONE_VALUE: Final = "at most one value is chosen"
 ONE_PER_NUMBER: Final = "one value per number and instance"
 
-REMEMBERED: Final = 10_000
+MAX_RECENT_DECISIONS: Final = 10_000
 """Number of recent decisions whose value and votes are kept for reports.
 
 Older ones keep only a digest, the number and the deciding vote: enough to detect a violation.
@@ -61,11 +61,11 @@ class _Ballot:
 
     digest: int
     value: Value
-    first: int
+    first_seq: int
     voters: dict[str, int] = field(default_factory=dict)
 
 
-class AgreementChecker(Check):
+class AgreementChecker(InvariantCheck):
     """Checks that no two values are chosen for one instance.
 
     A vote counts once a `synced` event of its node covers it; a crash discards unsynced votes.
@@ -78,7 +78,7 @@ class AgreementChecker(Check):
         quorums: the acceptors and the phase 2 quorum size.
     """
 
-    watches: ClassVar[Watched] = (AcceptedValue, Dropped, Skipped, *FORGETFUL)
+    watches: ClassVar[WatchedTypes] = (AcceptedValue, Dropped, Skipped, *DURABILITY_EVENTS)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             ONE_VALUE,
@@ -97,10 +97,10 @@ class AgreementChecker(Check):
     def __init__(self, quorums: Quorums) -> None:
         self.violation: Violation | None = None
         self.unchecked = ""
-        self.when_decided: Callable[[Decided], Violation | None] = lambda decided: None
+        self.on_decided: Callable[[Decided], Violation | None] = lambda decided: None
         self._quorums = quorums
         self._acceptors = frozenset(quorums.acceptors)
-        self._votes: Durability[_Vote] = Durability()
+        self._votes: DurabilityTracker[_Vote] = DurabilityTracker()
         self._open: dict[int, dict[ProposalNumber, _Ballot]] = {}
         self._decided: dict[int, _Decision] = {}
         self._disputed: set[int] = set()
@@ -124,7 +124,7 @@ class AgreementChecker(Check):
         """The number of instances with votes that could still grow into a quorum."""
         return len(self._open)
 
-    def holds(self, instance: int, value: Value) -> bool | None:
+    def is_chosen(self, instance: int, value: Value) -> bool | None:
         """Return whether `value` is chosen for `instance`; None if nothing is chosen yet."""
         if 0 < instance <= self._settled_up_to:
             # The instance is compacted. If its value was evicted, assume that it matches.
@@ -176,21 +176,23 @@ class AgreementChecker(Check):
             return None
         event, seq = vote
         is_dropped = event.instance <= self._dropped.get(node, 0)
-        if is_dropped and self.holds(event.instance, event.value) is not False:
+        if is_dropped and self.is_chosen(event.instance, event.value) is not False:
             return None  # decided long ago: only votes for another value matter
-        code = digest(event.value)
+        value_digest = digest(event.value)
         decision = self._decided.get(event.instance)
         if decision is not None and (decision[1], decision[2]) == event.number:
             # A late vote under the deciding number matters only if its value differs.
-            if decision[0] == code:
+            if decision[0] == value_digest:
                 return None
-            return self._two_under_one(event, (decision[3], seq), self._text(event.instance))
+            return self._number_conflict(
+                event, (decision[3], seq), self._chosen_text(event.instance)
+            )
         ballots = self._open.setdefault(event.instance, {})
         ballot = ballots.get(event.number)
         if ballot is None:
-            ballot = ballots[event.number] = _Ballot(code, event.value, seq)
-        if ballot.digest != code:
-            return self._two_under_one(event, (ballot.first, seq), brief(ballot.value))
+            ballot = ballots[event.number] = _Ballot(value_digest, event.value, seq)
+        if ballot.digest != value_digest:
+            return self._number_conflict(event, (ballot.first_seq, seq), brief(ballot.value))
         ballot.voters[node] = seq
         if len(ballot.voters) < self._quorums.phase2:
             return None
@@ -209,13 +211,13 @@ class AgreementChecker(Check):
             del self._open[instance][event.number]
             if not self._open[instance]:
                 del self._open[instance]
-            return self.when_decided(Decided(instance, event.value, evidence))
+            return self.on_decided(Decided(instance, event.value, evidence))
         if decision[0] == ballot.digest:
             return None
         self._disputed.add(instance)
         before = self.evidence(instance)
         text = (
-            f"instance {instance}: {self._text(instance)} was chosen under"
+            f"instance {instance}: {self._chosen_text(instance)} was chosen under"
             f" {_number(decision)}, and {brief(event.value)} under {event.number}"
         )
         return self._report(ONE_VALUE, (*before, *evidence), text)
@@ -223,12 +225,12 @@ class AgreementChecker(Check):
     def _choose_settled(self, event: AcceptedValue, evidence: tuple[int, ...]) -> Violation | None:
         """Check a new quorum in an instance that was already decided and compacted."""
         self._open.pop(event.instance, None)
-        if self.holds(event.instance, event.value):
+        if self.is_chosen(event.instance, event.value):
             return None
         self._disputed.add(event.instance)
         before = self.evidence(event.instance)
         text = (
-            f"instance {event.instance}: {self._text(event.instance)} was chosen, and"
+            f"instance {event.instance}: {self._chosen_text(event.instance)} was chosen, and"
             f" {brief(event.value)} under {event.number}"
         )
         return self._report(ONE_VALUE, (*before, *evidence), text)
@@ -241,26 +243,26 @@ class AgreementChecker(Check):
         """
         count, needed = len(self._acceptors), self._quorums.phase2
         dropped = sorted(self._dropped.get(name, 0) for name in self._acceptors)
-        frozen = dropped[needed - 1] if needed <= count else 0
-        if frozen <= self._settled_up_to:
+        settled_up_to = dropped[needed - 1] if needed <= count else 0
+        if settled_up_to <= self._settled_up_to:
             return
-        for instance in [i for i in self._open if i <= frozen]:
+        for instance in [i for i in self._open if i <= settled_up_to]:
             del self._open[instance]
-        for instance in [i for i in self._decided if i <= frozen]:
+        for instance in [i for i in self._decided if i <= settled_up_to]:
             del self._decided[instance]
             self._settled += 1
-        self._settled_up_to = max(self._settled_up_to, frozen)
+        self._settled_up_to = max(self._settled_up_to, settled_up_to)
 
     def _remember(self, instance: int, value: Value, evidence: tuple[int, ...]) -> None:
         self._recent[instance] = (value, evidence)
-        if len(self._recent) > REMEMBERED:
+        if len(self._recent) > MAX_RECENT_DECISIONS:
             self._recent.popitem(last=False)
 
-    def _text(self, instance: int) -> str:
+    def _chosen_text(self, instance: int) -> str:
         recent = self._recent.get(instance)
         return brief(recent[0]) if recent else "another value"
 
-    def _two_under_one(
+    def _number_conflict(
         self, event: AcceptedValue, evidence: tuple[int, ...], other: str
     ) -> Violation:
         text = (

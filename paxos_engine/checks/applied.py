@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TypeAlias
 
-from paxos_engine.checks.applying import WholeInstances
+from paxos_engine.checks.batches import BatchAssembler
 from paxos_engine.roles.events import Applied, Entry
 from paxos_engine.roles.log import clipped
 from paxos_engine.roles.machine import KeyValueStore
 
-Name: TypeAlias = tuple[str, int, str]
+CommandId: TypeAlias = tuple[str, int, str]
 """Client, sequence and value of a command."""
 
 
@@ -21,7 +21,7 @@ def key_of(command: str) -> str | None:
     return None
 
 
-def fits(command: str, result: str | None, expected: str) -> bool:
+def result_matches(command: str, result: str | None, expected: str) -> bool:
     """Return whether `result` is valid for `command`, given the store's `expected` result.
 
     Earlier versions of the store returned "ok" for a command with the wrong number of arguments.
@@ -36,15 +36,15 @@ class AppliedCommands:
     """
 
     def __init__(self) -> None:
-        self.instances: dict[Name, int] = {}
+        self.instances: dict[CommandId, int] = {}
         self.up_to = 0  # the highest instance that anybody has applied
-        self.stranger = ""  # the first result that differs from the key-value store's
-        self._whole = WholeInstances()
+        self.mismatch = ""  # the first result that differs from the key-value store's
+        self._assembler = BatchAssembler()
         self._machine: KeyValueStore | None = KeyValueStore()  # None if the state is unknown
 
-    def take(self, entry: Entry, event: Applied) -> None:
+    def observe(self, entry: Entry, event: Applied) -> None:
         """Record an applied command, and compare its result with a reference store's."""
-        rows = self._whole.take(entry, event)
+        rows = self._assembler.add(entry, event)
         if not rows or event.instance <= self.up_to:
             return
         if event.instance > self.up_to + 1:
@@ -58,13 +58,13 @@ class AppliedCommands:
             client, sequence, value = row.command.client, row.command.sequence, row.command.value
             if key_of(value) is not None:
                 self.instances.setdefault((client, sequence, value), event.instance)
-            if self._machine is not None and not self.stranger:
+            if self._machine is not None and not self.mismatch:
                 expected = clipped(self._machine.apply(value).result)
-                if not fits(value, row.result, expected):
-                    self.stranger = f"{value!r:.60} returned {row.result!r:.60}"
+                if not result_matches(value, row.result, expected):
+                    self.mismatch = f"{value!r:.60} returned {row.result!r:.60}"
 
-    def restart(self, node: str, applied: int) -> None:
+    def on_restart(self, node: str, applied: int) -> None:
         """Handle a leader that restarts with the instances up to `applied` applied."""
-        self._whole.forget(node)
+        self._assembler.discard(node)
         if applied > self.up_to:
             self.up_to, self._machine = applied, None

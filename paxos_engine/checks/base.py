@@ -10,10 +10,10 @@ from paxos_engine.roles.values import Command, Value, commands_of
 
 T = TypeVar("T")
 
-FORGETFUL: Final = (Synced, Crashed, Failed, Restarted)
+DURABILITY_EVENTS: Final = (Synced, Crashed, Failed, Restarted)
 """The events that affect durability; every user of `DurabilityTracker` must watch them."""
 
-Watched: TypeAlias = tuple[type[Any], ...]
+WatchedTypes: TypeAlias = tuple[type[Any], ...]
 """Event types and message types; a message type selects the `Sent` events that carry it."""
 
 
@@ -31,7 +31,7 @@ class Invariant(NamedTuple):
     sentence: str
 
 
-class Check:
+class InvariantCheck:
     """Base class for a streaming check of one invariant, or of a few that share state.
 
     `watches` lists the event types that the check needs, and `rules` the invariants that it
@@ -39,7 +39,7 @@ class Check:
     would report false violations.
     """
 
-    watches: ClassVar[Watched] = ()
+    watches: ClassVar[WatchedTypes] = ()
     rules: ClassVar[tuple[Invariant, ...]] = ()
     needs_messages: ClassVar[bool] = False
 
@@ -48,7 +48,7 @@ class Check:
         raise NotImplementedError
 
 
-class Durability(Generic[T]):
+class DurabilityTracker(Generic[T]):
     """Buffers the items that nodes have written until they are synced.
 
     An item is durable once a `synced` event covers its mark. A crash loses unsynced items, unless
@@ -56,7 +56,7 @@ class Durability(Generic[T]):
     """
 
     def __init__(self) -> None:
-        self.forgot = False  # whether the last entry lost unsynced items
+        self.lost_writes = False  # whether the last entry lost unsynced items
         self._synced: dict[str, int] = {}
         self._pending: dict[str, list[tuple[int, T]]] = {}
         self._in_doubt: dict[str, list[tuple[int, T]]] = {}
@@ -70,22 +70,26 @@ class Durability(Generic[T]):
 
     def observe(self, entry: Entry) -> list[T]:
         """Process one entry, and return the items that it makes durable."""
-        self.forgot = False
+        self.lost_writes = False
         match entry.event:
             case Synced(mark=mark):
                 return self._sync(entry.node, mark)
             case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
-                self._forget(entry.node)
+                self._lose_unsynced(entry.node)
             case Failed(kind=kind) if kind != "fail":  # a plain failure keeps the memory
-                self._forget(entry.node)
+                self._lose_unsynced(entry.node)
             case Restarted(mark=mark):
                 self._synced[entry.node] = mark
-                return [item for at, item in self._in_doubt.pop(entry.node, ()) if at <= mark]
+                return [
+                    item
+                    for item_mark, item in self._in_doubt.pop(entry.node, ())
+                    if item_mark <= mark
+                ]
         return []
 
-    def _forget(self, node: str) -> None:
+    def _lose_unsynced(self, node: str) -> None:
         lost = self._pending.pop(node, None)
-        self.forgot = bool(lost)
+        self.lost_writes = bool(lost)
         if lost:
             self._in_doubt[node] = lost
 
@@ -95,7 +99,7 @@ class Durability(Generic[T]):
         if not pending:
             return []
         self._pending[node] = [item for item in pending if item[0] > mark]
-        return [item for at, item in pending if at <= mark]
+        return [item for item_mark, item in pending if item_mark <= mark]
 
 
 class IntSet:
@@ -109,8 +113,8 @@ class IntSet:
         lows = self._lows
         if lows and number >= lows[-1]:  # fast path: most lookups hit the last run
             return number <= self._highs[-1]
-        at = bisect_right(self._lows, number) - 1
-        return at >= 0 and number <= self._highs[at]
+        index = bisect_right(self._lows, number) - 1
+        return index >= 0 and number <= self._highs[index]
 
     def __len__(self) -> int:
         return sum(high - low + 1 for low, high in zip(self._lows, self._highs, strict=True))
@@ -120,28 +124,28 @@ class IntSet:
         """How many runs of consecutive members there are."""
         return len(self._lows)
 
-    def reaches(self, number: int) -> bool:
+    def has_at_least(self, number: int) -> bool:
         """Return whether any member is `number` or higher."""
         return bool(self._highs) and self._highs[-1] >= number
 
     def add(self, number: int) -> bool:
         """Add a number; return False if it was a member already."""
         lows, highs = self._lows, self._highs
-        at = bisect_right(lows, number) - 1
-        if at >= 0 and number <= highs[at]:
+        index = bisect_right(lows, number) - 1
+        if index >= 0 and number <= highs[index]:
             return False
-        joins_left = at >= 0 and highs[at] == number - 1
-        joins_right = at + 1 < len(lows) and lows[at + 1] == number + 1
+        joins_left = index >= 0 and highs[index] == number - 1
+        joins_right = index + 1 < len(lows) and lows[index + 1] == number + 1
         if joins_left and joins_right:
-            highs[at] = highs[at + 1]
-            del lows[at + 1], highs[at + 1]
+            highs[index] = highs[index + 1]
+            del lows[index + 1], highs[index + 1]
         elif joins_left:
-            highs[at] = number
+            highs[index] = number
         elif joins_right:
-            lows[at + 1] = number
+            lows[index + 1] = number
         else:
-            lows.insert(at + 1, number)
-            highs.insert(at + 1, number)
+            lows.insert(index + 1, number)
+            highs.insert(index + 1, number)
         return True
 
 

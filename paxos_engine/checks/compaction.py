@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from paxos_engine.checks.base import Check, Invariant, Watched
+from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.roles.events import (
     Dropped,
     Entry,
@@ -24,7 +24,7 @@ from paxos_engine.roles.quorum import covered_by_majority
 COVERED: Final = "only what snapshots cover is dropped"
 
 
-class DroppedIsCovered(Check):
+class CompactionCheck(InvariantCheck):
     """Checks each compaction against the leaders' snapshots.
 
     A snapshot counts as soon as it is made. A restarted leader is assumed to cover everything that
@@ -32,7 +32,7 @@ class DroppedIsCovered(Check):
     written-off leader that returns fetches a snapshot for the instances that it missed.
     """
 
-    watches: ClassVar[Watched] = (Header, SnapshotMade, Restarted, WrittenOff, Dropped)
+    watches: ClassVar[WatchedTypes] = (Header, SnapshotMade, Restarted, WrittenOff, Dropped)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             COVERED,
@@ -44,7 +44,7 @@ class DroppedIsCovered(Check):
 
     def __init__(self) -> None:
         self._leaders: tuple[str, ...] = ()
-        self._reached: dict[str, tuple[int, int]] = {}  # leader -> (last instance, seq)
+        self._snapshots: dict[str, tuple[int, int]] = {}  # leader -> (last instance, seq)
         self._written_off: frozenset[str] = frozenset()
         self._covered = 0
 
@@ -54,28 +54,28 @@ class DroppedIsCovered(Check):
             case Header(leaders=leaders):
                 self._leaders = leaders
             case SnapshotMade(applied=applied) | Restarted(applied=applied):
-                if applied > self._reached.get(entry.node, (0, 0))[0]:
-                    self._reached[entry.node] = (applied, entry.seq)
-                    self._count()
+                if applied > self._snapshots.get(entry.node, (0, 0))[0]:
+                    self._snapshots[entry.node] = (applied, entry.seq)
+                    self._update_covered()
             case WrittenOff(leaders=leaders):
                 self._written_off = frozenset(leaders)
-                self._count()
+                self._update_covered()
             case Dropped(up_to=up_to) if self._leaders:
-                return self._judge(entry, up_to)
+                return self._check_drop(entry, up_to)
         return None
 
-    def _count(self) -> None:
+    def _update_covered(self) -> None:
         counted = [leader for leader in self._leaders if leader not in self._written_off]
-        reached = [self._reached.get(leader, (0, 0))[0] for leader in counted]
+        reached = [self._snapshots.get(leader, (0, 0))[0] for leader in counted]
         if reached:
             self._covered = max(self._covered, covered_by_majority(reached))
 
-    def _judge(self, entry: Entry, up_to: int) -> Violation | None:
+    def _check_drop(self, entry: Entry, up_to: int) -> Violation | None:
         if up_to <= self._covered:
             return None
         text = (
             f"{entry.node} drops everything up to {up_to}, and the snapshots of a majority of"
             f" leaders cover {self._covered}"
         )
-        evidence = sorted(seq for _, seq in self._reached.values())
+        evidence = sorted(seq for _, seq in self._snapshots.values())
         return Violation(COVERED, (*evidence, entry.seq), text)

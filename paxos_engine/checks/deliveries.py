@@ -12,19 +12,19 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import ClassVar, Final
 
-from paxos_engine.checks.base import Check, Invariant, Watched
+from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.roles.events import Delivered, Entry, Sent, Violation
 
 SENT_FIRST: Final = "every delivery has a sending"
 
-RECENT: Final = 50_000
+GENERATION_SIZE: Final = 50_000
 """Messages per generation; the current and the previous generation are kept."""
 
 
-class DeliveredWasSent(Check):
+class DeliveryCheck(InvariantCheck):
     """Checks that every `Delivered` event matches an earlier `Sent` event."""
 
-    watches: ClassVar[Watched] = (Sent, Delivered)
+    watches: ClassVar[WatchedTypes] = (Sent, Delivered)
     needs_messages: ClassVar[bool] = True
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
@@ -39,9 +39,9 @@ class DeliveredWasSent(Check):
         # sender -> message id -> recipient, for the current and the previous generation.
         self._new: dict[str, dict[str, str]] = defaultdict(dict)
         self._old: dict[str, dict[str, str]] = {}
-        self._again: dict[tuple[str, str], set[str]] = {}  # of reused ids
+        self._extra_recipients: dict[tuple[str, str], set[str]] = {}  # of reused ids
         self._count = 0  # messages in the current generation
-        self._forgotten: dict[str, int] = {}  # sender -> last evicted message number
+        self._evicted_up_to: dict[str, int] = {}  # sender -> last evicted message number
         self._unnumbered: set[str] = set()  # senders whose evicted ids were not consecutive
 
     def observe(self, entry: Entry) -> Violation | None:
@@ -50,46 +50,46 @@ class DeliveredWasSent(Check):
         if isinstance(event, Sent):
             to = self._new[entry.node].setdefault(event.message, event.to)
             if to != event.to:
-                self._again.setdefault((entry.node, event.message), set()).add(event.to)
+                self._extra_recipients.setdefault((entry.node, event.message), set()).add(event.to)
             self._count += 1
-            if self._count >= RECENT:
-                self._grow_old()
+            if self._count >= GENERATION_SIZE:
+                self._rotate()
         elif isinstance(event, Delivered):
             recent = self._new.get(event.from_)
             if recent is not None and recent.get(event.message) == entry.node:
                 return None
-            found = self._addressee(event.from_, event.message)
-            again = self._again.get((event.from_, event.message), ())
-            if found == entry.node or entry.node in again:
+            found = self._recipient(event.from_, event.message)
+            extra = self._extra_recipients.get((event.from_, event.message), ())
+            if found == entry.node or entry.node in extra:
                 return None
             if found is not None:
-                return _astray(entry, event, found)
-            if not self._may_be_forgotten(event.from_, event.message):
+                return _misdelivered(entry, event, found)
+            if not self._may_be_evicted(event.from_, event.message):
                 return _unsent(entry, event)
         return None
 
-    def _addressee(self, sender: str, message: str) -> str | None:
+    def _recipient(self, sender: str, message: str) -> str | None:
         for sent in (self._new, self._old):
             known = sent.get(sender)
             if known is not None and message in known:
                 return known[message]
         return None
 
-    def _grow_old(self) -> None:
+    def _rotate(self) -> None:
         """Start a new generation; of the oldest, keep only each sender's last number."""
         for sender, messages in self._old.items():
             first, last = (_number(sender, m) for m in (next(iter(messages)), [*messages][-1]))
-            expected = self._forgotten.get(sender, 0) + 1
+            expected = self._evicted_up_to.get(sender, 0) + 1
             if first == expected and last == first + len(messages) - 1:
-                self._forgotten[sender] = last
+                self._evicted_up_to[sender] = last
             else:
                 self._unnumbered.add(sender)
-        self._again.clear()
+        self._extra_recipients.clear()
         self._old, self._new, self._count = self._new, defaultdict(dict), 0
 
-    def _may_be_forgotten(self, sender: str, message: str) -> bool:
+    def _may_be_evicted(self, sender: str, message: str) -> bool:
         number = _number(sender, message)
-        return sender in self._unnumbered or 0 < number <= self._forgotten.get(sender, 0)
+        return sender in self._unnumbered or 0 < number <= self._evicted_up_to.get(sender, 0)
 
 
 def _number(sender: str, message: str) -> int:
@@ -103,6 +103,6 @@ def _unsent(entry: Entry, event: Delivered) -> Violation:
     return Violation(SENT_FIRST, (entry.seq,), text)
 
 
-def _astray(entry: Entry, event: Delivered, to: str) -> Violation:
+def _misdelivered(entry: Entry, event: Delivered, to: str) -> Violation:
     text = f"{event.message} from {event.from_} reaches {entry.node}, and it was sent to {to}"
     return Violation(SENT_FIRST, (entry.seq,), text)

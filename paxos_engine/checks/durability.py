@@ -8,27 +8,27 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from paxos_engine.checks.base import Check, Invariant, Watched
-from paxos_engine.checks.holdings import WIPE, Holding, Holdings
+from paxos_engine.checks.acceptor_state import WIPE, AcceptorTracker, TrackedAcceptor
+from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.roles.events import Crashed, Entry, Restarted, Sent, Synced, Violation
 from paxos_engine.roles.messages import Accepted, Promise
-from paxos_engine.trace.words import places
+from paxos_engine.trace.value_text import format_instance_range
 
 DURABLE_FIRST: Final = "a record is durable before its answer leaves"
 RECORDED: Final = "an answer rests on a record"
 
-WIDEST: Final = 65_536
+MAX_INTERVAL_LENGTH: Final = 65_536
 """Maximum instances checked per interval; a trace may claim an interval of 2^48."""
 
 
-class DurableBeforeSent(Check):
+class WriteAheadCheck(InvariantCheck):
     """Checks that the records that a message depends on are durable when it is sent.
 
     Args:
         acceptors: the acceptors' state, which must observe each entry before this check.
     """
 
-    watches: ClassVar[Watched] = (Sent, Synced, Crashed, Restarted)
+    watches: ClassVar[WatchedTypes] = (Sent, Synced, Crashed, Restarted)
     needs_messages: ClassVar[bool] = True
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
@@ -45,8 +45,8 @@ class DurableBeforeSent(Check):
         ),
     )
 
-    def __init__(self, holdings: Holdings) -> None:
-        self._holdings = holdings
+    def __init__(self, acceptors: AcceptorTracker) -> None:
+        self._acceptors = acceptors
         self._synced: dict[str, int] = {}  # node -> highest synced mark
 
     def observe(self, entry: Entry) -> Violation | None:
@@ -54,57 +54,57 @@ class DurableBeforeSent(Check):
         event = entry.event
         if isinstance(event, Sent):
             if event.after and event.after > self._synced.get(entry.node, 0):
-                return self._too_early(entry, event)
+                return self._sent_before_sync(entry, event)
             body = event.body
             if isinstance(body, Accepted):
-                return self._accepted(entry, event, body)
+                return self._check_accepted(entry, event, body)
             if isinstance(body, Promise):
-                return self._promise(entry, event, body)
+                return self._check_promise(entry, event, body)
         elif isinstance(event, Synced | Restarted):
             self._synced[entry.node] = event.mark
         elif isinstance(event, Crashed) and event.kind == WIPE:
             self._synced[entry.node] = 0
         return None
 
-    def _too_early(self, entry: Entry, event: Sent) -> Violation:
+    def _sent_before_sync(self, entry: Entry, event: Sent) -> Violation:
         text = (
             f"{entry.node} sends to {event.to} before record {event.after} is on disk"
             f" (message {event.message}, {self._synced.get(entry.node, 0)} synced)"
         )
         return Violation(DURABLE_FIRST, (entry.seq,), text)
 
-    def _accepted(self, entry: Entry, event: Sent, body: Accepted) -> Violation | None:
-        holding = self._holdings.of(entry.node) or Holding()
+    def _check_accepted(self, entry: Entry, event: Sent, body: Accepted) -> Violation | None:
+        state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
         for low, high in body.intervals:
-            for instance in range(low, min(high, low + WIDEST) + 1):
-                vote = holding.vote(instance, body.number)
+            for instance in range(low, min(high, low + MAX_INTERVAL_LENGTH) + 1):
+                vote = state.vote(instance, body.number)
                 if vote is None:
-                    if not holding.may_have_voted(instance):
+                    if not state.may_have_voted(instance):
                         return _unrecorded(entry, f"acceptance of {body.number} for #{instance}")
                 elif vote.mark > event.after:
-                    what = f"acceptance of {body.number} for #{instance}"
-                    return _too_low(entry, event, what, vote.mark, vote.seq)
+                    subject = f"acceptance of {body.number} for #{instance}"
+                    return _mark_too_low(entry, event, subject, vote.mark, vote.seq)
         return None
 
-    def _promise(self, entry: Entry, event: Sent, body: Promise) -> Violation | None:
-        holding = self._holdings.of(entry.node) or Holding()
-        what = f"promise of {body.number} for {places(body.first, body.last)}"
-        noted = holding.promise(body.number, body.first, body.last)
-        if noted is None:
-            return None if holding.forgot_promises else _unrecorded(entry, what)
-        if noted.mark > event.after:
-            return _too_low(entry, event, what, noted.mark, noted.seq)
+    def _check_promise(self, entry: Entry, event: Sent, body: Promise) -> Violation | None:
+        state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
+        subject = f"promise of {body.number} for {format_instance_range(body.first, body.last)}"
+        record = state.promise(body.number, body.first, body.last)
+        if record is None:
+            return None if state.may_have_promised else _unrecorded(entry, subject)
+        if record.mark > event.after:
+            return _mark_too_low(entry, event, subject, record.mark, record.seq)
         return None
 
 
-def _unrecorded(entry: Entry, what: str) -> Violation:
-    text = f"{entry.node} sends its {what}, of which it has no record"
+def _unrecorded(entry: Entry, subject: str) -> Violation:
+    text = f"{entry.node} sends its {subject}, of which it has no record"
     return Violation(RECORDED, (entry.seq,), text)
 
 
-def _too_low(entry: Entry, event: Sent, what: str, mark: int, seq: int) -> Violation:
+def _mark_too_low(entry: Entry, event: Sent, subject: str, mark: int, seq: int) -> Violation:
     text = (
-        f"{entry.node} sends its {what}, which is record {mark}, as if it depended on"
+        f"{entry.node} sends its {subject}, which is record {mark}, as if it depended on"
         f" {event.after} only"
     )
     return Violation(RECORDED, (seq, entry.seq), text)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from paxos_engine.checks.invariants import INVARIANTS
-from paxos_engine.checks.linear import LINEARIZABLE
+from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.why.violation import explain_violation, find_causes
 

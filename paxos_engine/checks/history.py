@@ -9,10 +9,10 @@ from __future__ import annotations
 from array import array
 from typing import ClassVar, Final
 
+from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import AgreementChecker
-from paxos_engine.checks.applying import Row, WholeInstances
-from paxos_engine.checks.base import Check, IntSet, Invariant, Watched, digest
-from paxos_engine.checks.holdings import Holdings
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes, digest
+from paxos_engine.checks.batches import AppliedRow, BatchAssembler
 from paxos_engine.roles.events import (
     Answered,
     Applied,
@@ -25,7 +25,7 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import Command, commands_of, value_of
-from paxos_engine.trace.words import brief
+from paxos_engine.trace.value_text import brief
 
 LEARNED_IS_CHOSEN: Final = "what is learned was chosen"
 VOTERS_ARE_QUORUM: Final = "learned from a quorum of distinct acceptors"
@@ -39,7 +39,7 @@ ONE_ANSWER: Final = "a command is answered once"
 ANSWER_IS_TRUE: Final = "what is answered was asked and chosen"
 
 
-class LearnedIsChosen(Check):
+class LearnerCheck(InvariantCheck):
     """Checks that leaders learn only chosen values.
 
     Args:
@@ -48,7 +48,7 @@ class LearnedIsChosen(Check):
         acceptors: the acceptors' state; must also observe each entry first.
     """
 
-    watches: ClassVar[Watched] = (Learned, Restarted)
+    watches: ClassVar[WatchedTypes] = (Learned, Restarted)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             LEARNED_IS_CHOSEN,
@@ -65,19 +65,22 @@ class LearnedIsChosen(Check):
     )
 
     def __init__(
-        self, quorums: Quorums, agreement: AgreementChecker, holdings: Holdings | None = None
+        self,
+        quorums: Quorums,
+        agreement: AgreementChecker,
+        acceptors: AcceptorTracker | None = None,
     ) -> None:
         self._quorums = quorums
         self._agreement = agreement
-        self._holdings = holdings or Holdings()
-        self._before = 0  # up to here, the votes may predate the trace
+        self._acceptors = acceptors or AcceptorTracker()
+        self._applied_before_trace = 0  # up to here, the votes may predate the trace
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if not isinstance(event, Learned):
             if isinstance(event, Restarted):
-                self._before = max(self._before, event.applied)
+                self._applied_before_trace = max(self._applied_before_trace, event.applied)
             return None
         if event.source == "votes":
             distinct = self._quorums.distinct(event.voters)
@@ -87,24 +90,24 @@ class LearnedIsChosen(Check):
                     f" acceptors, {self._quorums.phase2} needed"
                 )
                 return Violation(VOTERS_ARE_QUORUM, (entry.seq,), text)
-        holds = self._agreement.holds(event.instance, event.value)
-        before = max(self._before, self._holdings.inherited_up_to)
-        if holds or (holds is None and 0 < event.instance <= before):
+        is_chosen = self._agreement.is_chosen(event.instance, event.value)
+        before = max(self._applied_before_trace, self._acceptors.inherited_up_to)
+        if is_chosen or (is_chosen is None and 0 < event.instance <= before):
             return None
-        truth = "nothing is chosen there" if holds is None else "another value is chosen there"
-        text = f"{entry.node} learned {brief(event.value)} for #{event.instance}, but {truth}"
+        reason = "nothing is chosen there" if is_chosen is None else "another value is chosen there"
+        text = f"{entry.node} learned {brief(event.value)} for #{event.instance}, but {reason}"
         evidence = (*self._agreement.evidence(event.instance), entry.seq)
         return Violation(LEARNED_IS_CHOSEN, evidence, text)
 
 
-class AppliedInOrder(Check):
+class ApplyOrderCheck(InvariantCheck):
     """Checks that all leaders apply instances in order and reach the same states.
 
     Memory: a state hash and a value digest for the last one to two `STATES_KEPT` instances, and an
     `IntSet` of applied sequence numbers per session.
     """
 
-    watches: ClassVar[Watched] = (Applied, Restarted, SnapshotMade)
+    watches: ClassVar[WatchedTypes] = (Applied, Restarted, SnapshotMade)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             IN_ORDER,
@@ -127,31 +130,31 @@ class AppliedInOrder(Check):
     )
 
     def __init__(self) -> None:
-        self._last: dict[str, int] = {}
+        self._last_applied: dict[str, int] = {}
         self._base = 0  # the instance before the first of `_states`
         self._states = array("q")
-        self._applied = array("q")  # value digests, parallel to `_states`
-        self._whole = WholeInstances()
+        self._digests = array("q")  # value digests, parallel to `_states`
+        self._assembler = BatchAssembler()
         self._commands: dict[tuple[str, int], IntSet] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Applied() as event:
-                return self._order(entry, event) or self._state(entry, event)
+                return self._check_order(entry, event) or self._check_state(entry, event)
             case Restarted(applied=applied):
-                self._whole.forget(entry.node)
-                self._last[entry.node] = applied
+                self._assembler.discard(entry.node)
+                self._last_applied[entry.node] = applied
             case SnapshotMade(kind, applied, state):
                 if kind == "installed":
-                    self._last[entry.node] = applied
-                return self._snapshot(entry, applied, state)
+                    self._last_applied[entry.node] = applied
+                return self._check_snapshot(entry, applied, state)
         return None
 
-    def _order(self, entry: Entry, event: Applied) -> Violation | None:
-        before = self._last.get(entry.node, 0)
+    def _check_order(self, entry: Entry, event: Applied) -> Violation | None:
+        before = self._last_applied.get(entry.node, 0)
         if not event.more:
-            self._last[entry.node] = event.instance
+            self._last_applied[entry.node] = event.instance
         if event.instance == before + 1:
             return None
         text = (
@@ -159,35 +162,37 @@ class AppliedInOrder(Check):
         )
         return Violation(IN_ORDER, (entry.seq,), text)
 
-    def _state(self, entry: Entry, event: Applied) -> Violation | None:
-        rows = self._whole.take(entry, event)
+    def _check_state(self, entry: Entry, event: Applied) -> Violation | None:
+        rows = self._assembler.add(entry, event)
         if not rows:
             return None
         value = value_of([row.command for _, row in rows if row.command is not None])
-        code, what = hash(event.state), digest(value)
+        state_hash, value_digest = hash(event.state), digest(value)
         if not self._states:
             self._base = event.instance - 1
         elif len(self._states) > 2 * STATES_KEPT:
-            del self._states[:STATES_KEPT], self._applied[:STATES_KEPT]
+            del self._states[:STATES_KEPT], self._digests[:STATES_KEPT]
             self._base += STATES_KEPT
-        at = event.instance - 1 - self._base
-        if at < 0:
+        index = event.instance - 1 - self._base
+        if index < 0:
             return None  # already evicted
-        if at > len(self._states):
+        if index > len(self._states):
             # The leader continues from a snapshot of instances that were applied before this trace.
-            self._base, at = event.instance - 1, 0
-            del self._states[:], self._applied[:]
-        if at == len(self._states):
-            self._states.append(code)
-            self._applied.append(what)
-            return next(filter(None, (self._once(entry.node, row) for row in rows)), None)
-        if self._applied[at] != what:
+            self._base, index = event.instance - 1, 0
+            del self._states[:], self._digests[:]
+        if index == len(self._states):
+            self._states.append(state_hash)
+            self._digests.append(value_digest)
+            return next(
+                filter(None, (self._check_applied_once(entry.node, row) for row in rows)), None
+            )
+        if self._digests[index] != value_digest:
             text = (
                 f"{entry.node} applied {brief(value)} in #{event.instance}, but another value"
                 " was applied there"
             )
             return Violation(SAME_PREFIX, (entry.seq,), text)
-        if self._states[at] == code:
+        if self._states[index] == state_hash:
             return None
         text = (
             f"{entry.node} has another state after #{event.instance} than the leader that applied"
@@ -195,9 +200,9 @@ class AppliedInOrder(Check):
         )
         return Violation(SAME_PREFIX, (entry.seq,), text)
 
-    def _snapshot(self, entry: Entry, applied: int, state: str) -> Violation | None:
-        at = applied - 1 - self._base
-        if not 0 <= at < len(self._states) or self._states[at] == hash(state):
+    def _check_snapshot(self, entry: Entry, applied: int, state: str) -> Violation | None:
+        index = applied - 1 - self._base
+        if not 0 <= index < len(self._states) or self._states[index] == hash(state):
             return None
         text = (
             f"the snapshot of {entry.node} has another state after #{applied} than the leader that"
@@ -205,7 +210,7 @@ class AppliedInOrder(Check):
         )
         return Violation(SAME_PREFIX, (entry.seq,), text)
 
-    def _once(self, node: str, row: Row) -> Violation | None:
+    def _check_applied_once(self, node: str, row: AppliedRow) -> Violation | None:
         seq, event = row
         command = event.command
         if command is None or event.duplicate_of is not None or event.expired:
@@ -219,7 +224,7 @@ class AppliedInOrder(Check):
         return Violation(APPLIED_ONCE, (seq,), text)
 
 
-class AnsweredOnce(Check):
+class ReplyOnceCheck(InvariantCheck):
     """Checks that a command gets one reply, which names the instance that chose it.
 
     Memory: the pending commands, and an `IntSet` of answered sequence numbers per client.
@@ -228,7 +233,7 @@ class AnsweredOnce(Check):
         agreement: the source of chosen values; must observe each entry before this check.
     """
 
-    watches: ClassVar[Watched] = (Submitted, Answered)
+    watches: ClassVar[WatchedTypes] = (Submitted, Answered)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             ONE_ANSWER,
@@ -246,34 +251,34 @@ class AnsweredOnce(Check):
     def __init__(self, agreement: AgreementChecker) -> None:
         self._agreement = agreement
         self._answered: dict[str, IntSet] = {}
-        self._waiting: dict[tuple[str, int], tuple[Command, ...]] = {}
+        self._pending: dict[tuple[str, int], tuple[Command, ...]] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         match entry.event:
             case Submitted(client=client, sequence=sequence, command=command):
-                asked = self._waiting.get((client, sequence), ())  # the client restarted
-                self._waiting[client, sequence] = (*asked, command)
+                submitted = self._pending.get((client, sequence), ())  # the client restarted
+                self._pending[client, sequence] = (*submitted, command)
             case Answered() as event:
-                return self._answer(entry, event)
+                return self._check_reply(entry, event)
         return None
 
-    def _answer(self, entry: Entry, event: Answered) -> Violation | None:
-        who = f"{event.client}#{event.sequence}"
+    def _check_reply(self, entry: Entry, event: Answered) -> Violation | None:
+        label = f"{event.client}#{event.sequence}"
         if not self._answered.setdefault(event.client, IntSet()).add(event.sequence):
-            return Violation(ONE_ANSWER, (entry.seq,), f"{who} was answered a second time")
-        asked = self._waiting.pop((event.client, event.sequence), ())
-        if not asked:
-            return Violation(ANSWER_IS_TRUE, (entry.seq,), f"{who} was answered, but not asked")
-        if event.outcome != "chosen" or any(self._is_chosen(event.instance, c) for c in asked):
+            return Violation(ONE_ANSWER, (entry.seq,), f"{label} was answered a second time")
+        submitted = self._pending.pop((event.client, event.sequence), ())
+        if not submitted:
+            return Violation(ANSWER_IS_TRUE, (entry.seq,), f"{label} was answered, but not asked")
+        if event.outcome != "chosen" or any(self._is_chosen(event.instance, c) for c in submitted):
             return None
-        text = f"{who} was answered, but it is not chosen in #{event.instance}"
+        text = f"{label} was answered, but it is not chosen in #{event.instance}"
         return Violation(ANSWER_IS_TRUE, (entry.seq,), text)
 
     def _is_chosen(self, instance: int, command: Command) -> bool:
         found = self._agreement.chosen(instance)
         if found is None:
-            return self._agreement.holds(instance, command) is not None
+            return self._agreement.is_chosen(instance, command) is not None
         # Its session may have been opened only after it was submitted.
-        asked = (command.client, command.sequence, command.value)
-        return asked in ((c.client, c.sequence, c.value) for c in commands_of(found))
+        submitted = (command.client, command.sequence, command.value)
+        return submitted in ((c.client, c.sequence, c.value) for c in commands_of(found))

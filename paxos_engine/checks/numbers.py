@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from paxos_engine.checks.base import Check, IntSet, Invariant, Watched
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.roles.events import (
     AcceptedValue,
     BecamePrimary,
@@ -27,7 +27,7 @@ ONE_PROPOSAL: Final = "one proposal per number and instance"
 PROPOSED_FIRST: Final = "only what was proposed is accepted"
 
 
-class NumbersOwned(Check):
+class ProposalNumberCheck(InvariantCheck):
     """Checks that leaders use only their own numbers and never reuse one, even after a crash.
 
     A number whose unsynced record was lost in a power cut was never sent, so it may be reused.
@@ -35,7 +35,7 @@ class NumbersOwned(Check):
     Memory: one entry per prepared number, and an `IntSet` of its single-instance prepares.
     """
 
-    watches: ClassVar[Watched] = (Prepared, Proposed, BecamePrimary, Synced, Crashed)
+    watches: ClassVar[WatchedTypes] = (Prepared, Proposed, BecamePrimary, Synced, Crashed)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             ONE_OWNER,
@@ -60,36 +60,36 @@ class NumbersOwned(Check):
             case Synced():
                 self._unsynced.pop(entry.node, None)
             case Prepared(number=number) as prepared:
-                return _owner(entry, number) or self._prepared(entry, prepared)
+                return _check_owner(entry, number) or self._check_prepare(entry, prepared)
             case Proposed(number=number) | BecamePrimary(number=number):
-                return _owner(entry, number)
+                return _check_owner(entry, number)
             case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
                 for number in self._unsynced.pop(entry.node, ()):
                     self._ranges.pop(number, None)
         return None
 
-    def _prepared(self, entry: Entry, event: Prepared) -> Violation | None:
+    def _check_prepare(self, entry: Entry, event: Prepared) -> Violation | None:
         number = event.number
         if event.to_instance is None:
-            before = self._ranges.setdefault(number, entry.seq)
-            if before == entry.seq:
+            first_seq = self._ranges.setdefault(number, entry.seq)
+            if first_seq == entry.seq:
                 self._unsynced.setdefault(entry.node, []).append(number)
                 return None
             text = f"{entry.node} prepares {number} a second time"
-            return Violation(ONE_USE, (before, entry.seq), text)
+            return Violation(ONE_USE, (first_seq, entry.seq), text)
         if self._singles.setdefault(number, IntSet()).add(event.from_instance):
             return None
         text = f"{entry.node} prepares {number} for #{event.from_instance} a second time"
         return Violation(ONE_USE, (entry.seq,), text)
 
 
-class ProposedOnce(Check):
+class UniqueProposalCheck(InvariantCheck):
     """Checks for one proposal per number and instance, and a proposal before each vote.
 
     Memory: an `IntSet` of instances per proposal number.
     """
 
-    watches: ClassVar[Watched] = (Proposed, AcceptedValue)
+    watches: ClassVar[WatchedTypes] = (Proposed, AcceptedValue)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             ONE_PROPOSAL,
@@ -120,13 +120,13 @@ class ProposedOnce(Check):
         if isinstance(event, Proposed):
             if self._proposed.setdefault(event.number, IntSet()).add(event.instance):
                 return None
-            what = f"for #{event.instance} under {event.number}"
-            text = f"{entry.node} proposes {what} a second time"
+            subject = f"for #{event.instance} under {event.number}"
+            text = f"{entry.node} proposes {subject} a second time"
             return Violation(ONE_PROPOSAL, (entry.seq,), text)
         return None
 
 
-def _owner(entry: Entry, number: ProposalNumber) -> Violation | None:
+def _check_owner(entry: Entry, number: ProposalNumber) -> Violation | None:
     if entry.node == number.leader:
         return None
     text = f"{entry.node} uses {number}, which belongs to {number.leader}"

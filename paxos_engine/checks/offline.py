@@ -11,16 +11,16 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
 
 from paxos_engine.checks.base import Invariant
-from paxos_engine.checks.linear import LINEARIZABLE, MOST_STEPS, ClientHistory, OtherMachine
-from paxos_engine.checks.orders import NotDecided
+from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
+from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import Entry, Header, Violation
 from paxos_engine.trace.files import file_lines
-from paxos_engine.trace.keptfile import KeptFile
-from paxos_engine.trace.replay import Damage, Recording
-from paxos_engine.why.telling import tell
+from paxos_engine.trace.pinned_file import PinnedFile
+from paxos_engine.trace.reader import Damage, Recording
+from paxos_engine.why.event_text import tell
 
-EVIDENCE_TOLD: Final = 20
+MAX_EVIDENCE_SHOWN: Final = 20
 """Maximum evidence entries shown; beyond that, the middle ones are omitted."""
 
 Verdict: TypeAlias = Literal["safe", "violated", "not checked"]
@@ -100,15 +100,15 @@ def judge_trace(
         TraceFormatError: it is not a trace, or of a later version.
         OSError: the file cannot be read.
     """
-    file = KeptFile(Path(path))  # read twice
-    judgement = judge(Recording(file_lines(file), str(path)), progress)
+    file = PinnedFile(Path(path))  # read twice
+    judgement = check_recording(Recording(file_lines(file), str(path)), progress)
     if judgement.violations:
         proof = Recording(file_lines(file), str(path))
-        judgement.proof = find(proof, judgement.violations[0].evidence)
+        judgement.proof = find_evidence(proof, judgement.violations[0].evidence)
     return judgement
 
 
-def judge(
+def check_recording(
     recording: Recording, progress: Callable[[int], None] = lambda entries: None
 ) -> Judgement:
     """Check a trace against every rule, without looking for the lines that prove a violation."""
@@ -132,18 +132,18 @@ def judge(
     judgement.why_unchecked = str(recording.damage) if recording.damage else checker.unchecked
     judgement.violations = checker.violations
     if not (judgement.violations or judgement.why_unchecked):
-        _judge_clients(clients, judgement)
+        _check_linearizability(clients, judgement)
     judgement.reported = bool(claims) and not judgement.violations
     judgement.violations = judgement.violations or claims
     judgement.hole = checker.hole
     return judgement
 
 
-def _judge_clients(clients: ClientHistory, judgement: Judgement) -> None:
+def _check_linearizability(clients: ClientHistory, judgement: Judgement) -> None:
     """Check the client history for linearizability, and update `judgement`."""
     try:
         # a longer history gets more steps
-        found = clients.judge(MOST_STEPS + 2 * clients.count)
+        found = clients.check(MAX_STEPS + 2 * clients.count)
     except OtherMachine as error:
         judgement.other_machine = str(error)
         return
@@ -155,16 +155,16 @@ def _judge_clients(clients: ClientHistory, judgement: Judgement) -> None:
         judgement.violations = [found]
 
 
-def find(recording: Recording, evidence: Collection[int]) -> list[Proof]:
+def find_evidence(recording: Recording, evidence: Collection[int]) -> list[Proof]:
     """Return a `Proof` for each entry whose `seq` is in `evidence`."""
     wanted = sorted(evidence)
-    if len(wanted) > EVIDENCE_TOLD:
-        wanted = [*wanted[: EVIDENCE_TOLD // 2], *wanted[-EVIDENCE_TOLD // 2 :]]
-    kept, last, found = set(wanted), max(wanted, default=-1), []
+    if len(wanted) > MAX_EVIDENCE_SHOWN:
+        wanted = [*wanted[: MAX_EVIDENCE_SHOWN // 2], *wanted[-MAX_EVIDENCE_SHOWN // 2 :]]
+    wanted_set, last, found = set(wanted), max(wanted, default=-1), []
     for entry in recording:
         if entry.seq > last:
             break
-        if entry.seq in kept:
+        if entry.seq in wanted_set:
             found.append(_proof(recording.line, entry))
     return found
 

@@ -10,15 +10,15 @@ from bisect import bisect_left, bisect_right, insort
 from copy import deepcopy
 from typing import ClassVar, Final, NamedTuple
 
+from paxos_engine.checks.acceptor_state import WIPE
 from paxos_engine.checks.base import (
-    FORGETFUL,
-    Check,
-    Durability,
+    DURABILITY_EVENTS,
+    DurabilityTracker,
     IntSet,
     Invariant,
-    Watched,
+    InvariantCheck,
+    WatchedTypes,
 )
-from paxos_engine.checks.holdings import WIPE
 from paxos_engine.roles.events import (
     AcceptedValue,
     Crashed,
@@ -29,16 +29,16 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.values import ZERO, ProposalNumber
-from paxos_engine.trace.words import places
+from paxos_engine.trace.value_text import format_instance_range
 
 NEVER_LESS: Final = "a promise is never taken back"
 NOT_BELOW: Final = "nothing is accepted below a promise"
 
-WIDEST: Final = 65_536
+MAX_INTERVAL_LENGTH: Final = 65_536
 """Maximum instances tracked per bounded promise; a trace may claim a range of 2^48."""
 
 
-class _Word(NamedTuple):
+class _Promise(NamedTuple):
     """A promise for `first`..`last` (None: open-ended); a vote implies one for its instance."""
 
     number: ProposalNumber
@@ -47,14 +47,14 @@ class _Word(NamedTuple):
     seq: int
 
 
-class _Found(NamedTuple):
+class _HighestPromise(NamedTuple):
     """The highest promised number, and the `seq` of the entries that prove it."""
 
     number: ProposalNumber
     evidence: tuple[int, ...]
 
 
-class _Promises:
+class _PromiseTable:
     """The promises of one acceptor.
 
     Open-ended promises are sorted by first instance, with ascending numbers. Single-instance
@@ -64,64 +64,70 @@ class _Promises:
 
     def __init__(self) -> None:
         self._starts: list[int] = []
-        self._stairs: list[_Word] = []
+        self._open_ended: list[_Promise] = []
         self._numbers: list[ProposalNumber] = []  # of the single promises, ascending
-        self._points: dict[ProposalNumber, IntSet] = {}
+        self._singles: dict[ProposalNumber, IntSet] = {}
 
-    def add(self, word: _Word) -> None:
+    def add(self, promise: _Promise) -> None:
         """Add a promise, unless an equal or higher one covers it."""
-        if word.last is None:
-            self._climb(word)
+        if promise.last is None:
+            self._add_open_ended(promise)
             return
-        for instance in range(word.first, min(word.last, word.first + WIDEST) + 1):
-            if word.number > self.over(instance, instance).number:
-                if word.number not in self._points:
-                    insort(self._numbers, word.number)
-                    self._points[word.number] = IntSet()
-                self._points[word.number].add(instance)
+        for instance in range(
+            promise.first, min(promise.last, promise.first + MAX_INTERVAL_LENGTH) + 1
+        ):
+            if promise.number > self.highest(instance, instance).number:
+                if promise.number not in self._singles:
+                    insort(self._numbers, promise.number)
+                    self._singles[promise.number] = IntSet()
+                self._singles[promise.number].add(instance)
 
-    def over(self, first: int, last: int | None, compacted: int = 0) -> _Found:
+    def highest(self, first: int, last: int | None, compacted: int = 0) -> _HighestPromise:
         """Return the highest promise for `first` if `last == first`, else from `first` on.
 
         For a range, single-instance promises up to `compacted` are ignored: those are decided.
         """
-        at = bisect_right(self._starts, first) if last == first else len(self._starts)
-        best = _Found(ZERO, ())
-        if at:
-            step = self._stairs[at - 1]
-            best = _Found(step.number, (step.seq,))
+        index = bisect_right(self._starts, first) if last == first else len(self._starts)
+        best = _HighestPromise(ZERO, ())
+        if index:
+            covering = self._open_ended[index - 1]
+            best = _HighestPromise(covering.number, (covering.seq,))
         for number in reversed(self._numbers):
             if number <= best.number:
                 break
-            points = self._points[number]
-            if first in points if last == first else points.reaches(max(first, compacted + 1)):
-                return _Found(number, ())
+            instances = self._singles[number]
+            if (
+                first in instances
+                if last == first
+                else instances.has_at_least(max(first, compacted + 1))
+            ):
+                return _HighestPromise(number, ())
         return best
 
-    def rests_on_last(self, number: ProposalNumber, instance: int) -> bool:
+    def is_latest_promise(self, number: ProposalNumber, instance: int) -> bool:
         """Return whether `number` is the highest promise, open-ended and covering `instance`.
 
         This is the fast path for votes under a stable primary, which leave the table unchanged.
         """
-        if not self._stairs or self._stairs[-1].number != number:
+        if not self._open_ended or self._open_ended[-1].number != number:
             return False
         return self._starts[-1] <= instance and not (self._numbers and self._numbers[-1] > number)
 
-    def copy(self) -> _Promises:
+    def copy(self) -> _PromiseTable:
         """Return an independent copy."""
         return deepcopy(self)
 
-    def _climb(self, word: _Word) -> None:
-        at = bisect_right(self._starts, word.first)
-        if at and self._stairs[at - 1].number >= word.number:
+    def _add_open_ended(self, promise: _Promise) -> None:
+        index = bisect_right(self._starts, promise.first)
+        if index and self._open_ended[index - 1].number >= promise.number:
             return
-        keep = bisect_left(self._starts, word.first)
-        del self._starts[keep:], self._stairs[keep:]
-        self._starts.append(word.first)
-        self._stairs.append(word)
+        keep = bisect_left(self._starts, promise.first)
+        del self._starts[keep:], self._open_ended[keep:]
+        self._starts.append(promise.first)
+        self._open_ended.append(promise)
 
 
-class PromisesKept(Check):
+class PromiseCheck(InvariantCheck):
     """Checks each promise and vote against the acceptor's earlier promises.
 
     A synced promise is binding across crashes; an unsynced one that a crash loses is not. A disk
@@ -131,7 +137,7 @@ class PromisesKept(Check):
     Memory: an `IntSet` of instances per acceptor and proposal number.
     """
 
-    watches: ClassVar[Watched] = (Promised, AcceptedValue, Dropped, *FORGETFUL)
+    watches: ClassVar[WatchedTypes] = (Promised, AcceptedValue, Dropped, *DURABILITY_EVENTS)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             NEVER_LESS,
@@ -148,47 +154,50 @@ class PromisesKept(Check):
     )
 
     def __init__(self) -> None:
-        self._said: dict[str, _Promises] = {}
-        self._durable: dict[str, _Promises] = {}
+        self._current: dict[str, _PromiseTable] = {}
+        self._durable: dict[str, _PromiseTable] = {}
         self._compacted: dict[str, int] = {}
-        self._written: Durability[tuple[str, _Word]] = Durability()
+        self._written: DurabilityTracker[tuple[str, _Promise]] = DurabilityTracker()
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if isinstance(event, AcceptedValue):
             number, instance = event.number, event.instance
-            said = self._said.get(entry.node)
-            if said is not None and said.rests_on_last(number, instance):
+            current = self._current.get(entry.node)
+            if current is not None and current.is_latest_promise(number, instance):
                 return None
             # Accepting raises the promise of that instance to the number.
-            word = _Word(number, instance, instance, entry.seq)
-            return self._given(entry.node, word, event.mark, NOT_BELOW, "accepted")
+            promise = _Promise(number, instance, instance, entry.seq)
+            return self._check_and_add(entry.node, promise, event.mark, NOT_BELOW, "accepted")
         if isinstance(event, Promised):
-            word = _Word(event.number, event.from_instance, event.to_instance, entry.seq)
-            return self._given(entry.node, word, event.mark, NEVER_LESS, "promised")
+            promise = _Promise(event.number, event.from_instance, event.to_instance, entry.seq)
+            return self._check_and_add(entry.node, promise, event.mark, NEVER_LESS, "promised")
         if isinstance(event, Dropped):
             self._compacted[entry.node] = event.up_to
             return None
         if isinstance(event, Crashed) and event.kind == WIPE:
-            self._said.pop(entry.node, None)
+            self._current.pop(entry.node, None)
             self._durable.pop(entry.node, None)
-        for node, word in self._written.observe(entry):
-            self._durable.setdefault(node, _Promises()).add(word)
-        if self._written.forgot or isinstance(event, Restarted):
-            self._said[entry.node] = self._durable.get(entry.node, _Promises()).copy()
+        for node, promise in self._written.observe(entry):
+            self._durable.setdefault(node, _PromiseTable()).add(promise)
+        if self._written.lost_writes or isinstance(event, Restarted):
+            self._current[entry.node] = self._durable.get(entry.node, _PromiseTable()).copy()
         return None
 
-    def _given(self, node: str, word: _Word, mark: int, rule: str, verb: str) -> Violation | None:
-        said = self._said.setdefault(node, _Promises())
-        before = said.over(word.first, word.last, self._compacted.get(node, 0))
-        said.add(word)
-        if self._written.add(node, mark, (node, word)):
-            self._durable.setdefault(node, _Promises()).add(word)
-        if word.number >= before.number:
+    def _check_and_add(
+        self, node: str, promise: _Promise, mark: int, rule: str, verb: str
+    ) -> Violation | None:
+        current = self._current.setdefault(node, _PromiseTable())
+        before = current.highest(promise.first, promise.last, self._compacted.get(node, 0))
+        current.add(promise)
+        if self._written.add(node, mark, (node, promise)):
+            self._durable.setdefault(node, _PromiseTable()).add(promise)
+        if promise.number >= before.number:
             return None
         text = (
-            f"{node} {verb} {word.number} for {places(word.first, word.last)}, although it"
+            f"{node} {verb} {promise.number} for"
+            f" {format_instance_range(promise.first, promise.last)}, although it"
             f" had promised {before.number}"
         )
-        return Violation(rule, (*before.evidence, word.seq), text)
+        return Violation(rule, (*before.evidence, promise.seq), text)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from paxos_engine.checks.base import Check, Invariant, Watched
+from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.roles.events import Entry, Header, Violation
 from paxos_engine.roles.quorum import Quorums
 
-QUORUMS_MEET: Final = "every two quorums share an acceptor"
+QUORUMS_INTERSECT: Final = "every two quorums share an acceptor"
 
 
 class ConfiguredQuorums(Quorums):
@@ -18,13 +18,13 @@ class ConfiguredQuorums(Quorums):
         """Skip validation."""
 
 
-class QuorumsMeet(Check):
+class QuorumIntersectionCheck(InvariantCheck):
     """Checks that the header's phase 1 and phase 2 quorums intersect."""
 
-    watches: ClassVar[Watched] = (Header,)
+    watches: ClassVar[WatchedTypes] = (Header,)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
-            QUORUMS_MEET,
+            QUORUMS_INTERSECT,
             'Howard, Malkhi, Spiegelman, "Flexible Paxos", 3',
             "Each quorum of phase 1 shares an acceptor with each quorum of phase 2, so that the"
             " promises report every value that may be chosen.",
@@ -39,5 +39,5 @@ class QuorumsMeet(Check):
             distinct = tuple(dict.fromkeys(entry.event.acceptors))
             Quorums(distinct, *entry.event.quorum)
         except ValueError as error:
-            return Violation(QUORUMS_MEET, (entry.seq,), str(error))
+            return Violation(QUORUMS_INTERSECT, (entry.seq,), str(error))
         return None

@@ -42,7 +42,7 @@ KEPT: Final = 500
 More would cost speed: retained memory cannot be reused while it is still in the CPU cache.
 """
 
-MOST_COMPANIONS: Final = 3
+MAX_RELATED_ENTRIES: Final = 3
 """Maximum number of related entries added to a violation's evidence; the latest win."""
 
 MESSAGES: Final = {Sent, Delivered, Lost, Duplicated, Delayed, HeartbeatHeard}
@@ -62,7 +62,7 @@ class RecentEntries:
             kind: deque(maxlen=KEPT) for kind in KINDS_KEPT
         }
 
-    def of(self, kind: type[Any]) -> Callable[[Entry], None]:
+    def sink_for(self, kind: type[Any]) -> Callable[[Entry], None]:
         """Return the function that stores entries of `kind`, one of `KINDS_KEPT`."""
         return self._rings[kind].append
 
@@ -75,7 +75,7 @@ class RecentEntries:
         wanted = set(seqs)
         return [entry for entry in self if entry.seq in wanted]
 
-    def with_companions(self, violation: Violation, entry: Entry) -> Violation:
+    def with_related(self, violation: Violation, entry: Entry) -> Violation:
         """Extend a violation's evidence by earlier entries that `entry` repeats or contradicts.
 
         The checks keep only summaries of old events, so they cannot always cite these themselves.
@@ -85,12 +85,12 @@ class RecentEntries:
             entry: the entry that revealed it.
         """
         evidence = {*violation.evidence}
-        like = [e.seq for e in self if e.seq < entry.seq and _bears_on(e, entry)]
-        evidence.update(like[-MOST_COMPANIONS:])
+        related = [e.seq for e in self if e.seq < entry.seq and _is_related(e, entry)]
+        evidence.update(related[-MAX_RELATED_ENTRIES:])
         return Violation(violation.rule, tuple(sorted(evidence)), violation.text)
 
 
-def _bears_on(earlier: Entry, entry: Entry) -> bool:
+def _is_related(earlier: Entry, entry: Entry) -> bool:
     """Return whether both entries concern the same proposal, instance, command or crash."""
     match earlier.event, entry.event:
         case Prepared() as one, Prepared() as other:

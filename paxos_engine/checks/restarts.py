@@ -9,8 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import ClassVar, Final
 
-from paxos_engine.checks.base import Check, Invariant, Watched
-from paxos_engine.checks.holdings import WIPE, Holding, Holdings
+from paxos_engine.checks.acceptor_state import WIPE, AcceptorTracker, TrackedAcceptor
+from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.roles.events import (
     Applied,
     Crashed,
@@ -36,7 +36,7 @@ class _Disk:
     applied_seq: int = 0
 
 
-class DurableSurvives(Check):
+class RestartCheck(InvariantCheck):
     """Checks the state in each `Restarted` event against the node's earlier writes.
 
     State from before the trace is unknown, and a wiped disk is expected to be empty.
@@ -45,7 +45,7 @@ class DurableSurvives(Check):
         acceptors: the acceptors' state, which must observe each entry after this check.
     """
 
-    watches: ClassVar[Watched] = (Synced, Applied, SnapshotMade, Crashed, Restarted)
+    watches: ClassVar[WatchedTypes] = (Synced, Applied, SnapshotMade, Crashed, Restarted)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             SURVIVES,
@@ -60,8 +60,8 @@ class DurableSurvives(Check):
         ),
     )
 
-    def __init__(self, holdings: Holdings) -> None:
-        self._holdings = holdings
+    def __init__(self, acceptors: AcceptorTracker) -> None:
+        self._acceptors = acceptors
         self._disks: dict[str, _Disk] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
@@ -81,7 +81,7 @@ class DurableSurvives(Check):
         elif isinstance(event, Crashed) and event.kind == WIPE:
             self._disks[entry.node] = _Disk()
         elif isinstance(event, Restarted):
-            return self._restart(entry, event)
+            return self._check_restart(entry, event)
         return None
 
     def _disk(self, node: str) -> _Disk:
@@ -90,39 +90,39 @@ class DurableSurvives(Check):
             found = self._disks[node] = _Disk()
         return found
 
-    def _restart(self, entry: Entry, event: Restarted) -> Violation | None:
+    def _check_restart(self, entry: Entry, event: Restarted) -> Violation | None:
         node, known = entry.node, self._disks.get(entry.node)
-        holding = self._holdings.of(node)
+        state = self._acceptors.state_of(node)
         self._disks[node] = _Disk(event.mark, entry.seq, event.applied, event.applied, entry.seq)
-        if known is None and holding is None:
+        if known is None and state is None:
             return None  # the node's state predates this trace
-        disk, held = known or _Disk(), holding or Holding()
+        disk, expected = known or _Disk(), state or TrackedAcceptor()
         return (
-            _vouched(entry, event, disk)
-            or _history(entry, event, disk)
-            or _votes(entry, event, held)
-            or _promises(entry, event, held)
+            _check_mark(entry, event, disk)
+            or _check_applied(entry, event, disk)
+            or _check_votes(entry, event, expected)
+            or _check_promises(entry, event, expected)
         )
 
 
-def _vouched(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
+def _check_mark(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
     if event.mark < disk.mark:
         text = f"{entry.node} restarts with {event.mark} records, but had synced {disk.mark}"
         return Violation(SURVIVES, (disk.mark_seq, entry.seq), text)
     return None
 
 
-def _votes(entry: Entry, event: Restarted, holding: Holding) -> Violation | None:
+def _check_votes(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Violation | None:
     is_acceptor = event.promised is not None
-    mark_unknown = holding.doubtful or holding.wiped
-    if is_acceptor and event.mark > holding.written and not mark_unknown:
-        text = f"{entry.node} restarts with {event.mark} records, but had written {holding.written}"
+    mark_unknown = state.compaction_in_doubt or state.wiped
+    if is_acceptor and event.mark > state.written and not mark_unknown:
+        text = f"{entry.node} restarts with {event.mark} records, but had written {state.written}"
         return Violation(NOT_INVENTED, (entry.seq,), text)
-    votes = holding.votes_up_to(event.mark)
+    votes = state.votes_up_to(event.mark)
     if event.accepted < votes:
         text = f"{entry.node} restarts with votes in {event.accepted} instances, but had {votes}"
         return Violation(SURVIVES, (entry.seq,), text)
-    if event.accepted > votes and not (holding.inherited or holding.doubtful):
+    if event.accepted > votes and not (state.inherited or state.compaction_in_doubt):
         text = (
             f"{entry.node} restarts with votes in {event.accepted} instances, but had voted in"
             f" {votes} only"
@@ -131,21 +131,21 @@ def _votes(entry: Entry, event: Restarted, holding: Holding) -> Violation | None
     return None
 
 
-def _promises(entry: Entry, event: Restarted, holding: Holding) -> Violation | None:
+def _check_promises(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Violation | None:
     promised = event.promised
     if promised is None:
         return None
-    binding = holding.binding_up_to(event.mark)
+    binding = state.binding_up_to(event.mark)
     if promised < binding:
         text = f"{entry.node} restarts with promise {promised}, but had promised {binding}"
         return Violation(SURVIVES, (entry.seq,), text)
-    if promised > holding.highest_up_to(event.mark):
+    if promised > state.highest_up_to(event.mark):
         text = f"{entry.node} restarts with the promise of {promised}, which it never gave"
         return Violation(NOT_INVENTED, (entry.seq,), text)
     return None
 
 
-def _history(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
+def _check_applied(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
     if event.applied < disk.applied_durably:
         text = (
             f"{entry.node} restarts with the history applied up to {event.applied}, but"

@@ -16,7 +16,7 @@ from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.trace.level import TraceLevel
 
-MOST_VIOLATIONS: Final = 100
+MAX_VIOLATIONS: Final = 100
 """How many violations are kept; the first is the one that matters."""
 
 _Observe: TypeAlias = Callable[[Entry], Violation | None]
@@ -43,9 +43,9 @@ class SafetyChecker:
         self.agreement = AgreementChecker(quorums)
         self.recent = RecentEntries()
         # Dispatch by type: most entries are messages, which few checks need.
-        self._by_kind: dict[type[Any], list[_Observe]] = {k: [] for k in (*ALL_EVENTS, *KINDS)}
+        self._observers: dict[type[Any], list[_Observe]] = {k: [] for k in (*ALL_EVENTS, *KINDS)}
         for kind in KINDS_KEPT:
-            self._by_kind[kind].append(self.recent.of(kind))
+            self._observers[kind].append(self.recent.sink_for(kind))
         self.checks = checks_at(level, all_checks(quorums, self.agreement))
         watched = {rule for check in self.checks for rule in check.rules}
         self.rules = tuple(rule for rule in INVARIANTS if rule in watched)
@@ -54,7 +54,7 @@ class SafetyChecker:
         for check in self.checks:
             for kind in check.watches:
                 for each in KINDS if kind is Sent else (kind,):
-                    self._by_kind[each].append(check.observe)
+                    self._observers[each].append(check.observe)
 
     @classmethod
     def of(cls, header: Header) -> SafetyChecker:
@@ -91,13 +91,13 @@ class SafetyChecker:
         kind: type[Any] = type(event.body) if isinstance(event, Sent) else type(event)
         self.events += 1
         first: Violation | None = None
-        for observe in self._by_kind[kind]:
+        for observe in self._observers[kind]:
             violation = observe(entry)
             if violation is not None:
-                noted = self._note(violation, entry)
-                first = first or noted
+                recorded = self._record(violation, entry)
+                first = first or recorded
         if isinstance(event, Skipped):
-            self._watch_agreement_only()
+            self._check_agreement_only()
         return first
 
     def miss(self, hole: str) -> None:
@@ -107,24 +107,24 @@ class SafetyChecker:
             hole: a description of the missing entries.
         """
         self.agreement.unchecked = self.agreement.unchecked or hole
-        self._watch_agreement_only()
+        self._check_agreement_only()
 
-    def _note(self, violation: Violation, entry: Entry) -> Violation:
+    def _record(self, violation: Violation, entry: Entry) -> Violation:
         """Store a violation, and build the explanation if it is the first."""
-        if len(self.violations) >= MOST_VIOLATIONS:
+        if len(self.violations) >= MAX_VIOLATIONS:
             return violation
         if not self.violations:
-            violation = self.recent.with_companions(violation, entry)
+            violation = self.recent.with_related(violation, entry)
             shown = self.recent.find(violation.evidence)
             self.hole = self.unchecked
             self.explanation = explain(violation, [*shown, entry], self.hole)
         self.violations.append(violation)
         return violation
 
-    def _watch_agreement_only(self) -> None:
-        self.agreement.when_decided = lambda decided: None
-        for kind in self._by_kind:
-            watching: list[_Observe] = [self.recent.of(kind)] if kind in KINDS_KEPT else []
+    def _check_agreement_only(self) -> None:
+        self.agreement.on_decided = lambda decided: None
+        for kind in self._observers:
+            observers: list[_Observe] = [self.recent.sink_for(kind)] if kind in KINDS_KEPT else []
             if kind in AgreementChecker.watches:
-                watching.append(self.agreement.observe)
-            self._by_kind[kind] = watching
+                observers.append(self.agreement.observe)
+            self._observers[kind] = observers

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from paxos_engine.roles.values import ProposalNumber
 
 
-class Vote(NamedTuple):
+class VoteRow(NamedTuple):
     """One vote, as integers.
 
     Args:
@@ -37,7 +37,7 @@ class Vote(NamedTuple):
         return ProposalNumber(self.round, self.rank)
 
 
-_ROW: Final = Struct(f"{len(Vote._fields)}q")
+_ROW: Final = Struct(f"{len(VoteRow._fields)}q")
 
 
 class VoteTable:
@@ -53,53 +53,57 @@ class VoteTable:
         return len(self._instances)
 
     def __contains__(self, instance: int) -> bool:
-        return self._place(instance) is not None
+        return self._index_of(instance) is not None
 
-    def get(self, instance: int) -> Vote | None:
+    def get(self, instance: int) -> VoteRow | None:
         """Return the vote in `instance`, None where there is none."""
-        at = self._place(instance)
-        return None if at is None else Vote._make(_ROW.unpack_from(self._rows, at * _ROW.size))
+        index = self._index_of(instance)
+        return (
+            None
+            if index is None
+            else VoteRow._make(_ROW.unpack_from(self._rows, index * _ROW.size))
+        )
 
-    def put(self, instance: int, vote: Vote) -> None:
+    def put(self, instance: int, vote: VoteRow) -> None:
         """Store a vote, replacing any earlier one for `instance`."""
         instances = self._instances
         if not instances or instance > instances[-1]:  # the common case
             instances.append(instance)
             self._rows += _ROW.pack(*vote)
             return
-        at = bisect_left(instances, instance)
-        replaced = instances[at] == instance
+        index = bisect_left(instances, instance)
+        replaced = instances[index] == instance
         if not replaced:
-            instances.insert(at, instance)
-        self._rows[at * _ROW.size : (at + replaced) * _ROW.size] = _ROW.pack(*vote)
+            instances.insert(index, instance)
+        self._rows[index * _ROW.size : (index + replaced) * _ROW.size] = _ROW.pack(*vote)
 
     def remove(self, instance: int) -> None:
         """Remove the vote for `instance`; raise KeyError if there is none."""
-        at = self._place(instance)
-        if at is None:
+        index = self._index_of(instance)
+        if index is None:
             raise KeyError(instance)
-        self._cut(at, at + 1)
+        self._delete_range(index, index + 1)
 
     def drop(self, up_to: int) -> None:
         """Remove the votes for all instances up to `up_to`."""
-        self._cut(0, bisect_right(self._instances, up_to))
+        self._delete_range(0, bisect_right(self._instances, up_to))
 
-    def between(self, first: int, last: int | None) -> Iterator[tuple[int, Vote]]:
+    def between(self, first: int, last: int | None) -> Iterator[tuple[int, VoteRow]]:
         """Return (instance, vote) pairs for `first`..`last`; None means no upper limit."""
         low = bisect_left(self._instances, first)
         high = len(self._instances) if last is None else bisect_right(self._instances, last)
         rows = _ROW.iter_unpack(self._rows[low * _ROW.size : high * _ROW.size])
-        return zip(self._instances[low:high], map(Vote._make, rows), strict=True)
+        return zip(self._instances[low:high], map(VoteRow._make, rows), strict=True)
 
-    def _cut(self, low: int, high: int) -> None:
+    def _delete_range(self, low: int, high: int) -> None:
         del self._instances[low:high]
         del self._rows[low * _ROW.size : high * _ROW.size]
 
-    def _place(self, instance: int) -> int | None:
+    def _index_of(self, instance: int) -> int | None:
         instances = self._instances
         if not instances or instance > instances[-1]:
             return None  # fast path: most lookups are for new instances
-        at = instance - instances[0]  # correct unless there are gaps, which is rare
-        if not 0 <= at < len(instances) or instances[at] != instance:
-            at = bisect_left(instances, instance)
-        return at if instances[at] == instance else None
+        index = instance - instances[0]  # correct unless there are gaps, which is rare
+        if not 0 <= index < len(instances) or instances[index] != instance:
+            index = bisect_left(instances, instance)
+        return index if instances[index] == instance else None

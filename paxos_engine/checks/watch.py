@@ -15,7 +15,7 @@ POLL_SECONDS = 0.1
 CHUNK = 5_000
 """Maximum entries per drain; small enough to keep `backlog` nearly accurate."""
 
-FEW = 100
+YIELD_EVERY = 100
 """Entries checked between calls of `yield_cpu`."""
 
 
@@ -64,11 +64,11 @@ class SafetyWatch:
         self._reader = reader
         self._checker = checker
         self._on_violation = on_violation
-        self.pass_on: Callable[[Sequence[Entry]], object] = len  # gets each checked chunk
-        self.rest: Callable[[], object] = bool  # lets other threads run
-        self._told = False
+        self.on_checked: Callable[[Sequence[Entry]], object] = len  # gets each checked chunk
+        self.yield_cpu: Callable[[], object] = bool  # lets other threads run
+        self._notified = False
         self.error = ""  # set if the checker raised an exception
-        self._poller = Poller("paxos-watch", POLL_SECONDS, self._look, self._on_failure)
+        self._poller = Poller("paxos-watch", POLL_SECONDS, self._poll, self._on_failure)
 
     @property
     def agreed(self) -> int:
@@ -107,13 +107,13 @@ class SafetyWatch:
     def _on_failure(self, error: Exception) -> None:
         self.error = f"the checker stopped: {error_text(error)}"
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         while entries := self._reader.drain(CHUNK):
             self._check(entries)
-            self.pass_on(entries)
+            self.on_checked(entries)
             violation = self._checker.violation
-            if violation is not None and not self._told:
-                self._told = True
+            if violation is not None and not self._notified:
+                self._notified = True
                 self._on_violation(violation)
 
     def _check(self, entries: Sequence[Entry]) -> None:
@@ -124,9 +124,9 @@ class SafetyWatch:
         if self.error:
             return
         try:
-            for at in range(0, len(entries), FEW):
-                self.rest()
-                for entry in entries[at : at + FEW]:
+            for start in range(0, len(entries), YIELD_EVERY):
+                self.yield_cpu()
+                for entry in entries[start : start + YIELD_EVERY]:
                     self._checker.observe(entry)
         except Exception as error:
             self._poller.fail(error)

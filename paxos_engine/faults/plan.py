@@ -25,7 +25,7 @@ CLIENT_NAME: Final = re.compile(r"C\d+")
 """Matches client ids; a partition does not affect a client unless it names that client."""
 
 
-class Copy(NamedTuple):
+class DatagramCopy(NamedTuple):
     """One copy of a datagram: its delay in seconds, and the fault that caused the delay."""
 
     delay: float
@@ -39,15 +39,15 @@ class Fate(NamedTuple):
     """
 
     lost: str
-    copies: tuple[Copy, ...]
+    copies: tuple[DatagramCopy, ...]
     untouched: bool = False
 
 
-UNTOUCHED = Fate("", (Copy(0.0),), untouched=True)
+UNTOUCHED = Fate("", (DatagramCopy(0.0),), untouched=True)
 
 
 @dataclass(frozen=True, slots=True)
-class Rules:
+class FaultRules:
     """An immutable snapshot of the plan; every change replaces it."""
 
     everywhere: LinkFaults = PERFECT
@@ -81,7 +81,7 @@ class Rules:
         return None if CLIENT_NAME.fullmatch(node) else -1
 
 
-CALM: Final = Rules()
+CALM: Final = FaultRules()
 """The rules without faults; `fate` compares with this by identity, as a fast path."""
 
 
@@ -99,7 +99,7 @@ class FaultPlan:
         self.on_change = on_change
         self._rules = CALM
         # Serializes changes; `fate` needs no lock. Reentrant, as an observer may change the plan.
-        self._change = threading.RLock()
+        self._lock = threading.RLock()
         self._generators: dict[Link, random.Random] = {}
 
     # --- called by the pumps -------------------------------------------------------------
@@ -119,7 +119,7 @@ class FaultPlan:
         if rng.random() < faults.loss:
             return Fate("loss", ())
         count = 2 if rng.random() < faults.duplicate else 1
-        return Fate("", tuple(_copy(faults, rng) for _ in range(count)))
+        return Fate("", tuple(_draw_copy(faults, rng) for _ in range(count)))
 
     # --- changing the plan ---------------------------------------------------------------
 
@@ -166,18 +166,18 @@ class FaultPlan:
                 f"every sync takes {seconds:g} s", disk_delay=float(seconds), disk_delays={}
             )
             return
-        with self._change:
+        with self._lock:
             delays = {**self._rules.disk_delays, **dict.fromkeys(named, float(seconds))}
             self._replace(f"a sync of {', '.join(named)} takes {seconds:g} s", disk_delays=delays)
 
     def set_everywhere(self, faults: LinkFaults) -> None:
         """Set the default faults, which apply to every link without an override."""
-        self._replace(f"every link: {faults.describe()}", everywhere=_shared(faults))
+        self._replace(f"every link: {faults.describe()}", everywhere=_interned(faults))
 
     def set_link(self, sender: str, to: str, faults: LinkFaults) -> None:
         """Set the faults of one direction of a link; ValueError if it does not join two nodes."""
         link = _checked_link(sender, to)
-        with self._change:
+        with self._lock:
             links = {**self._rules.links, link: faults}
             self._replace(f"link {sender} -> {to}: {faults.describe()}", links=links)
 
@@ -201,7 +201,7 @@ class FaultPlan:
     def cut(self, sender: str, to: str) -> None:
         """Cut one direction of a link; ValueError if it does not join two nodes."""
         link = _checked_link(sender, to)
-        with self._change:
+        with self._lock:
             self._replace(f"cut {sender} -> {to}", cuts=self._rules.cuts | {link})
 
     def heal(self) -> None:
@@ -258,8 +258,8 @@ class FaultPlan:
             if type(raw["seed"]) is not int:
                 raise ValueError(f"the seed {raw['seed']!r} of a fault plan is not a whole number")
             plan = cls(raw["seed"])
-            plan._rules = Rules(
-                everywhere=_shared(LinkFaults.from_dict(raw["everywhere"])),
+            plan._rules = FaultRules(
+                everywhere=_interned(LinkFaults.from_dict(raw["everywhere"])),
                 links={
                     _checked_link(*_pair(link.split("->"))): LinkFaults.from_dict(faults)
                     for link, faults in raw["links"].items()
@@ -276,7 +276,7 @@ class FaultPlan:
         return plan
 
     def _replace(self, reason: str, **changes: Any) -> None:
-        with self._change:
+        with self._lock:
             rules = replace(self._rules, **changes)
             self._rules = CALM if rules == CALM else rules
             if self.on_change is not None:
@@ -290,14 +290,14 @@ class FaultPlan:
         return known
 
 
-def _copy(faults: LinkFaults, rng: random.Random) -> Copy:
+def _draw_copy(faults: LinkFaults, rng: random.Random) -> DatagramCopy:
     delay = faults.draw_delay(rng)
     if rng.random() < faults.reorder:
-        return Copy(delay + faults.gap, "reorder")
-    return Copy(delay, "delay" if delay else "")
+        return DatagramCopy(delay + faults.gap, "reorder")
+    return DatagramCopy(delay, "delay" if delay else "")
 
 
-def _shared(faults: LinkFaults) -> LinkFaults:
+def _interned(faults: LinkFaults) -> LinkFaults:
     return PERFECT if faults == PERFECT else faults
 
 
@@ -327,11 +327,11 @@ def _checked_groups(groups: Iterable[Iterable[str]]) -> tuple[frozenset[str], ..
     sides = tuple(frozenset(group) for group in given)
     if not sides or not all(sides):
         raise ValueError("a partition needs at least one group of nodes, and none of them empty")
-    together = [node for side in sides for node in side]
-    nameless = [node for node in together if not isinstance(node, str) or not node]
+    members = [node for side in sides for node in side]
+    nameless = [node for node in members if not isinstance(node, str) or not node]
     if nameless:
         raise ValueError(f"{nameless[0]!r} is not the name of a node")
-    twice = sorted({node for node in together if together.count(node) > 1})
-    if twice:
-        raise ValueError(f"{twice[0]} is in two groups of the partition")
+    repeated = sorted({node for node in members if members.count(node) > 1})
+    if repeated:
+        raise ValueError(f"{repeated[0]} is in two groups of the partition")
     return sides

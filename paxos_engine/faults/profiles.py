@@ -8,7 +8,7 @@ from typing import Any, Final
 
 DISTRIBUTIONS: Final = ("fixed", "uniform", "exponential", "pareto")
 
-LONGEST_DELAY: Final = 60.0
+MAX_DELAY: Final = 60.0
 """The longest delay, in seconds; a longer one is as good as a loss."""
 
 
@@ -32,7 +32,7 @@ class LinkFaults:
 
     delay: float = 0.0
     distribution: str = "fixed"
-    longest: float = LONGEST_DELAY
+    longest: float = MAX_DELAY
     loss: float = 0.0
     duplicate: float = 0.0
     reorder: float = 0.0
@@ -46,9 +46,9 @@ class LinkFaults:
             if not _within(getattr(self, name), 1):
                 raise ValueError(f"{name} is {getattr(self, name)!r}: give a probability, 0 to 1")
         for name in ("delay", "longest", "gap"):
-            if not _within(getattr(self, name), LONGEST_DELAY):
+            if not _within(getattr(self, name), MAX_DELAY):
                 raise ValueError(
-                    f"{name} is {getattr(self, name)!r}: give seconds, 0 to {LONGEST_DELAY:g}"
+                    f"{name} is {getattr(self, name)!r}: give seconds, 0 to {MAX_DELAY:g}"
                 )
 
     def draw_delay(self, rng: random.Random) -> float:
@@ -92,8 +92,8 @@ class LinkFaults:
         return replace(cls(), **raw)
 
 
-def _within(value: object, most: float) -> bool:
-    return type(value) in (int, float) and 0 <= value <= most  # type: ignore[operator]
+def _within(value: object, maximum: float) -> bool:
+    return type(value) in (int, float) and 0 <= value <= maximum  # type: ignore[operator]
 
 
 PERFECT: Final = LinkFaults()

@@ -16,8 +16,14 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from paxos_engine.journal.form import Given, JournalError, decode, encode
-from paxos_engine.journal.squeeze import squeeze, unsqueeze
+from paxos_engine.journal.codec import (
+    JournalError,
+    NodeInput,
+    compress_block,
+    decode,
+    decompress_block,
+    encode,
+)
 from paxos_engine.roles.events import (
     ALL_EVENTS,
     Delayed,
@@ -31,12 +37,12 @@ from paxos_engine.roles.events import (
     ValueChosen,
     Waiting,
 )
-from paxos_engine.trace.jsonform import from_line, to_line
+from paxos_engine.trace.json_codec import from_line, to_line
 
-TOLD: Final = 255
+VERBATIM: Final = 255
 """The node index that marks a verbatim entry; no cluster has this many nodes."""
 
-STANDINGS: Final = frozenset({"failed", "paused", "crashed", "broken"})
+DOWN_STATUSES: Final = frozenset({"failed", "paused", "crashed", "broken"})
 """The `Lost` reasons that a receiving node emits; all other reasons come from the network."""
 
 
@@ -55,13 +61,13 @@ class Stamps(Struct, frozen=True, array_like=True):
     first: int
     nodes: bytes
     times: bytes
-    told: list[bytes]
-    proofs: bytes = b""
+    verbatim: list[bytes]
+    event_hashes: bytes = b""
 
     def hashes(self) -> Sequence[int]:
         """Return the hash of each event; empty if none were stored."""
         hashes = array("q")
-        hashes.frombytes(self.proofs)
+        hashes.frombytes(self.event_hashes)
         return hashes
 
     def seconds(self) -> Sequence[float]:
@@ -72,7 +78,7 @@ class Stamps(Struct, frozen=True, array_like=True):
 
 
 class _Block(Struct, array_like=True):
-    given: bytes
+    inputs: bytes
     stamps: list[Stamps]
 
 
@@ -85,7 +91,7 @@ _DECODER: Final = msgspec.msgpack.Decoder(_Block)
 
 
 def stamps_of(
-    entries: Sequence[Entry], places: dict[str, int], *, prove: bool = False
+    entries: Sequence[Entry], node_index: dict[str, int], *, verify: bool = False
 ) -> list[Stamps]:
     """Return one `Stamps` for each run of entries with consecutive sequence numbers.
 
@@ -95,40 +101,42 @@ def stamps_of(
         verify: also store event hashes, so that the replay can be checked.
     """
     if entries and entries[-1].seq - entries[0].seq == len(entries) - 1:
-        return [_stamps_of(entries, places, prove)]
-    rows: list[list[Entry]] = []
+        return [_stamps_of(entries, node_index, verify)]
+    runs: list[list[Entry]] = []
     for entry in entries:
-        if not rows or entry.seq != rows[-1][-1].seq + 1:
-            rows.append([])
-        rows[-1].append(entry)
-    return [_stamps_of(row, places, prove) for row in rows]
+        if not runs or entry.seq != runs[-1][-1].seq + 1:
+            runs.append([])
+        runs[-1].append(entry)
+    return [_stamps_of(run, node_index, verify) for run in runs]
 
 
-def _stamps_of(entries: Sequence[Entry], places: dict[str, int], prove: bool) -> Stamps:
+def _stamps_of(entries: Sequence[Entry], node_index: dict[str, int], verify: bool) -> Stamps:
     # Hot path: every entry of a running cluster passes here, hence the bulk operations.
-    nodes = bytearray(map(places.get, map(_NODE, entries), repeat(TOLD)))
-    others = map(_OF_OTHERS.__contains__, map(type, map(_EVENT, entries)))
-    for at in compress(range(len(entries)), others):
+    nodes = bytearray(map(node_index.get, map(_NODE, entries), repeat(VERBATIM)))
+    external = map(_EXTERNAL_EVENTS.__contains__, map(type, map(_EVENT, entries)))
+    for at in compress(range(len(entries)), external):
         event = entries[at].event
-        if type(event) not in _OF_BOTH or not _follows(event):
-            nodes[at] = TOLD
+        if type(event) not in _AMBIGUOUS_EVENTS or not _is_replayable(event):
+            nodes[at] = VERBATIM
     times = array("d", map(_TIME, entries)).tobytes()
-    told = [_whole(entries[at]) for at in _places_of(TOLD, nodes)]
-    proofs = b""
-    if prove:
+    verbatim = [_encode_verbatim(entries[at]) for at in _positions_of(VERBATIM, nodes)]
+    event_hashes = b""
+    if verify:
         rows = zip(entries, nodes, strict=True)
-        proofs = array("q", [0 if at == TOLD else hash(e.event) for e, at in rows]).tobytes()
-    return Stamps(entries[0].seq, bytes(nodes), times, told, proofs)
+        event_hashes = array(
+            "q", [0 if at == VERBATIM else hash(e.event) for e, at in rows]
+        ).tobytes()
+    return Stamps(entries[0].seq, bytes(nodes), times, verbatim, event_hashes)
 
 
-def _places_of(what: int, nodes: bytearray) -> Iterator[int]:
-    at = nodes.find(what)
+def _positions_of(value: int, nodes: bytearray) -> Iterator[int]:
+    at = nodes.find(value)
     while at >= 0:
         yield at
-        at = nodes.find(what, at + 1)
+        at = nodes.find(value, at + 1)
 
 
-def _whole(entry: Entry) -> bytes:
+def _encode_verbatim(entry: Entry) -> bytes:
     """Encode an entry in full: as msgpack, or as slower JSON if it has lone surrogates."""
     event = entry.event
     if type(event) is TurnsTaken:  # the journal already has these inputs
@@ -139,56 +147,56 @@ def _whole(entry: Entry) -> bytes:
         return to_line(Entry(entry.seq, entry.t, entry.node, event))
 
 
-def _follows(event: Event) -> bool:
+def _is_replayable(event: Event) -> bool:
     """Return whether the node itself emitted this `Lost` or `Refused` event."""
     if isinstance(event, Lost):
-        return event.reason in STANDINGS
+        return event.reason in DOWN_STATUSES
     return isinstance(event, Refused) and bool(event.message)  # no id: refused by the pump
 
 
-_OF_OTHERS: Final = frozenset(
+_EXTERNAL_EVENTS: Final = frozenset(
     {Lost, Delayed, Duplicated, Refused, Overflowed, ValueChosen, Waiting}
 )
 """Event types that the network, vote counter or submission queue publishes for a node."""
 
-_OF_BOTH: Final = frozenset({Lost, Refused})
+_AMBIGUOUS_EVENTS: Final = frozenset({Lost, Refused})
 """The external event types that a node can also emit itself."""
 
 
-def pack_block(given: Iterable[Given], stamps: list[Stamps]) -> bytes:
+def pack_block(inputs: Iterable[NodeInput], stamps: list[Stamps]) -> bytes:
     """Encode and compress a block."""
-    return squeeze(_ENCODER.encode(_Block(encode(given), stamps)))
+    return compress_block(_ENCODER.encode(_Block(encode(inputs), stamps)))
 
 
-def unpack_block(data: bytes) -> tuple[list[Given], list[Stamps]]:
+def unpack_block(data: bytes) -> tuple[list[NodeInput], list[Stamps]]:
     """Decompress a block, and return its inputs and stamps.
 
     Raises:
         JournalError: the block is malformed.
     """
     try:
-        block = _DECODER.decode(unsqueeze(data))
+        block = _DECODER.decode(decompress_block(data))
     except msgspec.MsgspecError as error:
         raise JournalError(f"no block ({error!s:.80})") from error
-    return decode(block.given), block.stamps
+    return decode(block.inputs), block.stamps
 
 
-def told_entry(whole: bytes) -> tuple[str, Event]:
+def decode_verbatim(data: bytes) -> tuple[str, Event]:
     """Decode a verbatim entry into its node and event.
 
     Raises:
         TraceFormatError: the JSON form is malformed.
         JournalError: the msgpack form is malformed.
     """
-    if whole.startswith(b"{"):
-        entry = from_line(whole)
+    if data.startswith(b"{"):
+        entry = from_line(data)
         return entry.node, entry.event
     try:
-        node, name, event = _WHOLE.decode(whole)
+        node, name, event = _VERBATIM_DECODER.decode(data)
         return node, msgspec.msgpack.decode(event, type=_BY_NAME[name])
     except (msgspec.MsgspecError, KeyError) as error:
         raise JournalError(f"no event ({error!s:.80})") from error
 
 
-_WHOLE: Final = msgspec.msgpack.Decoder(tuple[str, str, msgspec.Raw])
+_VERBATIM_DECODER: Final = msgspec.msgpack.Decoder(tuple[str, str, msgspec.Raw])
 _BY_NAME: Final[dict[str, type[Event]]] = {event.name: event for event in ALL_EVENTS}

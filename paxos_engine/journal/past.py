@@ -10,26 +10,26 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final
 
+from paxos_engine.journal.block_store import BlockStore
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
-from paxos_engine.journal.form import Given
-from paxos_engine.journal.player import PlayedNode
-from paxos_engine.journal.reel import Reel
-from paxos_engine.journal.rerun import Hole, Placed, Rerun, beginning
-from paxos_engine.journal.scribe import Moment, Written
-from paxos_engine.journal.seldom import Seldom
-from paxos_engine.journal.setting import Setting
-from paxos_engine.journal.waypoints import Waypoints
+from paxos_engine.journal.checkpoints import Checkpoints
+from paxos_engine.journal.codec import NodeInput
+from paxos_engine.journal.input_queue import NodeCheckpoint, QueueItem
+from paxos_engine.journal.replay import Hole, JournalReplay, NodeStart, initial_checkpoints
+from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.journal.throttle import Throttle
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.trace.view import ClusterView
 
-AT_HAND: Final = 16_384
+CACHED_ENTRIES: Final = 16_384
 """The number of recent entries cached in memory, which need no replay."""
 
-RARELY: Final = 20
+CHECKPOINT_TIME_RATIO: Final = 20
 """A caller of `remember` spends at most one part in this many of its time on copying views."""
 
-SPACING: Final = 2_048
+CHECKPOINT_SPACING: Final = 2_048
 """The minimum number of entries between two checkpoints."""
 
 
@@ -43,86 +43,90 @@ class Past:
             program may have written.
     """
 
-    def __init__(self, setting: Setting, most: int, *, prove: bool = False) -> None:
+    def __init__(self, setting: RunConfig, most: int, *, prove: bool = False) -> None:
         nodes = setting.nodes
         self.error = ""  # why part of the run is missing, in one line
         self.newest = 0  # the number of the newest entry
-        self._places = {name: at for at, name in enumerate(nodes)}
-        self._prove = prove
+        self._node_index = {name: at for at, name in enumerate(nodes)}
+        self._verify = prove
         self._header: Entry | None = None
-        self._reel = Reel(most)
-        self._newest: deque[Entry] = deque(maxlen=AT_HAND)
-        self._starts: Waypoints[Sequence[Placed]] = Waypoints(SPACING)
-        self._views: Waypoints[ClusterView] = Waypoints(SPACING)
-        self._latest = beginning([PlayedNode(name, setting) for name in nodes])
-        self._moved = [False] * len(nodes)  # whether a node had input since its last checkpoint
-        self._copies = Seldom(RARELY)
+        self._blocks = BlockStore(most)
+        self._cache: deque[Entry] = deque(maxlen=CACHED_ENTRIES)
+        self._starts: Checkpoints[Sequence[NodeStart]] = Checkpoints(CHECKPOINT_SPACING)
+        self._views: Checkpoints[ClusterView] = Checkpoints(CHECKPOINT_SPACING)
+        self._latest = initial_checkpoints([ReplayNode(name, setting) for name in nodes])
+        self._dirty = [False] * len(nodes)  # whether a node had input since its last checkpoint
+        self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
         self._lock = threading.Lock()
         self._starts.add(0, tuple(self._latest))
 
     # --- writing -------------------------------------------------------------------------
 
-    def take(self, written: Sequence[Written], entries: Sequence[Entry]) -> None:
+    def take(self, written: Sequence[QueueItem], entries: Sequence[Entry]) -> None:
         """Append one block with the inputs, checkpoints and entries since the last call."""
-        number = len(self._reel)
-        given: list[Given] = []
-        seen = [0] * len(self._places)
-        for at, what in written:
-            self._moved[at] = not isinstance(what, Moment)
-            if isinstance(what, Moment):
-                self._latest[at] = Placed(number, seen[at], what)
+        number = len(self._blocks)
+        inputs: list[NodeInput] = []
+        seen = [0] * len(self._node_index)
+        for index, item in written:
+            self._dirty[index] = not isinstance(item, NodeCheckpoint)
+            if isinstance(item, NodeCheckpoint):
+                self._latest[index] = NodeStart(number, seen[index], item)
             else:
-                given.append((at, what))
-                seen[at] += 1
-        stamps = stamps_of(entries, self._places, prove=self._prove)
+                inputs.append((index, item))
+                seen[index] += 1
+        stamps = stamps_of(entries, self._node_index, verify=self._verify)
         self._note_open_turns(stamps)
-        block = pack_block(given, stamps)
+        block = pack_block(inputs, stamps)
         with self._lock:
             try:
-                self._reel.append(block)
+                self._blocks.append(block)
             except OSError as error:
                 self.error = f"the temporary file could not be written: {error.strerror or error}"
             if entries and isinstance(entries[0].event, Header):
                 self._header = entries[0]
-            self._newest.extend(entries)
+            self._cache.extend(entries)
             self.newest = entries[-1].seq if entries else self.newest
-            self._take_start(number, seen)
+            self._add_start(number, seen)
 
     def remember(self, view: ClusterView, seq: int) -> None:
         """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due."""
-        if seq < (self._views.last or 0) + SPACING or not self._copies.may:
+        if seq < (self._views.last or 0) + CHECKPOINT_SPACING or not self._throttle.may:
             return
-        self._copies.begin()
+        self._throttle.begin()
         copied = view.copy()
         with self._lock:
             self._views.add(seq, copied)
-        self._copies.end()
+        self._throttle.end()
 
     def close(self) -> None:
         """Delete the journal's temporary files."""
         with self._lock:
-            self._reel.close()
+            self._blocks.close()
 
     def _note_open_turns(self, stamps: Sequence[Stamps]) -> None:
         """Mark nodes that have events since their last copy; a slow turn's input comes later."""
         for row in stamps:
-            for at, placed in enumerate(self._latest):
-                self._moved[at] |= row.nodes.find(at, max(0, placed.moment.seq - row.first)) >= 0
+            for at, cursor in enumerate(self._latest):
+                self._dirty[at] |= (
+                    row.nodes.find(at, max(0, cursor.checkpoint.seq - row.first)) >= 0
+                )
 
-    def _take_start(self, number: int, seen: Sequence[int]) -> None:
+    def _add_start(self, number: int, seen: Sequence[int]) -> None:
         """Add a replay starting point, once each changed node has a new checkpoint."""
-        for at, placed in enumerate(self._latest):
-            if not self._moved[at]:  # unchanged, so its checkpoint is valid at this block too
-                self._latest[at] = Placed(number, seen[at], placed.moment)
-        seqs = [placed.moment.seq for placed in self._latest]
+        for index, cursor in enumerate(self._latest):
+            if not self._dirty[index]:  # unchanged, so its checkpoint is valid at this block too
+                self._latest[index] = NodeStart(number, seen[index], cursor.checkpoint)
+        seqs = [cursor.checkpoint.seq for cursor in self._latest]
         last = self._starts.last or 0
         if max(seqs) > last and all(
-            seq >= last or not moved for seq, moved in zip(seqs, self._moved, strict=True)
+            seq >= last or not dirty for seq, dirty in zip(seqs, self._dirty, strict=True)
         ):
             self._starts.add(max(seqs), tuple(self._latest))
-        gone = [s for s, start in self._starts if min(p.block for p in start) < self._reel.first]
-        if gone:
-            self._starts.drop_before(gone[-1] + 1)
+        expired = [
+            s for s, start in self._starts if min(p.block for p in start) < self._blocks.first
+        ]
+        if expired:
+            self._starts.drop_before(expired[-1] + 1)
 
     # --- reading -------------------------------------------------------------------------
 
@@ -130,8 +134,8 @@ class Past:
     def oldest(self) -> int:
         """The number of the first entry that can still be read."""
         with self._lock:
-            at_hand = self._newest[0].seq if self._newest else self.newest
-            return min([at for at, _ in self._starts][:1] or [at_hand])
+            oldest_cached = self._cache[0].seq if self._cache else self.newest
+            return min([at for at, _ in self._starts][:1] or [oldest_cached])
 
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries from number `first` to number `last`.
@@ -142,7 +146,7 @@ class Past:
             return
         first, last = max(first, 0), min(last, self.newest)
         while first <= last:
-            for entry in self._at_hand(first) or self._older_entries(first):
+            for entry in self._cached_from(first) or self._older_entries(first):
                 if entry.seq > last:
                     return
                 yield entry
@@ -179,17 +183,17 @@ class Past:
             Hole: the inputs that lead to that entry are missing, or not recorded yet.
             JournalError: this version cannot replay the inputs.
         """
-        rerun = self._rerun(seq)
-        if seq > 0 and not any(entry.seq >= seq for entry in rerun):
+        replay = self._replay_from(seq)
+        if seq > 0 and not any(entry.seq >= seq for entry in replay):
             cause = f": {self.error}" if self.error else ""
             raise Hole(f"the recorded inputs do not reach event {seq:,}{cause}")
-        return rerun.roles
+        return replay.roles
 
-    def read(self, number: int) -> tuple[list[Given], list[Stamps]]:
+    def read(self, number: int) -> tuple[list[NodeInput], list[Stamps]]:
         """Return a block's inputs and stamps. LookupError if the block is not stored."""
         with self._lock:
             try:
-                block = self._reel.read(number)
+                block = self._blocks.read(number)
             except OSError as error:
                 self.error = f"the temporary file could not be read: {error.strerror or error}"
                 raise LookupError(self.error) from error
@@ -197,10 +201,10 @@ class Past:
 
     # --- inside --------------------------------------------------------------------------
 
-    def _at_hand(self, first: int) -> list[Entry]:
+    def _cached_from(self, first: int) -> list[Entry]:
         """Return the entries from `first` on if all are cached, otherwise an empty list."""
         with self._lock:
-            newest = self._newest
+            newest = self._cache
             if not newest or first < newest[0].seq:
                 return []
             at = bisect_left(newest, first, key=lambda entry: entry.seq)
@@ -209,22 +213,22 @@ class Past:
     def _older_entries(self, first: int) -> Iterator[Entry]:
         """Replay the entries from `first` on, up to the first one that is missing."""
         with contextlib.suppress(Hole):
-            yield from starting_at(self._rerun(first), first)
+            yield from starting_at(self._replay_from(first), first)
 
-    def _rerun(self, seq: int) -> Rerun:
+    def _replay_from(self, seq: int) -> JournalReplay:
         """Start a replay at the last starting point up to `seq`; raise Hole if there is none."""
         with self._lock:
             found = self._starts.before(seq)
         if found is None:
             raise Hole(f"event {seq:,} is not in the record any more")
-        return Rerun(self, found[1])
+        return JournalReplay(self, found[1])
 
     def _next_readable(self, seq: int) -> int:
         """Return where reading can continue after a replay has stopped before `seq`."""
         with self._lock:
             starts = [at for at, _ in self._starts if at > seq]
-            if self._newest and seq <= self._newest[-1].seq:
-                starts.append(max(seq, self._newest[0].seq))
+            if self._cache and seq <= self._cache[-1].seq:
+                starts.append(max(seq, self._cache[0].seq))
             return min(starts, default=self.newest + 1)
 
 

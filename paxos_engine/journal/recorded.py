@@ -8,17 +8,16 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.inputs import MISSED
-from paxos_engine.journal.form import JournalError, decode, version_error
+from paxos_engine.journal.codec import JournalError, decode, decompress_block, version_error
 from paxos_engine.journal.past import Past, starting_at
-from paxos_engine.journal.setting import Setting
-from paxos_engine.journal.squeeze import unsqueeze
-from paxos_engine.roles.assembly import RIGHT, Rules
+from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.roles.events import Entry, Skipped, TurnsTaken
 from paxos_engine.trace.files import file_lines
-from paxos_engine.trace.keptfile import KeptFile
-from paxos_engine.trace.replay import Recording
+from paxos_engine.trace.pinned_file import PinnedFile
+from paxos_engine.trace.reader import Recording
 
-ROOM: Final = 1 << 40
+UNLIMITED_BYTES: Final = 1 << 40
 """A size limit so high that no block of a recording is ever dropped."""
 
 
@@ -30,13 +29,13 @@ class RecordedPast(Past):
         reread: returns the recorded entries from the start.
     """
 
-    def __init__(self, setting: Setting, reread: Callable[[], Iterable[Entry]]) -> None:
-        super().__init__(setting, ROOM, prove=True)
+    def __init__(self, setting: RunConfig, reread: Callable[[], Iterable[Entry]]) -> None:
+        super().__init__(setting, UNLIMITED_BYTES, prove=True)
         self._reread = reread
 
     def take_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
         """Add the inputs of a `turns` line, and the entries since the one before."""
-        inputs, nodes = decode(unsqueeze(turns.data)), range(len(self._places))
+        inputs, nodes = decode(decompress_block(turns.data)), range(len(self._node_index))
         if any(at not in nodes for at, _ in inputs):
             raise version_error("an input of an unknown node")
         if _has_skips(entries):  # a `turns` line may be among the missing ones
@@ -65,7 +64,7 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
         TraceFormatError: it is not a trace.
         OSError: it cannot be read.
     """
-    file = KeptFile(Path(path))
+    file = PinnedFile(Path(path))
     recording = Recording(file_lines(file), str(path))
     past: RecordedPast | None = None
     entries: list[Entry] = []
@@ -76,7 +75,7 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
         if past is None:
             if entry.event.setting is None:
                 break
-            setting = Setting.from_plain(entry.event.setting, rules)
+            setting = RunConfig.from_plain(entry.event.setting, rules)
             past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
         past.take_turns(entry.event, entries)
         entries = []

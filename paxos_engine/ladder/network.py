@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-FEW: Final = 3
+SUMMARIZE_LINKS_FROM: Final = 3
 """From this many changed links on, a row gives their count instead of their names."""
 
 
@@ -22,8 +22,8 @@ def cut_off(plan: Mapping[str, Any], nodes: Sequence[str], acceptors: Sequence[s
         return set()
     rest = set(nodes) - set().union(*groups)
     sides = [side for side in (*groups, rest) if side]
-    most = max(sides, key=lambda side: len(side & set(acceptors)))
-    return set(nodes) - most
+    largest = max(sides, key=lambda side: len(side & set(acceptors)))
+    return set(nodes) - largest
 
 
 def sides(plan: Mapping[str, Any], nodes: Sequence[str]) -> list[list[str]]:
@@ -36,36 +36,38 @@ def sides(plan: Mapping[str, Any], nodes: Sequence[str]) -> list[list[str]]:
     return [group for group in (*groups, rest) if group]
 
 
-def change(before: Mapping[str, Any], after: Mapping[str, Any], nodes: Sequence[str]) -> str:
+def describe_change(
+    before: Mapping[str, Any], after: Mapping[str, Any], nodes: Sequence[str]
+) -> str:
     """Describe briefly how two fault plans differ; empty if there is no visible change."""
-    said = []
+    parts = []
     if after.get("groups") != before.get("groups"):
         parted = " | ".join(" ".join(side) for side in sides(after, nodes))
-        said.append(f"network splits  {parted}" if parted else "network is whole again")
+        parts.append(f"network splits  {parted}" if parted else "network is whole again")
     if after.get("profile") != before.get("profile"):
-        said.append(f"network is {after.get('profile', 'calm')}")
+        parts.append(f"network is {after.get('profile', 'calm')}")
     cuts = [*map(tuple, after.get("cuts") or ())]
     old = [*map(tuple, before.get("cuts") or ())]
     broken = [link for link in cuts if link not in old]
-    said += _links(broken, "cut", "{} cannot reach {} any more")
-    said += _links([link for link in old if link not in cuts], "repaired", "{} reaches {} again")
+    parts += _links(broken, "cut", "{} cannot reach {} any more")
+    parts += _links([link for link in old if link not in cuts], "repaired", "{} reaches {} again")
     if after.get("disk_delay") != before.get("disk_delay"):
         seconds = after.get("disk_delay") or 0.0
-        said.append(
+        parts.append(
             f"every disk takes {seconds:g} s to sync" if seconds else "disks are fast again"
         )
     slow, was = after.get("disk_delays") or {}, before.get("disk_delays") or {}
     for name, seconds in slow.items():
         if was.get(name) != seconds:
             speed = f"takes {seconds:g} s to sync" if seconds else "is fast again"
-            said.append(f"the disk of {name} {speed}")
-    said += [f"the disk of {name} is like the others again" for name in was if name not in slow]
-    return ", ".join(said)
+            parts.append(f"the disk of {name} {speed}")
+    parts += [f"the disk of {name} is like the others again" for name in was if name not in slow]
+    return ", ".join(parts)
 
 
 def _links(links: Sequence[tuple[str, ...]], state: str, one_way: str) -> list[str]:
     """Describe links that are now in `state`; `one_way` is the template for one direction."""
-    if len(links) >= FEW:
+    if len(links) >= SUMMARIZE_LINKS_FROM:
         return [f"{len(links)} links are {state}"]
     if len(links) == 2 and links[0] == links[1][::-1]:
         return [f"the link {'-'.join(links[0])} is {state}"]

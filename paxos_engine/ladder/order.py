@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Set
 from typing import Final
 
-from paxos_engine.ladder.rounds import TOGETHER, instances_of
-from paxos_engine.ladder.rungs import Letter, Rung, Spans
+from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP, instances_of
+from paxos_engine.ladder.rows import Row, RowMessage, Spans
 from paxos_engine.roles.messages import Accept, Accepted, Accepts, Message, Prepare, Promise
 
 MAX_OPEN_ROWS: Final = 200
@@ -21,23 +21,23 @@ LAST_INSTANCE: Final = 1 << 64
 LEADERSHIP: Final = frozenset({"tries to lead", "leads", "gives way"})
 
 
-class OpenRows(dict[int, Rung]):
+class OpenRows(dict[int, Row]):
     """The rows that can still take messages, oldest first, by the number of their first entry."""
 
-    def add(self, row: Rung) -> None:
+    def add(self, row: Row) -> None:
         """Append a row, and close the oldest if there are too many."""
         self[row.seq] = row
         if len(self) > MAX_OPEN_ROWS:
             del self[next(iter(self))]
 
-    def below(self, row: Rung) -> Iterator[Rung]:
+    def below(self, row: Row) -> Iterator[Row]:
         """Yield the rows below `row`, newest first."""
         for later in reversed(self.values()):
             if later.seq <= row.seq:
                 return
             yield later
 
-    def overtaken(self, row: Rung, nodes: Set[str], letter: Letter, now: float) -> bool:
+    def overtaken(self, row: Row, nodes: Set[str], letter: RowMessage, now: float) -> bool:
         """Return whether drawing `letter` in `row` would disorder a column of `nodes`."""
         if row.seq not in self:
             return True
@@ -49,7 +49,7 @@ class OpenRows(dict[int, Rung]):
             if later.what == "violation" and isinstance(letter.body, Accepted | Promise):
                 return True  # the leader may have acted on too few
             # The answers beyond a quorum follow at once, and are not worth a row of their own.
-            if later.what in LEADERSHIP and now > later.t + TOGETHER:
+            if later.what in LEADERSHIP and now > later.t + MAX_MESSAGE_GAP:
                 return True
             at_sender = letter.sender in nodes and letter.sender in later.active
             if _concerns(later, letter.body) and (
@@ -58,14 +58,14 @@ class OpenRows(dict[int, Rung]):
                 return True
         return False
 
-    def has_later_votes(self, row: Rung, instances: Spans) -> bool:
+    def has_later_votes(self, row: Row, instances: Spans) -> bool:
         """Return whether a row below `row` counts votes for one of `instances`."""
         return any(
             later.what in ("accepted", "chosen") and _overlap(later.instances, instances)
             for later in self.below(row)
         )
 
-    def is_late(self, row: Rung, letter: Letter, now: float, *, held: bool) -> bool:
+    def is_late(self, row: Row, letter: RowMessage, now: float, *, held: bool) -> bool:
         """Return whether a message that arrives `now` cannot be drawn as arriving in `row`.
 
         A message that was `held` is also overtaken by anything else at its receiver, by its
@@ -86,13 +86,13 @@ class OpenRows(dict[int, Rung]):
         return False
 
 
-def _is_harmless(row: Rung, letter: Letter, later: Rung, now: float) -> bool:
+def _is_harmless(row: Row, letter: RowMessage, later: Row, now: float) -> bool:
     """Return whether `later` overtakes a punctual message in a race that healthy rounds have too.
 
     Votes and promises beyond the quorum trail the leader's reaction to it, and a backup's copy of
     an accept may trail the votes for it. Neither changes the outcome.
     """
-    if letter.delayed or now > letter.t + TOGETHER:
+    if letter.delayed or now > letter.t + MAX_MESSAGE_GAP:
         return False
     if isinstance(letter.body, Accepted):
         return later.what in ("reply", "decision")
@@ -103,7 +103,7 @@ def _is_harmless(row: Rung, letter: Letter, later: Rung, now: float) -> bool:
     return reacts and isinstance(letter.body, Promise) and not _reports_more(row, letter)
 
 
-def _reports_more(row: Rung, letter: Letter) -> bool:
+def _reports_more(row: Row, letter: RowMessage) -> bool:
     """Return whether a promise reports a vote that none of those received in `row` did."""
     if not isinstance(letter.body, Promise):
         return False
@@ -112,7 +112,7 @@ def _reports_more(row: Rung, letter: Letter) -> bool:
     return any(report[:2] not in known for report in letter.body.reported)
 
 
-def _concerns(row: Rung, body: Message) -> bool:
+def _concerns(row: Row, body: Message) -> bool:
     """Return whether a row and a message have an instance in common."""
     if not row.letters:
         return row.what == "misses" and _overlap(row.instances, _scope(body))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.ladder.rungs import Letter, Rung, Setting, Spans, merged
+from paxos_engine.ladder.rows import FaultState, Row, RowMessage, Spans, merged
 from paxos_engine.roles.messages import (
     KINDS,
     Accept,
@@ -29,18 +29,18 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.values import Command
-from paxos_engine.trace.words import words
+from paxos_engine.trace.value_text import words
 
-LETTERS_KEPT: Final = 200
+MAX_MESSAGES_PER_ROW: Final = 200
 """The maximum number of individual messages stored in a row."""
 
-TOGETHER: Final = 0.05
+MAX_MESSAGE_GAP: Final = 0.05
 """The maximum seconds between consecutive messages of one row."""
 
-SAME_SILENCE: Final = 2.0
+MAX_PRE_VOTE_GAP: Final = 2.0
 """The same limit for pre-votes, which a leader repeats for as long as it is cut off."""
 
-JOINED: Final[dict[type[Message], str]] = {
+ROW_KINDS: Final[dict[type[Message], str]] = {
     **KINDS,
     Requests: "request",
     Accepts: "accept",
@@ -50,41 +50,41 @@ JOINED: Final[dict[type[Message], str]] = {
 }
 """The row kind of each message type; a coalesced message has the kind of its parts."""
 
-OF_MANY: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
+RESPONSE_KINDS: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
 """The row kinds in which the responses of several nodes to one request share a row."""
 
 
-def topic_of(letter: Letter) -> Hashable:
+def topic_of(message: RowMessage) -> Hashable:
     """Return the message's topic: the key that all messages of one round share."""
-    body: Any = letter.body
+    body: Any = message.body
     kind = type(body)
     match body:
         case Promise() | Prepare():
-            about: Hashable = (body.number, body.first, body.last)
+            key: Hashable = (body.number, body.first, body.last)
         case Nack():
-            about = (body.number, body.instance, body.promised)
+            key = (body.number, body.instance, body.promised)
         case Compacted() | Accept():
-            about = (body.number, body.instance)
+            key = (body.number, body.instance)
         case Accepted() | Decision():
-            about = (body.number, body.intervals)
+            key = (body.number, body.intervals)
         case Accepts():
-            about = (body.number, body.first, body.last)
+            key = (body.number, body.first, body.last)
         case Request() | Requests():
-            about = _key(body.commands[0])
+            key = _key(body.commands[0])
         case Redirect():
-            return Request, (body.client, body.sequence), letter.to
+            return Request, (body.client, body.sequence), message.to
         case Reply() | Replies():
             reply = body.replies[0] if isinstance(body, Replies) else body
-            about = (reply.client, reply.sequence)
+            key = (reply.client, reply.sequence)
         case SnapshotRequest() | SnapshotChunk():
-            return "snapshot", frozenset((letter.sender, letter.to))
+            return "snapshot", frozenset((message.sender, message.to))
         case CatchUpRequest() | CatchUpReply():
-            about = (letter.to, body.first)
+            key = (message.to, body.first)
         case PreVoteReply():
-            about = (letter.to, body.number)
+            key = (message.to, body.number)
         case _:
-            about = getattr(body, "number", None)
-    return (kind, about) if JOINED[kind] in OF_MANY else (kind, about, letter.sender)
+            key = getattr(body, "number", None)
+    return (kind, key) if ROW_KINDS[kind] in RESPONSE_KINDS else (kind, key, message.sender)
 
 
 class Round(NamedTuple):
@@ -100,54 +100,59 @@ class Round(NamedTuple):
     links: frozenset[tuple[str, str]] = frozenset()
     last: float = 0.0
 
-    def joins(self, rung: Rung, letter: Letter, setting: Setting, *, is_last: bool) -> bool:
+    def admits(
+        self, row: Row, message: RowMessage, fault_state: FaultState, *, is_last: bool
+    ) -> bool:
         """Return whether a message on this topic continues the round or starts a new one.
 
         Retransmissions and snapshot chunks stay in one row however long they take, unless a node or
         the network has changed: a row is drawn with the fault state at its start.
         """
-        if letter.t > self.last + TOGETHER and setting != rung.setting:
+        if message.t > self.last + MAX_MESSAGE_GAP and fault_state != row.setting:
             return False
-        if {letter.sender, letter.to} & (rung.setting.down - setting.down):
+        if {message.sender, message.to} & (row.setting.down - fault_state.down):
             return False
-        if rung.what == "snapshot":
+        if row.what == "snapshot":
             return True
-        if isinstance(letter.body, Redirect):
-            return is_last or rung.again  # otherwise it may result from later rows
-        if rung.what in ("request", "accept", "catch-up-request") and rung.again:
+        if isinstance(message.body, Redirect):
+            return is_last or row.again  # otherwise it may result from later rows
+        if row.what in ("request", "accept", "catch-up-request") and row.again:
             return True
-        if rung.what in ("pre-vote", "pre-vote-reply"):
-            return letter.t <= self.last + SAME_SILENCE
-        return letter.t <= self.last + TOGETHER and (letter.sender, letter.to) not in self.links
+        if row.what in ("pre-vote", "pre-vote-reply"):
+            return message.t <= self.last + MAX_PRE_VOTE_GAP
+        return (
+            message.t <= self.last + MAX_MESSAGE_GAP
+            and (message.sender, message.to) not in self.links
+        )
 
-    def take(self, rung: Rung, letter: Letter) -> Round:
+    def add(self, row: Row, message: RowMessage) -> Round:
         """Add a message to the row, and return the updated round."""
-        rung.told = letter.seq
-        if len(rung.letters) < LETTERS_KEPT:
-            rung.letters.append(letter)
-        return Round(rung.seq, self.links | {(letter.sender, letter.to)}, letter.t)
+        row.told = message.seq
+        if len(row.letters) < MAX_MESSAGES_PER_ROW:
+            row.letters.append(message)
+        return Round(row.seq, self.links | {(message.sender, message.to)}, message.t)
 
 
-def round_of(letter: Letter, setting: Setting) -> Rung:
+def start_row(message: RowMessage, fault_state: FaultState) -> Row:
     """Create the row for a round that starts with `message`."""
-    body = letter.body
-    rung = Rung(letter.seq, letter.t, JOINED[type(body)], setting, letter.sender)
-    rung.number = getattr(body, "number", None)
-    rung.kind, rung.instances = rung.what, instances_of(body)
+    body = message.body
+    row = Row(message.seq, message.t, ROW_KINDS[type(body)], fault_state, message.sender)
+    row.number = getattr(body, "number", None)
+    row.kind, row.instances = row.what, instances_of(body)
     match body:
         case Accept(value=value) | Request(command=value):
-            rung.subject = words(value)
+            row.subject = words(value)
         case Reply(result=result):
-            rung.subject = result
+            row.subject = result
         case Nack(promised=promised):
-            rung.why = f"has promised {promised}"
+            row.why = f"has promised {promised}"
         case Accepted(intervals=intervals) | Decision(intervals=intervals):
-            rung.count = sum(high - low + 1 for low, high in intervals)
-        case Accepts(values=several) | CatchUpReply(entries=several):
-            rung.count = len(several)
-        case Requests(commands=several) | Replies(replies=several):
-            rung.count = len(several)
-    return rung
+            row.count = sum(high - low + 1 for low, high in intervals)
+        case Accepts(values=items) | CatchUpReply(entries=items):
+            row.count = len(items)
+        case Requests(commands=items) | Replies(replies=items):
+            row.count = len(items)
+    return row
 
 
 def instances_of(body: Message) -> Spans:
@@ -172,7 +177,7 @@ def instances_of(body: Message) -> Spans:
     return ()
 
 
-def asked_by(body: Message) -> Sequence[tuple[str, int]]:
+def requested_keys(body: Message) -> Sequence[tuple[str, int]]:
     """Return the (client, sequence) of each command in a request; empty for other messages."""
     match body:
         case Request(command=command):

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.belief import ROUND_JUMP, WINDOW, Belief
+from paxos_engine.roles.coalesce import acknowledgements
 from paxos_engine.roles.effects import (
     AcceptRecord,
     CompactedRecord,
@@ -30,7 +30,6 @@ from paxos_engine.roles.events import (
     Refused,
     Rejected,
 )
-from paxos_engine.roles.joining import acknowledgements
 from paxos_engine.roles.messages import (
     KINDS,
     Accept,
@@ -48,6 +47,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.values import MAX_INSTANCE, ZERO, ProposalNumber, value_size
 from paxos_engine.roles.votes import Votes
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP, BoundedWatermark
 
 PAGE_BYTES: Final = 32_000
 """About how many bytes of accepted values one page of a promise carries."""
@@ -80,10 +80,10 @@ class PaxosAcceptor(Role):
         self._protocol = protocol
         self._distinguished = distinguished
         self._page_bytes = page_bytes
-        self._rounds = Belief(ROUND_JUMP)
-        self._instances = Belief(WINDOW)
+        self._rounds = BoundedWatermark(MAX_ROUND_JUMP)
+        self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
         self._mark = 0
-        self._led_by = (ZERO, 0.0)  # the primary's number, and the time of receipt
+        self._last_heartbeat = (ZERO, 0.0)  # the primary's number, and the time of receipt
         self._votes = Votes()
         # Single-instance promises, stored only if they differ from the number of the vote.
         self._promises: dict[int, ProposalNumber] = {}
@@ -108,27 +108,31 @@ class PaxosAcceptor(Role):
         """Handle one message; an invalid message is dropped with a `Refused` event."""
         effects = Effects(self._mark, self._mark)
         match envelope.message:
-            case Accept() | Accepts() | Prepare() as claim if reason := self._beyond_belief(claim):
-                effects.say(_refused(envelope, reason))
+            case Accept() | Accepts() | Prepare() as request if reason := self._check_bounds(
+                request
+            ):
+                effects.emit(_refused(envelope, reason))
             case Accept() | Accepts() as accepts:
                 self._accept_each(envelope, accepts, effects)
             case Prepare() as prepare:
                 self._prepare(envelope, prepare, effects)
-            case Heartbeat(number=number) as beat:
-                effects.say(HeartbeatHeard(number, envelope.sender))
-                self._drop(envelope, beat, effects)
+            case Heartbeat(number=number) as heartbeat:
+                effects.emit(HeartbeatHeard(number, envelope.sender))
+                self._compact(envelope, heartbeat, effects)
                 reply = HeartbeatReply(number, self.highest)
                 effects.send(envelope.sender, reply)
-                if beat.leads:
-                    self._led_by = (number, now)
+                if heartbeat.leads:
+                    self._last_heartbeat = (number, now)
             case PreVote():
-                number, heard_at = self._led_by
+                number, heard_at = self._last_heartbeat
                 ago = max(0, round((now - heard_at) * 1000))
                 effects.send(envelope.sender, PreVoteReply(number, ago))
             case other:
-                effects.say(_refused(envelope, f"an acceptor takes no {KINDS[type(other)]}"))
+                effects.emit(_refused(envelope, f"an acceptor takes no {KINDS[type(other)]}"))
         # A crash must not undo a promise or vote that was already sent (2.5).
-        assert effects.bound == effects.mark, "an acceptor's answer waits for all its records"
+        assert effects.required_mark == effects.mark, (
+            "an acceptor's answer waits for all its records"
+        )
         self._mark = effects.mark
         return effects
 
@@ -152,18 +156,18 @@ class PaxosAcceptor(Role):
                 case PromiseRecord(number=number, first=first):
                     self._promise_one(Prepare(number, first, first, first))
                 case AcceptRecord(number=number, instance=instance, value=value):
-                    self._vote(self._at(instance), Accept(number, instance, value, 0))
+                    self._vote(self._load(instance), Accept(number, instance, value, 0))
                 case CompactedRecord(up_to=up_to):
-                    self._forget(up_to)
-        self._rounds.know(self.highest.round)
-        self._instances.know(max(self.compacted, self._votes.last))
+                    self._truncate(up_to)
+        self._rounds.raise_to(self.highest.round)
+        self._instances.raise_to(max(self.compacted, self._votes.last))
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this state: votes first, since later promises are higher."""
         records: list[Record] = [CompactedRecord(self.compacted)] if self.compacted else []
         promises: list[Record] = []
         for instance in sorted({*self._promises, *self._votes.instances}):
-            protocol = self._at(instance)
+            protocol = self._load(instance)
             report = protocol.report()
             if report is not None:
                 records.append(AcceptRecord(report.number, instance, report.value))
@@ -171,8 +175,8 @@ class PaxosAcceptor(Role):
             if protocol.promised > covered:
                 promises.append(PromiseRecord(protocol.promised, instance, instance))
         assert self._range_numbers == sorted(self._range_numbers), "later ranges promise more"
-        stairs = zip(self._range_numbers, self._range_starts, strict=True)
-        return [*records, *promises, *(PromiseRecord(n, first, None) for n, first in stairs)]
+        ranges = zip(self._range_numbers, self._range_starts, strict=True)
+        return [*records, *promises, *(PromiseRecord(n, first, None) for n, first in ranges)]
 
     def _highest_promise(
         self, first: int, last: int | None, number: ProposalNumber
@@ -182,7 +186,7 @@ class PaxosAcceptor(Role):
         Where `number` is no lower than any promise, an upper bound that does not exceed it will do.
         """
         if last is not None:
-            return self._at(first).promised
+            return self._load(first).promised
         if number >= self.highest:
             return self.highest  # nothing promised anywhere is higher: no need to look
         highest = self._range_numbers[-1] if self._range_numbers else ZERO
@@ -190,26 +194,26 @@ class PaxosAcceptor(Role):
         promised.update((i, promise) for i, promise in self._promises.items() if i >= first)
         return max([highest, *promised.values()])
 
-    def _beyond_belief(self, claim: Prepare | Accept | Accepts) -> str:
+    def _check_bounds(self, request: Prepare | Accept | Accepts) -> str:
         """Return why the request's round or instances are implausible, or "" if they are fine."""
-        if not self._rounds.takes(claim.number.round):
-            return f"round {claim.number.round} is more than {ROUND_JUMP} above any heard of"
-        match claim:
+        if not self._rounds.admit(request.number.round):
+            return f"round {request.number.round} is more than {MAX_ROUND_JUMP} above any heard of"
+        match request:
             case Prepare(first=instance):
-                return self._too_far(instance)
+                return self._check_instance(instance)
             case Accept(instance=instance, chosen_up_to=chosen):
                 first = last = instance
             case Accepts(first=first, last=last, chosen_up_to=chosen):
                 pass
         if chosen >= first:
             return f"nobody proposes for {first} who knows {chosen} as chosen"
-        if last > chosen + WINDOW:
-            return f"instance {last} is more than {WINDOW} beyond what is chosen"
-        return self._too_far(last)
+        if last > chosen + MAX_INSTANCE_JUMP:
+            return f"instance {last} is more than {MAX_INSTANCE_JUMP} beyond what is chosen"
+        return self._check_instance(last)
 
-    def _too_far(self, instance: int) -> str:
-        if not self._instances.takes(instance):
-            return f"instance {instance} is more than {WINDOW} beyond any heard of"
+    def _check_instance(self, instance: int) -> str:
+        if not self._instances.admit(instance):
+            return f"instance {instance} is more than {MAX_INSTANCE_JUMP} beyond any heard of"
         return ""
 
     # --- phase 1 -------------------------------------------------------------------------
@@ -220,19 +224,23 @@ class PaxosAcceptor(Role):
             effects.send(envelope.sender, Compacted(number, first, self.compacted))
             return
         if last not in (None, first) or prepare.cursor < first:
-            effects.say(_refused(envelope, "a prepare is for one instance, or for all from one on"))
+            effects.emit(
+                _refused(envelope, "a prepare is for one instance, or for all from one on")
+            )
             return
         # This is checked for every page of a long report. Between two pages nothing below `number`
         # is accepted, so together they describe the votes as they were at the first page.
         promised = self._highest_promise(first, last, number)
         if not self._protocol(first, promised).may_promise(number):
-            effects.say(Rejected(first, number, promised))
+            effects.emit(Rejected(first, number, promised))
             effects.send(envelope.sender, Nack(number, first, promised))
             return
         page = self._page(prepare)
         is_new = self._promise_is_new(number, first, last)
-        is_told = is_new or last is not None  # only once for a range: it may be long
-        everything = self._reports(first, last) if is_told else ()  # the same state as the page
+        should_emit = is_new or last is not None  # only once for a range: it may be long
+        all_reports = (
+            self._reports(first, last) if should_emit else ()
+        )  # the same state as the page
         if is_new:
             # Answering before this is on disk would break agreement after a crash: the leader
             # would count on a promise that nobody remembers (2.5).
@@ -241,19 +249,21 @@ class PaxosAcceptor(Role):
                 self._promise_range(first, number)
             else:
                 self._promise_one(prepare)
-        if is_told:
-            effects.say(Promised(number, first, last, everything, self.dropped_up_to, effects.mark))
+        if should_emit:
+            effects.emit(
+                Promised(number, first, last, all_reports, self.dropped_up_to, effects.mark)
+            )
         effects.send(envelope.sender, page)
 
     def _promise_one(self, prepare: Prepare) -> None:
         self.highest = max(self.highest, prepare.number)
-        protocol = self._at(prepare.first)
-        took = protocol.transition(prepare)
-        assert took, "a promise is given only after may_promise said so"
-        self._keep(protocol)
+        protocol = self._load(prepare.first)
+        succeeded = protocol.transition(prepare)
+        assert succeeded, "a promise is given only after may_promise said so"
+        self._store(protocol)
 
     def _promise_is_new(self, number: ProposalNumber, first: int, last: int | None) -> bool:
-        floor = self._range_promise(first) if last is None else self._at(first).promised
+        floor = self._range_promise(first) if last is None else self._load(first).promised
         return number > floor
 
     def _page(self, prepare: Prepare) -> Promise:
@@ -287,7 +297,7 @@ class PaxosAcceptor(Role):
         for instance, _ in self._votes.numbers(first):
             if last is not None and instance > last:
                 return
-            report = self._at(instance).report()
+            report = self._load(instance).report()
             if report is not None:
                 yield report
 
@@ -311,51 +321,53 @@ class PaxosAcceptor(Role):
             compacted = Compacted(accept.number, accept.instance, self.compacted)
             effects.send(envelope.sender, compacted)
             return False
-        protocol = self._at(accept.instance)
+        protocol = self._load(accept.instance)
         if not protocol.may_accept(accept.number):
-            effects.say(Rejected(accept.instance, accept.number, protocol.promised))
+            effects.emit(Rejected(accept.instance, accept.number, protocol.promised))
             nack = Nack(accept.number, accept.instance, protocol.promised)
             effects.send(envelope.sender, nack)
             return False
-        again = protocol.accepted_number == accept.number
-        if again and protocol.accepted_value != accept.value:
+        is_duplicate = protocol.accepted_number == accept.number
+        if is_duplicate and protocol.accepted_value != accept.value:
             # Only a leader that reuses a number asks this. The first value may be chosen already.
-            effects.say(_refused(envelope, f"a second value under {accept.number}"))
+            effects.emit(_refused(envelope, f"a second value under {accept.number}"))
             return False
         # A duplicate accept is acknowledged again: the first acknowledgement may be lost.
-        if not again:
+        if not is_duplicate:
             mark = effects.record(AcceptRecord(accept.number, accept.instance, accept.value))
             self._vote(protocol, accept)
-            effects.say(AcceptedValue(accept.instance, accept.number, accept.value, mark))
+            effects.emit(AcceptedValue(accept.instance, accept.number, accept.value, mark))
         return True
 
     def _vote(self, protocol: PaxosAcceptorProtocol, accept: Accept) -> None:
         assert accept.instance > self.dropped_up_to, "a dropped instance gets no further vote"
         if accept.number > self.highest:
             self.highest = accept.number
-        took = protocol.transition(accept)
-        assert took, "a vote is cast only after may_accept said so"
-        self._keep(protocol)
+        succeeded = protocol.transition(accept)
+        assert succeeded, "a vote is cast only after may_accept said so"
+        self._store(protocol)
 
     # --- compaction ----------------------------------------------------------------------
 
-    def _drop(self, envelope: Envelope, beat: Heartbeat, effects: Effects) -> None:
+    def _compact(self, envelope: Envelope, heartbeat: Heartbeat, effects: Effects) -> None:
         """Discard the votes up to the heartbeat's compaction point, if that is plausible.
 
         A majority of leaders has durable snapshots up to that point. Compacted instances are never
         voted on again, so a bogus compaction point would disable this acceptor for good.
         """
-        up_to = beat.compacted
-        if up_to > beat.chosen_up_to:
-            reason = f"{up_to} compacted, and only {beat.chosen_up_to} chosen"
-            effects.say(_refused(envelope, reason))
-        elif self._instances.hear(beat.chosen_up_to) < up_to:
-            reason = f"{up_to} compacted is more than {WINDOW} beyond any instance heard of"
-            effects.say(_refused(envelope, reason))
+        up_to = heartbeat.compacted
+        if up_to > heartbeat.chosen_up_to:
+            reason = f"{up_to} compacted, and only {heartbeat.chosen_up_to} chosen"
+            effects.emit(_refused(envelope, reason))
+        elif self._instances.advance(heartbeat.chosen_up_to) < up_to:
+            reason = (
+                f"{up_to} compacted is more than {MAX_INSTANCE_JUMP} beyond any instance heard of"
+            )
+            effects.emit(_refused(envelope, reason))
         elif up_to > self.compacted:
             effects.record(CompactedRecord(up_to))
-            self._forget(up_to)
-            effects.say(Dropped(up_to))
+            self._truncate(up_to)
+            effects.emit(Dropped(up_to))
             effects.compact = True
 
     @property
@@ -367,7 +379,7 @@ class PaxosAcceptor(Role):
         """Return whether `instance` is compacted: decided, with its vote discarded."""
         return instance <= self.dropped_up_to
 
-    def _forget(self, up_to: int) -> None:
+    def _truncate(self, up_to: int) -> None:
         self.compacted = max(self.compacted, up_to)
         self._votes.drop(up_to)
         # No promise is needed where nothing is ever accepted again.
@@ -375,16 +387,16 @@ class PaxosAcceptor(Role):
 
     # --- per-instance state --------------------------------------------------------------
 
-    def _at(self, instance: int) -> PaxosAcceptorProtocol:
+    def _load(self, instance: int) -> PaxosAcceptorProtocol:
         """Build the state machine of `instance` from its vote and the promises covering it.
 
         The result is a temporary object: changes take effect only when passed to `_store`.
         """
-        vote = self._votes.of(instance)
+        vote = self._votes.get(instance)
         promised = self._promises.get(instance, vote[0] if vote else ZERO)
         return self._protocol(instance, max(promised, self._range_promise(instance)), vote)
 
-    def _keep(self, protocol: PaxosAcceptorProtocol) -> None:
+    def _store(self, protocol: PaxosAcceptorProtocol) -> None:
         """Write the promise and vote of `protocol` back to the in-memory state."""
         instance, number = protocol.instance, protocol.accepted_number
         if number is not None and protocol.accepted_value is not None:

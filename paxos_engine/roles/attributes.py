@@ -15,31 +15,31 @@ T = TypeVar("T")
 MISSING: Final = object()
 """Sentinel for an attribute that is not set."""
 
-_OF_THE_TYPE: Final = (FunctionType, property)
+_CLASS_LEVEL_TYPES: Final = (FunctionType, property)
 
-_known: Final[dict[type[Any], Sequence[str]]] = {}
+_cache: Final[dict[type[Any], Sequence[str]]] = {}
 
 
-def attributes_of(thing: object) -> Sequence[str]:
+def attributes_of(obj: object) -> Sequence[str]:
     """Return the names of an object's attributes; `__init__` has to assign all of them."""
-    known = _known.get(type(thing))
-    if known is None:
-        known = _known[type(thing)] = _find_attributes(thing)
-    return known
+    cached = _cache.get(type(obj))
+    if cached is None:
+        cached = _cache[type(obj)] = _find_attributes(obj)
+    return cached
 
 
-def _find_attributes(thing: object) -> Sequence[str]:
-    kind = type(thing)
+def _find_attributes(obj: object) -> Sequence[str]:
+    kind = type(obj)
     names = dict.fromkeys(getattr(kind, "__struct_fields__", ()))
-    for each in reversed(kind.__mro__):
-        names.update(dict.fromkeys(getattr(each, "__slots__", ())))
-        begin = vars(each).get("__init__")
-        if isinstance(begin, FunctionType):  # `co_names` has the attributes, among other names
-            names.update(dict.fromkeys(n for n in begin.__code__.co_names if hasattr(thing, n)))
-    return [name for name in names if not isinstance(getattr(kind, name, None), _OF_THE_TYPE)]
+    for base in reversed(kind.__mro__):
+        names.update(dict.fromkeys(getattr(base, "__slots__", ())))
+        init = vars(base).get("__init__")
+        if isinstance(init, FunctionType):  # `co_names` has the attributes, among other names
+            names.update(dict.fromkeys(n for n in init.__code__.co_names if hasattr(obj, n)))
+    return [name for name in names if not isinstance(getattr(kind, name, None), _CLASS_LEVEL_TYPES)]
 
 
-def adopt(new: T, old: T) -> None:
+def copy_attributes(new: T, old: T) -> None:
     """Shallow-copy all attributes from `old` to `new`."""
     for name in attributes_of(old):
         value = getattr(old, name, MISSING)

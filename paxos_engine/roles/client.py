@@ -22,31 +22,31 @@ from paxos_engine.roles.events import (
     SessionOpened,
     Submitted,
 )
-from paxos_engine.roles.flow import MOST_WINDOW, ROOM, Flow
+from paxos_engine.roles.flow import MAX_IN_FLIGHT_BYTES, MAX_WINDOW, FlowControl
 from paxos_engine.roles.messages import KINDS, Envelope, Redirect, Replies, Reply, Request
-from paxos_engine.roles.patience import NEARLY, jittered
+from paxos_engine.roles.rtt import NEARLY_DUE_FRACTION, jittered
 from paxos_engine.roles.values import MAX_COMMAND_BYTES, Command, utf8_size
 
-UTF8_AT_MOST: Final = 4
+MAX_UTF8_CHAR_BYTES: Final = 4
 """The maximum size of one character in UTF-8."""
 
-STALE: Final = 512
+MAX_STALE_TIMERS: Final = 512
 """How many timers of answered commands may pile up in the retry heap before it is pruned."""
 
-ASK_AGAIN: Final = 0.15
+NO_PRIMARY_RETRY_DELAY: Final = 0.15
 """Seconds before a retry, after a redirect that names no usable primary."""
 
 
 class _Outstanding(Struct, gc=False):  # never part of a reference cycle
     command: Command
-    since: float
-    sendings: int = 0
-    missed: int = 0  # how often its retry timer expired
-    asked: str = ""  # the leader that it was last sent to
+    submitted_at: float
+    transmissions: int = 0
+    timeouts: int = 0  # how often its retry timer expired
+    sent_to: str = ""  # the leader that it was last sent to
     sent_at: float = 0.0
     first_sent: float = 0.0
-    in_hand: bool = False  # the primary already had it at a retry: slow, not lost
-    led_on: int = 0  # redirects followed since the last timeout
+    acknowledged: bool = False  # the primary already had it at a retry: slow, not lost
+    redirects: int = 0  # redirects followed since the last timeout
     cost: int = 0  # bytes counted against the in-flight limit
 
 
@@ -74,9 +74,9 @@ class PaxosClient(Role):
         rng: random.Random,
         *,
         retry_after: float = 0.3,
-        retry_at_most: float = 1.0,
-        window: int = MOST_WINDOW,
-        room: int = ROOM,
+        max_backoff: float = 1.0,
+        window: int = MAX_WINDOW,
+        room: int = MAX_IN_FLIGHT_BYTES,
         session: int = 0,
         client: str = "",
     ) -> None:
@@ -84,16 +84,16 @@ class PaxosClient(Role):
         self.client = client or name
         self.leaders = tuple(leaders)
         self._rng = rng
-        self.flow = Flow(retry_after, retry_at_most, window, room)
+        self.flow = FlowControl(retry_after, max_backoff, window, room)
         self._sequence = 0
         self._session = session  # the instance of the command that opened it; 0 while there is none
         self._primary = self.leaders[-1]
         self._waiting: deque[_Outstanding] = deque()
-        self._out: dict[int, _Outstanding] = {}
-        self._under_way = 0  # the sum of their costs
-        self._sent = 0  # the highest sequence that was ever sent
+        self._in_flight: dict[int, _Outstanding] = {}
+        self._in_flight_bytes = 0  # the sum of their costs
+        self._highest_sent = 0  # the highest sequence that was ever sent
         self._oldest = 1  # no lower sequence number is in flight
-        self._due: list[tuple[float, int, int]] = []
+        self._retry_heap: list[tuple[float, int, int]] = []
 
     @property
     def last_sequence(self) -> int:
@@ -103,12 +103,12 @@ class PaxosClient(Role):
     @property
     def unanswered(self) -> int:
         """How many commands have no answer yet."""
-        return len(self._waiting) + len(self._out)
+        return len(self._waiting) + len(self._in_flight)
 
     @property
     def timers(self) -> dict[str, float | None]:
         """When the next retry is due."""
-        return {"retry": self._due[0][0] if self._due else None}
+        return {"retry": self._retry_heap[0][0] if self._retry_heap else None}
 
     def start(self, now: float) -> Effects:
         """Start the role; a client sends nothing until a command is submitted."""
@@ -131,7 +131,7 @@ class PaxosClient(Role):
         self._sequence += len(values)
         for sequence, value in enumerate(values, first):
             command = Command(self.client, sequence, value)
-            effects.say(Submitted(self.client, sequence, command))
+            effects.emit(Submitted(self.client, sequence, command))
             self._waiting.append(_Outstanding(command, now))
         self._send_more(now, effects)
         return range(first, first + len(values)), effects
@@ -143,7 +143,7 @@ class PaxosClient(Role):
             self._open_session(now, effects)
         return effects
 
-    def ask_first(self, leader: str) -> None:
+    def prefer_leader(self, leader: str) -> None:
         """Send the next requests to `leader`; raise ValueError if there is no such leader."""
         if leader not in self.leaders:
             raise ValueError(
@@ -154,11 +154,11 @@ class PaxosClient(Role):
     def give_up(self, now: float) -> Effects:
         """Stop retrying all unanswered commands, and report their outcome as unknown."""
         effects = Effects()
-        for out in [*self._out.values(), *self._waiting]:
-            if not out.command.opens_session:
-                effects.say(self._answered(out, 0, "given up", "unknown", now))
-        self._out.clear()
-        self._under_way = 0
+        for pending in [*self._in_flight.values(), *self._waiting]:
+            if not pending.command.opens_session:
+                effects.emit(self._answered(pending, 0, "given up", "unknown", now))
+        self._in_flight.clear()
+        self._in_flight_bytes = 0
         self._waiting.clear()
         return effects
 
@@ -168,7 +168,7 @@ class PaxosClient(Role):
         match envelope.message:
             case _ if envelope.sender not in self.leaders:
                 reason = f"{self.name} is answered by leaders only"
-                effects.say(Refused(envelope.id, envelope.sender, reason))
+                effects.emit(Refused(envelope.id, envelope.sender, reason))
             case Reply() as reply if reply.client == self.client:
                 self._reply(envelope.sender, reply, now, effects)
                 self._send_more(now, effects)
@@ -180,80 +180,86 @@ class PaxosClient(Role):
                 self._redirect(envelope.sender, redirect, now, effects)
             case other:
                 reason = f"{self.name} takes no {KINDS[type(other)]} of others"
-                effects.say(Refused(envelope.id, envelope.sender, reason))
+                effects.emit(Refused(envelope.id, envelope.sender, reason))
         return effects
 
     def tick(self, now: float) -> Effects:
         """Retransmit each timed-out command, to the primary and to one other leader."""
         effects = Effects()
-        if len(self._due) > STALE + 2 * len(self._out):
-            self._forget_answered()
-        if late := self._late(now):
-            self.flow.ask_again()
-        for out in late:
-            out.missed += 1
-            out.led_on = 0
-            self._send_again(out, now, effects, "no answer")
-            if (other := self._beside(out.missed)) != self._primary:
-                effects.send(other, Request(out.command))
+        if len(self._retry_heap) > MAX_STALE_TIMERS + 2 * len(self._in_flight):
+            self._prune_timers()
+        if late := self._pop_timed_out(now):
+            self.flow.back_off()
+        for pending in late:
+            pending.timeouts += 1
+            pending.redirects = 0
+            self._retransmit(pending, now, effects, "no answer")
+            if (other := self._fallback_leader(pending.timeouts)) != self._primary:
+                effects.send(other, Request(pending.command))
         return effects
 
-    def _late(self, now: float) -> list[_Outstanding]:
+    def _pop_timed_out(self, now: float) -> list[_Outstanding]:
         """Pop the commands that have timed out and, if any have, those that are about to."""
         late: list[_Outstanding] = []
         until = now
-        while self._due and self._due[0][0] <= until:
-            _, sequence, sendings = heapq.heappop(self._due)
-            out = self._out.get(sequence)
-            if out is not None and out.sendings == sendings:
-                late.append(out)
-                until = now + NEARLY * self.flow.wait
-        return sorted(late, key=lambda out: out.command.sequence)
+        while self._retry_heap and self._retry_heap[0][0] <= until:
+            _, sequence, transmissions = heapq.heappop(self._retry_heap)
+            pending = self._in_flight.get(sequence)
+            if pending is not None and pending.transmissions == transmissions:
+                late.append(pending)
+                until = now + NEARLY_DUE_FRACTION * self.flow.timeout
+        return sorted(late, key=lambda pending: pending.command.sequence)
 
     def _reply(self, sender: str, reply: Reply, now: float, effects: Effects) -> None:
-        out = self._out.pop(reply.sequence, None)
-        if out is None:
+        pending = self._in_flight.pop(reply.sequence, None)
+        if pending is None:
             return  # a duplicate reply
         self._primary = sender
-        self._under_way -= out.cost
+        self._in_flight_bytes -= pending.cost
         # The RTT of a retransmitted request is ambiguous (Karn and Partridge, 1987).
-        since = out.first_sent if out.in_hand else None if out.missed else out.sent_at
-        took = None if since is None else now - since
-        self.flow.answered(took, utf8_size(reply.result))
-        if out.command.opens_session:
+        since = (
+            pending.first_sent
+            if pending.acknowledged
+            else None
+            if pending.timeouts
+            else pending.sent_at
+        )
+        rtt = None if since is None else now - since
+        self.flow.on_reply(rtt, utf8_size(reply.result))
+        if pending.command.opens_session:
             self._session = reply.instance
-            effects.say(SessionOpened(self.client, reply.instance))
+            effects.emit(SessionOpened(self.client, reply.instance))
         else:
-            effects.say(self._answered(out, reply.instance, reply.result, reply.outcome, now))
-            if reply.outcome == "unknown" and out.command.session == self._session:
+            effects.emit(self._answered(pending, reply.instance, reply.result, reply.outcome, now))
+            if reply.outcome == "unknown" and pending.command.session == self._session:
                 self._session = 0  # expired: queued commands will use a new session
 
     def _answered(
-        self, out: _Outstanding, instance: int, result: str, outcome: str, now: float
+        self, pending: _Outstanding, instance: int, result: str, outcome: str, now: float
     ) -> Event:
-        seconds = now - out.since
-        return Answered(self.client, out.command.sequence, instance, result, outcome, seconds)
+        seconds = now - pending.submitted_at
+        return Answered(self.client, pending.command.sequence, instance, result, outcome, seconds)
 
     def _redirect(self, sender: str, redirect: Redirect, now: float, effects: Effects) -> None:
-        out = self._out.get(redirect.sequence)
-        if out is None:
+        pending = self._in_flight.get(redirect.sequence)
+        if pending is None:
             return
-        self.flow.hear()
+        self.flow.reset_backoff()
         if redirect.primary == sender:
-            if out.missed:  # else the network delivered the request twice
-                out.in_hand = True
-                self.flow.narrow(out.command.sequence, self._sent)
+            if pending.timeouts:  # else the network delivered the request twice
+                pending.acknowledged = True
+                self.flow.on_congestion(pending.command.sequence, self._highest_sent)
             return
-        known = redirect.primary in self.leaders and redirect.primary != out.asked
-        if known and redirect.primary is not None and out.led_on < len(self.leaders):
-            out.led_on += 1
+        known = redirect.primary in self.leaders and redirect.primary != pending.sent_to
+        if known and redirect.primary is not None and pending.redirects < len(self.leaders):
+            pending.redirects += 1
             self._primary = redirect.primary
-            self._send_again(out, now, effects, f"redirected to {redirect.primary}")
+            self._retransmit(pending, now, effects, f"redirected to {redirect.primary}")
         elif redirect.primary is None or known:
             # There is no primary, or the leaders redirect to each other. Retry after a delay, or
             # the request would loop at network speed.
-            out.sendings += 1
-            self._due_in(out, now, ASK_AGAIN)
+            pending.transmissions += 1
+            self._schedule_retry(pending, now, NO_PRIMARY_RETRY_DELAY)
 
     def _send_more(self, now: float, effects: Effects) -> None:
         if not self._session:
@@ -261,61 +267,67 @@ class PaxosClient(Role):
                 self._open_session(now, effects)
             return
         flow = self.flow
-        window, wait = flow.window, flow.wait
-        while self._waiting and len(self._out) < window:
-            out = self._waiting[0]
-            cost = flow.cost(utf8_size(out.command.value))
-            if self._under_way and self._under_way + cost > flow.room:
+        window, timeout = flow.window, flow.timeout
+        while self._waiting and len(self._in_flight) < window:
+            pending = self._waiting[0]
+            cost = flow.cost(utf8_size(pending.command.value))
+            if self._in_flight_bytes and self._in_flight_bytes + cost > flow.max_bytes:
                 break
             self._waiting.popleft()
-            out.cost = cost
-            self._under_way += cost
-            sequence = out.command.sequence
-            while self._oldest < sequence and self._oldest not in self._out:
+            pending.cost = cost
+            self._in_flight_bytes += cost
+            sequence = pending.command.sequence
+            while self._oldest < sequence and self._oldest not in self._in_flight:
                 self._oldest += 1  # sequences are sent in order, so this passes each one once
             # The command is fixed at its first transmission: every retry is identical.
-            value = out.command.value
-            out.command = Command(self.client, sequence, value, self._oldest, self._session)
-            self._out[sequence] = out
-            self._sent = sequence
-            self._send(out, now, wait, effects)
+            value = pending.command.value
+            pending.command = Command(self.client, sequence, value, self._oldest, self._session)
+            self._in_flight[sequence] = pending
+            self._highest_sent = sequence
+            self._send(pending, now, timeout, effects)
 
     def _open_session(self, now: float, effects: Effects) -> None:
         """Request a new session, unless such a request is already in flight."""
-        if 0 not in self._out:
-            out = self._out[0] = _Outstanding(Command(self.client, 0, "open session"), now)
-            effects.say(Submitted(self.client, 0, out.command))
-            self._send(out, now, self.flow.wait, effects)
+        if 0 not in self._in_flight:
+            pending = self._in_flight[0] = _Outstanding(
+                Command(self.client, 0, "open session"), now
+            )
+            effects.emit(Submitted(self.client, 0, pending.command))
+            self._send(pending, now, self.flow.timeout, effects)
 
-    def _send_again(self, out: _Outstanding, now: float, effects: Effects, why: str) -> None:
-        effects.say(Retried(self.client, out.command.sequence, self._primary, why))
-        self._send(out, now, self.flow.wait, effects)
+    def _retransmit(self, pending: _Outstanding, now: float, effects: Effects, reason: str) -> None:
+        effects.emit(Retried(self.client, pending.command.sequence, self._primary, reason))
+        self._send(pending, now, self.flow.timeout, effects)
 
-    def _send(self, out: _Outstanding, now: float, wait: float, effects: Effects) -> None:
-        if not out.sendings:
-            out.first_sent = now
-        out.sendings += 1
-        out.asked, out.sent_at = self._primary, now
-        effects.send(self._primary, Request(out.command))
-        self._due_in(out, now, wait)
+    def _send(self, pending: _Outstanding, now: float, timeout: float, effects: Effects) -> None:
+        if not pending.transmissions:
+            pending.first_sent = now
+        pending.transmissions += 1
+        pending.sent_to, pending.sent_at = self._primary, now
+        effects.send(self._primary, Request(pending.command))
+        self._schedule_retry(pending, now, timeout)
 
-    def _due_in(self, out: _Outstanding, now: float, wait: float) -> None:
-        due = now + jittered(wait, self._rng)
-        heapq.heappush(self._due, (due, out.command.sequence, out.sendings))
+    def _schedule_retry(self, pending: _Outstanding, now: float, timeout: float) -> None:
+        due = now + jittered(timeout, self._rng)
+        heapq.heappush(self._retry_heap, (due, pending.command.sequence, pending.transmissions))
 
-    def _forget_answered(self) -> None:
+    def _prune_timers(self) -> None:
         """Remove the timers of answered commands in one pass, which is cheaper than singly."""
-        out = self._out
-        self._due = [due for due in self._due if due[1] in out and out[due[1]].sendings == due[2]]
-        heapq.heapify(self._due)
+        pending = self._in_flight
+        self._retry_heap = [
+            due
+            for due in self._retry_heap
+            if due[1] in pending and pending[due[1]].transmissions == due[2]
+        ]
+        heapq.heapify(self._retry_heap)
 
-    def _beside(self, missed: int) -> str:
+    def _fallback_leader(self, timeouts: int) -> str:
         """Return the leader to try besides the primary: round robin, each leader twice.
 
         A follower forwards a request to the primary on receiving it a second time (see
         `Forwarder`).
         """
-        turn = (missed - 1) // 2 % max(1, len(self.leaders) - 1)
+        turn = (timeouts - 1) // 2 % max(1, len(self.leaders) - 1)
         return self.leaders[(self.leaders.index(self._primary) + 1 + turn) % len(self.leaders)]
 
 
@@ -327,7 +339,7 @@ def check_value(value: str | bytes) -> None:
     """
     if type(value) is not str and type(value) is not bytes:
         raise TypeError(f"a value must be text or bytes, not {type(value).__name__}")
-    if len(value) < MAX_COMMAND_BYTES // UTF8_AT_MOST:
+    if len(value) < MAX_COMMAND_BYTES // MAX_UTF8_CHAR_BYTES:
         return
     size = utf8_size(value)
     if size > MAX_COMMAND_BYTES:

@@ -87,7 +87,7 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
     """
 
     mark: int = 0
-    bound: int = 0
+    required_mark: int = 0
     compact: bool = False
     records: list[Record] = field(default_factory=list)
     messages: list[Outgoing] = field(default_factory=list)
@@ -95,29 +95,29 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
 
     def record(self, record: Record) -> int:
         """Add a record that must be durable before this step's messages leave; return its mark."""
-        self.bound = self.note(record)
-        return self.bound
+        self.required_mark = self.record_lazily(record)
+        return self.required_mark
 
-    def note(self, record: Record) -> int:
+    def record_lazily(self, record: Record) -> int:
         """Add a record that no message has to wait for; return its mark."""
         self.records.append(record)
         self.mark += 1
         return self.mark
 
     @property
-    def binds(self) -> bool:
+    def needs_sync(self) -> bool:
         """Whether this step added a record that must be durable before messages are sent."""
-        return self.bound > self.mark - len(self.records)
+        return self.required_mark > self.mark - len(self.records)
 
     def send(self, to: str, message: Message) -> None:
         """Add a message to one node."""
-        self.messages.append(Outgoing(to, message, self.bound))
+        self.messages.append(Outgoing(to, message, self.required_mark))
 
     def send_all(self, nodes: Iterable[str], message: Message) -> None:
         """Add the same message to each of `nodes`."""
-        self.messages += [Outgoing(node, message, self.bound) for node in nodes]
+        self.messages += [Outgoing(node, message, self.required_mark) for node in nodes]
 
-    def say(self, event: Event) -> None:
+    def emit(self, event: Event) -> None:
         """Add an event for the trace."""
         self.events.append(event)
 

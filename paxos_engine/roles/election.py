@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Final
 
-from paxos_engine.roles.belief import ROUND_JUMP, Belief
-from paxos_engine.roles.patience import jittered
+from paxos_engine.roles.rtt import jittered
 from paxos_engine.roles.values import ZERO, ProposalNumber
+from paxos_engine.roles.watermark import MAX_ROUND_JUMP, BoundedWatermark
 
 FIRST_CLAIM: Final = 0.45
 """The fraction of the election timeout before the first claim in a new cluster.
@@ -61,7 +61,7 @@ class Timing:
         """A client's initial retry timeout, in seconds."""
         return RETRY_AFTER * self.heartbeat_every
 
-    def retransmission(self, attempts: int, rng: random.Random) -> float:
+    def retransmit_timeout(self, attempts: int, rng: random.Random) -> float:
         """Return the retransmission timeout in seconds: exponential backoff with jitter.
 
         Args:
@@ -82,7 +82,7 @@ FADES: Final = 0.98
 """The decay factor of the longest gap, per heartbeat: a half-life of 35 heartbeats."""
 
 
-class Silence:
+class FailureDetector:
     """Adapts the timeout for suspecting the primary to the gaps between its heartbeats.
 
     A fixed timeout works while heartbeats arrive steadily. Under packet loss or CPU overload it
@@ -91,37 +91,37 @@ class Silence:
     Service of Failure Detectors", 2002).
     """
 
-    __slots__ = ("_excused", "_longest", "_since", "_timing")
+    __slots__ = ("_grace_used", "_last_heartbeat_at", "_longest_gap", "_timing")
 
     def __init__(self, timing: Timing) -> None:
         self._timing = timing
-        self._since: float | None = None
-        self._longest = 0.0
-        self._excused = False
+        self._last_heartbeat_at: float | None = None
+        self._longest_gap = 0.0
+        self._grace_used = False
 
     @property
-    def longest(self) -> float:
+    def timeout(self) -> float:
         """How many seconds of silence are tolerated."""
-        usual = self._timing.election_timeout
-        borne = self._longest + GRACE * self._timing.heartbeat_every
-        return min(max(borne, usual), LONGEST_SILENCE * usual)
+        base = self._timing.election_timeout
+        adaptive = self._longest_gap + GRACE * self._timing.heartbeat_every
+        return min(max(adaptive, base), LONGEST_SILENCE * base)
 
-    def end(self, now: float) -> None:
+    def on_heartbeat(self, now: float) -> None:
         """Record a heartbeat and update the longest recent gap."""
-        if self._since is not None:
-            self._longest = max(now - self._since, FADES * self._longest)
-        self._since = now
-        self._excused = False
+        if self._last_heartbeat_at is not None:
+            self._longest_gap = max(now - self._last_heartbeat_at, FADES * self._longest_gap)
+        self._last_heartbeat_at = now
+        self._grace_used = False
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Forget the time of the last heartbeat, but keep the longest gap."""
-        self._since = None
-        self._excused = False
+        self._last_heartbeat_at = None
+        self._grace_used = False
 
-    def may_be_ours(self) -> bool:
+    def use_grace(self) -> bool:
         """Return True once per gap between heartbeats: the delay may be a local stall."""
-        excused, self._excused = self._excused, True
-        return not excused
+        used, self._grace_used = self._grace_used, True
+        return not used
 
 
 NEWS: Final = 0.5
@@ -134,7 +134,7 @@ LONGEST_BACK_OFF: Final = 32.0
 """The cap on the mean backoff after failed claims, in election timeouts."""
 
 
-class Standing(Enum):
+class LeaderState(Enum):
     """A leader's election state, like follower, candidate and leader in Raft."""
 
     FOLLOWING = "following"
@@ -159,12 +159,12 @@ class Election:
         self.name = name
         self.rank = rank
         self.timing = timing
-        self.rounds = Belief(ROUND_JUMP)
+        self.rounds = BoundedWatermark(MAX_ROUND_JUMP)
         self.primary: str | None = None
         self.primary_number = ZERO
         self.suspect_at = 0.0
         self._leaders = leaders
-        self._silence = Silence(timing)
+        self._failure_detector = FailureDetector(timing)
         self._heard_at = float("-inf")
         self._failed_claims = 0  # since a primary was last known
         self._rng = rng
@@ -172,16 +172,16 @@ class Election:
     def start(self, now: float) -> None:
         """Start the election timer, with a shorter timeout in a new cluster."""
         wait = FIRST_CLAIM if self.rounds.highest == 0 else 1.0
-        self._silence.forget()
-        self.suspect_at = now + self._patience() * wait
+        self._failure_detector.reset()
+        self.suspect_at = now + self._randomized_timeout() * wait
 
-    def saw(self, number: ProposalNumber) -> bool:
+    def observe_number(self, number: ProposalNumber) -> bool:
         """Record a number that our next number must exceed; return False if it is implausible."""
-        return self.rounds.takes(number.round)
+        return self.rounds.admit(number.round)
 
     def next_number(self) -> ProposalNumber:
         """Return a number above every one seen, never to be returned again."""
-        self.rounds.know(self.rounds.highest + 1)
+        self.rounds.raise_to(self.rounds.highest + 1)
         number = ProposalNumber(self.rounds.highest, self.rank)
         assert number > self.primary_number, "a claim must outbid the primary"
         return number
@@ -197,27 +197,27 @@ class Election:
         """Return whether a heartbeat under `theirs` is from the current primary or a newer one."""
         return theirs >= self.primary_number
 
-    def heard(self, sender: str, number: ProposalNumber, now: float) -> None:
+    def on_heartbeat(self, sender: str, number: ProposalNumber, now: float) -> None:
         """Record a heartbeat from the primary and reset the election timer."""
         if number != self.primary_number:
-            self._silence.forget()
-        self._silence.end(now)
+            self._failure_detector.reset()
+        self._failure_detector.on_heartbeat(now)
         self.primary, self.primary_number = sender, number
         self._failed_claims = 0
         self._heard_at = now
-        self.suspect_at = now + self._patience()
+        self.suspect_at = now + self._randomized_timeout()
 
-    def hears_of(self, number: ProposalNumber, at: float) -> bool:
+    def on_indirect_heartbeat(self, number: ProposalNumber, at: float) -> bool:
         """Count a heartbeat that an acceptor received at `at`; return False if it is stale."""
-        is_news = at > self._heard_at + NEWS * self.timing.heartbeat_every
+        is_newer = at > self._heard_at + NEWS * self.timing.heartbeat_every
         if number == ZERO or number.leader == self.name:
             return False  # the acceptor knows no primary, or only us
-        if not is_news or not self.heeds(number):
+        if not is_newer or not self.heeds(number):
             return False
-        self.heard(number.leader, number, at)
+        self.on_heartbeat(number.leader, number, at)
         return True
 
-    def sees_progress(self, number: ProposalNumber, now: float) -> None:
+    def on_progress(self, number: ProposalNumber, now: float) -> None:
         """Extend the election timer if a value was chosen under the primary's `number`.
 
         Heartbeats may be queued after the primary's other traffic, and a chosen value also shows
@@ -225,7 +225,7 @@ class Election:
         it for ever (S15).
         """
         if number == self.primary_number and self.primary != self.name:
-            self.suspect_at = max(self.suspect_at, now + self._silence.longest)
+            self.suspect_at = max(self.suspect_at, now + self._failure_detector.timeout)
 
     def suspects(self, now: float) -> bool:
         """Return whether the election timer has expired, so that the primary is suspected.
@@ -237,12 +237,12 @@ class Election:
         if now < self.suspect_at:
             return False
         late = now > self.suspect_at + self.timing.heartbeat_every
-        if late and self.primary not in (None, self.name) and self._silence.may_be_ours():
+        if late and self.primary not in (None, self.name) and self._failure_detector.use_grace():
             self.suspect_at = now + self.timing.heartbeat_every
             return False
         return True
 
-    def won(self, number: ProposalNumber) -> None:
+    def on_elected(self, number: ProposalNumber) -> None:
         """Record that this leader has become primary under `number`."""
         assert number.rank == self.rank, "a leader leads under its own numbers only"
         self.primary, self.primary_number = self.name, number
@@ -258,14 +258,14 @@ class Election:
             self.primary = None
         growth = min(2.0**self._failed_claims, LONGEST_BACK_OFF)
         self._failed_claims += 1
-        self.suspect_at = now + self._patience() * growth * (0.5 + self._rng.random())
+        self.suspect_at = now + self._randomized_timeout() * growth * (0.5 + self._rng.random())
 
-    def _patience(self) -> float:
+    def _randomized_timeout(self) -> float:
         above = self._leaders - self.rank
         if self.primary_number.rank > self.rank:
             above -= 1  # the primary that is suspected claims nothing
         slower = 1.0 + RANK_STEP * above
-        return self._silence.longest * slower * (1.0 + 0.1 * self._rng.random())
+        return self._failure_detector.timeout * slower * (1.0 + 0.1 * self._rng.random())
 
 
 class PortElection(Election):

@@ -12,41 +12,41 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.roles.patience import Patience
+from paxos_engine.roles.rtt import RttEstimator
 
-LEAST_WINDOW: Final = 256
+MIN_WINDOW: Final = 256
 """The minimum window, in commands.
 
 Replies come in order, so a lost message delays all later commands and looks like congestion. A
 smaller window would leave a lossy network idle.
 """
 
-FIRST_WINDOW: Final = 256
+INITIAL_WINDOW: Final = 256
 
-MOST_WINDOW: Final = 1024
+MAX_WINDOW: Final = 1024
 """The maximum window, in commands; a larger one only lengthens the queue."""
 
-ROOM: Final = 2 * 1024 * 1024
+MAX_IN_FLIGHT_BYTES: Final = 2 * 1024 * 1024
 """The default limit on bytes in flight."""
 
-OVERHEAD: Final = 512
+DATAGRAM_OVERHEAD: Final = 512
 """Socket buffer bytes that a datagram uses beyond its payload; dominant for short ones."""
 
-FORGET: Final = 0.99
+REPLY_SIZE_DECAY: Final = 0.99
 """The decay factor of the reply size estimate, per reply."""
 
-ENOUGH: Final = 8
+MIN_RTT_SAMPLES: Final = 8
 """RTT samples needed before the estimate is used.
 
 The first replies wait for an election. A timeout based on them would slow down failover.
 """
 
 
-QUICKEST: Final = 0.5
+MIN_TIMEOUT_FRACTION: Final = 0.5
 """The minimum timeout, as a fraction of the initial timeout."""
 
 
-class Flow:
+class FlowControl:
     """The congestion window and retry timeout of one client.
 
     Args:
@@ -58,19 +58,21 @@ class Flow:
 
     def __init__(
         self,
-        first_wait: float,
-        longest_wait: float,
-        most_window: int = MOST_WINDOW,
-        room: int = ROOM,
+        initial_timeout: float,
+        max_backoff: float,
+        max_window: int = MAX_WINDOW,
+        max_bytes: int = MAX_IN_FLIGHT_BYTES,
     ) -> None:
-        self._least_window = min(LEAST_WINDOW, most_window)
-        self._most_window = most_window
-        self._window = float(min(FIRST_WINDOW, most_window))
-        self._threshold = float(most_window)  # below it, each reply adds 1 to the window
-        self._patience = Patience(first_wait, QUICKEST * first_wait, longest_wait, ENOUGH)
-        self._narrowed_at = 0  # the highest sequence number sent before the last halving
-        self.room: Final = room
-        self._long_answer = 0.0  # a decaying maximum, in bytes
+        self._min_window = min(MIN_WINDOW, max_window)
+        self._max_window = max_window
+        self._window = float(min(INITIAL_WINDOW, max_window))
+        self._slow_start_threshold = float(max_window)  # below it, each reply adds 1 to the window
+        self._rtt = RttEstimator(
+            initial_timeout, MIN_TIMEOUT_FRACTION * initial_timeout, max_backoff, MIN_RTT_SAMPLES
+        )
+        self._halved_at = 0  # the highest sequence number sent before the last halving
+        self.max_bytes: Final = max_bytes
+        self._reply_size = 0.0  # a decaying maximum, in bytes
 
     @property
     def window(self) -> int:
@@ -78,44 +80,44 @@ class Flow:
         return int(self._window)
 
     @property
-    def wait(self) -> float:
+    def timeout(self) -> float:
         """The current retry timeout, in seconds."""
-        return self._patience.wait
+        return self._rtt.timeout
 
-    def ask_again(self) -> None:
+    def back_off(self) -> None:
         """Double the timeout after a retransmission."""
-        self._patience.ask_again()
+        self._rtt.back_off()
 
-    def hear(self) -> None:
+    def reset_backoff(self) -> None:
         """Reset the backoff, because a leader has responded."""
-        self._patience.hear()
+        self._rtt.reset_backoff()
 
     def cost(self, size: int) -> int:
         """Estimate the buffer bytes for a command of `size` bytes, or its reply if larger."""
-        return max(size, int(self._long_answer)) + OVERHEAD
+        return max(size, int(self._reply_size)) + DATAGRAM_OVERHEAD
 
-    def answered(self, seconds: float | None, size: int = 0) -> None:
+    def on_reply(self, rtt: float | None, size: int = 0) -> None:
         """Grow the window: by one per reply in slow start, then by one per full window.
 
         Args:
             rtt: the round-trip time in seconds; None if it is ambiguous (Karn's rule).
             size: the reply's size in bytes, used to predict the size of later replies.
         """
-        self._long_answer = max(float(size), self._long_answer * FORGET)
-        step = 1.0 if self._window < self._threshold else 1.0 / self._window
-        self._window = min(self._window + step, float(self._most_window))
-        self.hear()
-        if seconds is not None:
-            self._patience.took(seconds)
+        self._reply_size = max(float(size), self._reply_size * REPLY_SIZE_DECAY)
+        step = 1.0 if self._window < self._slow_start_threshold else 1.0 / self._window
+        self._window = min(self._window + step, float(self._max_window))
+        self.reset_backoff()
+        if rtt is not None:
+            self._rtt.add_sample(rtt)
 
-    def narrow(self, sequence: int, newest: int) -> None:
+    def on_congestion(self, sequence: int, newest: int) -> None:
         """Halve the window, unless the command was sent before the last halving.
 
         Args:
             sequence: the sequence number of a command that timed out while pending at the primary.
             newest: the highest sequence number sent.
         """
-        if sequence > self._narrowed_at:
-            self._threshold = max(self._window / 2.0, float(self._least_window))
-            self._window = self._threshold
-            self._narrowed_at = newest
+        if sequence > self._halved_at:
+            self._slow_start_threshold = max(self._window / 2.0, float(self._min_window))
+            self._window = self._slow_start_threshold
+            self._halved_at = newest

@@ -7,7 +7,7 @@ from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NoOp, Value
 
 
-class GapWatch:
+class GapTimer:
     """Detects that the first gap in the log has been open for too long.
 
     Args:
@@ -23,7 +23,7 @@ class GapWatch:
         """The time at which the current gap is to be filled; None if the timer is not set."""
         return self._since[1] + self._fill_after if self._since else None
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Stop the timer, because the gaps are being filled."""
         self._since = None
 
@@ -39,7 +39,7 @@ class GapWatch:
         return False
 
 
-def how_filled(
+def gap_filled_event(
     instance: int, gap: tuple[str, AcceptedReport | None], value: Value, wanted: Value | None
 ) -> GapFilled:
     """Return the `GapFilled` event, which classifies the value that filled a gap.

@@ -11,9 +11,9 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Iterable
 
-from paxos_engine.roles.copies import Copies
+from paxos_engine.roles.compaction import SnapshotTracker
 from paxos_engine.roles.effects import Effects, Record, Role, RoundRecord
-from paxos_engine.roles.election import Election, Standing, Timing
+from paxos_engine.roles.election import Election, LeaderState, Timing
 from paxos_engine.roles.events import (
     BecamePrimary,
     GapFound,
@@ -24,8 +24,9 @@ from paxos_engine.roles.events import (
     Suspected,
     Yielded,
 )
-from paxos_engine.roles.gaps import GapWatch, how_filled
-from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseHeard, ProposalState
+from paxos_engine.roles.gaps import GapTimer, gap_filled_event
+from paxos_engine.roles.heartbeat import HeartbeatTracker
+from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseReceived, ProposalState
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.machine import KeyValueStore, StateMachine
@@ -45,14 +46,13 @@ from paxos_engine.roles.messages import (
     Requests,
     SnapshotChunk,
 )
-from paxos_engine.roles.nonsense import nonsense
-from paxos_engine.roles.pace import Pace
 from paxos_engine.roles.phase_one import PhaseOne
-from paxos_engine.roles.pre_vote import Inquiry
-from paxos_engine.roles.proposer import Proposals, send
-from paxos_engine.roles.pulse import Pulse
+from paxos_engine.roles.pre_vote import PreVotePoll
+from paxos_engine.roles.proposer import Proposals, send_proposal
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.reception import Reception
+from paxos_engine.roles.requests import RequestHandler
+from paxos_engine.roles.retransmit import RetransmitTimer
+from paxos_engine.roles.validation import refusal_reason
 from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber
 
 
@@ -103,58 +103,62 @@ class PaxosLeader(Role):
         self.name = name
         self.peers = tuple(leader for leader in everyone if leader != name)
         self.quorums, self.timing = quorums, timing
-        self.standing = Standing.FOLLOWING
+        self.state = LeaderState.FOLLOWING
         self.number = ZERO
         self.election = election(name, rank, len(everyone), timing, rng)
-        self._inquiry = Inquiry(self.election, quorums, rng)
+        self._pre_vote = PreVotePoll(self.election, quorums, rng)
         self.learner = Learner(
             quorums, self.peers, timing, protocol, machine, snapshot_every, log, distinguished
         )
-        self.copies = Copies(name, everyone)
+        self.snapshot_tracker = SnapshotTracker(name, everyone)
         self._mark = self._bound = self._round_used = 0  # the marks as in `Effects`
         self._round_mark = 0  # the mark of the latest `RoundRecord`
         self.log = self.learner.log
         self._classic, self._thrifty = classic, thrifty
         self._pipeline = pipeline
         self._rng = rng
-        self._proposals = Proposals({a: Pace(timing, rng) for a in quorums.acceptors}, batch)
+        self._proposals = Proposals(
+            {a: RetransmitTimer(timing, rng) for a in quorums.acceptors}, batch
+        )
         self._phase_one: PhaseOne | None = None
         self._promises = PhaseOne(ZERO, 1, quorums, "")  # the last completed phase 1
-        self._pulse = Pulse(quorums, timing)
+        self._heartbeats = HeartbeatTracker(quorums, timing)
         self._next_instance = 1
         self._recover_next, self._recover_last = 1, 0  # of phase 1's range, still to be re-proposed
         self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
-        self._gaps = GapWatch(timing.gap_fill_after)
-        self._reception = Reception(self.peers, self.log, self._proposals, retain)
+        self._gaps = GapTimer(timing.gap_fill_after)
+        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, retain)
 
     # --- the three inputs ----------------------------------------------------------------
 
     @property
     def timers(self) -> dict[str, float | None]:
         """The expiry time of each timer; None if it is not set."""
-        leads, follows = Standing.PRIMARY, Standing.FOLLOWING
+        leads, follows = LeaderState.PRIMARY, LeaderState.FOLLOWING
         return {
             "catch-up": self.learner.ask_at,
             "retransmission": self._proposals.deadline,
-            "suspicion": self.election.suspect_at if self.standing is follows else None,
-            "pre-vote": self._inquiry.ask_at if self.standing is follows else None,
-            "heartbeat": self._pulse.beat_at if self.standing is leads else None,
-            "gap": self._gaps.deadline if self.standing is leads else None,
-            "promises": self._phase_one.ask_again_at if self._phase_one is not None else None,
+            "suspicion": self.election.suspect_at if self.state is follows else None,
+            "pre-vote": self._pre_vote.ask_at if self.state is follows else None,
+            "heartbeat": self._heartbeats.next_at if self.state is leads else None,
+            "gap": self._gaps.deadline if self.state is leads else None,
+            "promises": self._phase_one.retransmit_at if self._phase_one is not None else None,
         }
 
     def start(self, now: float) -> Effects:
         """Start or recover: reset the timers, and drop stale liveness data and requests."""
         self.election.start(now)
-        self._pulse.restart(now)
-        self._reception.restart()
+        self._heartbeats.restart(now)
+        self._request_handler.restart()
         return self._effects()
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
         """Handle one message."""
         effects = self._effects()
-        if reason := nonsense(envelope, self.peers, self.quorums, self.election, self.learner):
-            effects.say(Refused(envelope.id, envelope.sender, reason))
+        if reason := refusal_reason(
+            envelope, self.peers, self.quorums, self.election, self.learner
+        ):
+            effects.emit(Refused(envelope.id, envelope.sender, reason))
         else:
             self._dispatch(envelope, now, effects)
         return self._finish(effects, now)
@@ -162,18 +166,22 @@ class PaxosLeader(Role):
     def tick(self, now: float) -> Effects:
         """Handle expired timers: election, pre-vote, heartbeat, retransmission, gap, catch-up."""
         effects = self._effects()
-        follows = self.standing is Standing.FOLLOWING
-        if follows and self.election.suspects(now) and not self._inquiry.holds_back(now, effects):
+        follows = self.state is LeaderState.FOLLOWING
+        if (
+            follows
+            and self.election.suspects(now)
+            and not self._pre_vote.defers_claim(now, effects)
+        ):
             reason = "no heartbeat" if self.election.primary else "no primary known"
-            effects.say(Suspected(self.election.primary_number, reason))
+            effects.emit(Suspected(self.election.primary_number, reason))
             self._prepare("takeover", now, effects)
-        elif follows and now >= self._inquiry.ask_at:
-            self._inquiry.ask(effects)
-        if (phase := self._phase_one) is not None and now >= phase.ask_again_at:
-            phase.ask_all(now, self.timing, self._rng, effects)
-        if self.standing is Standing.PRIMARY:
-            if now >= self._pulse.beat_at:
-                self._beat(now, effects)
+        elif follows and now >= self._pre_vote.ask_at:
+            self._pre_vote.start(effects)
+        if (phase := self._phase_one) is not None and now >= phase.retransmit_at:
+            phase.send_prepares(now, self.timing, self._rng, effects)
+        if self.state is LeaderState.PRIMARY:
+            if now >= self._heartbeats.next_at:
+                self._send_heartbeat(now, effects)
             self._proposals.retransmit(now, self.peers, self.log.chosen_up_to, effects)
         self.learner.tick(self.election.primary, now, effects)
         return self._finish(effects, now)
@@ -181,15 +189,15 @@ class PaxosLeader(Role):
     def fill_gaps(self, now: float) -> Effects:
         """Fill every gap now: a primary runs phase 1 for them, any other leader asks its peers."""
         effects = self._effects()
-        if self.standing is not Standing.PRIMARY:
-            self.learner.ask_now(now)
-        elif self._phase_one is None and (self.log.has_holes or self._proposals.under_way):
+        if self.state is not LeaderState.PRIMARY:
+            self.learner.catch_up_now(now)
+        elif self._phase_one is None and (self.log.has_holes or self._proposals.in_flight):
             self._prepare("on demand", now, effects)
         return self._finish(effects, now)
 
     def write_off(self, leaders: Iterable[str]) -> Effects:
         """Stop waiting for the snapshots of permanently lost `leaders` (`SnapshotTracker`)."""
-        self.copies.write_off(leaders)
+        self.snapshot_tracker.write_off(leaders)
         return self._effects()
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
@@ -198,7 +206,7 @@ class PaxosLeader(Role):
         for record in records:
             if isinstance(record, RoundRecord):
                 self._round_used = record.round
-                self.election.rounds.know(record.round)
+                self.election.rounds.raise_to(record.round)
             else:
                 self.learner.restore(record)
         for _ in self.log.apply_ready():
@@ -210,54 +218,57 @@ class PaxosLeader(Role):
 
     def _dispatch(self, envelope: Envelope, now: float, effects: Effects) -> None:
         sender = envelope.sender
-        self._pulse.hear(envelope, self.number, now)
+        self._heartbeats.on_response(envelope, self.number, now)
         match envelope.message:
-            case Accepted() | Decision() as told:
-                self._proposals.hear(envelope, now)
-                if new := self.learner.see_votes(envelope, told, now, effects):
-                    self.election.sees_progress(told.number, now)
-                    self._decided(new, now, effects)
-            case Request() | Requests() as asked:
-                self._requests(sender, asked.commands, now, effects)
+            case Accepted() | Decision() as votes:
+                self._proposals.on_response(envelope, now)
+                if new := self.learner.on_votes(envelope, votes, now, effects):
+                    self.election.on_progress(votes.number, now)
+                    self._on_decided(new, now, effects)
+            case Request() | Requests() as request:
+                self._on_requests(sender, request.commands, now, effects)
             case PreVoteReply() as reply:
-                self._pre_voted(sender, reply, now, effects)
+                self._on_pre_vote_reply(sender, reply, now, effects)
             case Promise() as promise:
-                self._promise(envelope, promise, now, effects)
+                self._on_promise(envelope, promise, now, effects)
             case Nack() as nack:
                 self._outbid(sender, nack, now, effects)
             case Heartbeat() as heartbeat:
-                self._heartbeat(sender, heartbeat, now, effects)
+                self._on_heartbeat(sender, heartbeat, now, effects)
             case HeartbeatReply() as reply:
-                self.copies.know(sender, reply.snapshot)
-                self._proposals.hear(envelope, now)
+                self.snapshot_tracker.update(sender, reply.snapshot)
+                self._proposals.on_response(envelope, now)
                 self._outbid(sender, reply, now, effects)
             case Compacted(up_to=up_to):
-                self.learner.hear_of(up_to, now)
-            case SnapshotChunk() as piece:
-                state = self.learner.take_chunk(sender, envelope.id, piece, now, effects)
-                if state is not None:
-                    self._proposals.overtaken(state.applied)
+                self.learner.on_peer_progress(up_to, now)
+            case SnapshotChunk() as chunk:
+                snapshot = self.learner.on_snapshot_chunk(sender, envelope.id, chunk, now, effects)
+                if snapshot is not None:
+                    self._proposals.on_snapshot_installed(snapshot.applied)
                     # Commands in the snapshot produce no replies here, so make the clients retry.
-                    self._reception.send_on(None, effects)
-                    self._filling = {i: g for i, g in self._filling.items() if i > state.applied}
+                    self._request_handler.redirect_all(None, effects)
+                    self._filling = {i: g for i, g in self._filling.items() if i > snapshot.applied}
             case _:
-                self._decided(self.learner.receive(envelope, now, effects), now, effects)
+                self._on_decided(self.learner.receive(envelope, now, effects), now, effects)
 
     def _finish(self, effects: Effects, now: float) -> Effects:
         if (phase := self._phase_one) is not None and phase.is_complete:
-            self._begin_when_informed(phase, now, effects)
-        if self.standing is Standing.PRIMARY:
+            self._begin_when_caught_up(phase, now, effects)
+        if self.state is LeaderState.PRIMARY:
             self._propose_more(now, effects)
             self._watch_for_gaps(now, effects)
         else:
-            self.learner.watch(now)
-        if rows := self.learner.apply(effects):
-            self._reception.answer(rows, effects)
-        if self.standing is Standing.PRIMARY and self.log.applied_up_to >= self._recover_last:
-            for node, command in self._reception.let_in():  # duplicates are detectable now
-                self._request(node, command, now, effects)
+            self.learner.check_lag(now)
+        if applied := self.learner.apply(effects):
+            self._request_handler.send_replies(applied, effects)
+        if self.state is LeaderState.PRIMARY and self.log.applied_up_to >= self._recover_last:
+            for (
+                node,
+                command,
+            ) in self._request_handler.drain_deferred():  # duplicates are detectable now
+                self._on_request(node, command, now, effects)
                 self._propose_more(now, effects)
-        self._mark, self._bound = effects.mark, effects.bound
+        self._mark, self._bound = effects.mark, effects.required_mark
         return effects
 
     def _effects(self) -> Effects:
@@ -278,23 +289,25 @@ class PaxosLeader(Role):
         first = self.log.chosen_up_to + 1
         self._proposals.pause()
         self._phase_one = PhaseOne(self.number, first, self.quorums, reason)
-        effects.say(Prepared(self.number, first, None, reason, self._round_mark))
-        if self.standing is not Standing.PRIMARY:
-            self.standing = Standing.PREPARING
-            self.learner.ask_now(now)
-        self._phase_one.ask_all(now, self.timing, self._rng, effects)
+        effects.emit(Prepared(self.number, first, None, reason, self._round_mark))
+        if self.state is not LeaderState.PRIMARY:
+            self.state = LeaderState.PREPARING
+            self.learner.catch_up_now(now)
+        self._phase_one.send_prepares(now, self.timing, self._rng, effects)
 
-    def _promise(self, envelope: Envelope, promise: Promise, now: float, effects: Effects) -> None:
+    def _on_promise(
+        self, envelope: Envelope, promise: Promise, now: float, effects: Effects
+    ) -> None:
         acceptor = envelope.sender
         if promise.last is not None:
-            self._promise_for_one(envelope, promise, now, effects)
+            self._on_classic_promise(envelope, promise, now, effects)
             return
         phase = self._phase_one
-        heard = phase is not None and phase.hear(acceptor, promise, envelope.id)
-        if phase is not None and heard and acceptor not in phase.promised_by:
-            effects.send(acceptor, phase.ask(acceptor))
+        is_new_page = phase is not None and phase.on_promise(acceptor, promise, envelope.id)
+        if phase is not None and is_new_page and acceptor not in phase.promised_by:
+            effects.send(acceptor, phase.next_prepare(acceptor))
 
-    def _begin_when_informed(self, phase: PhaseOne, now: float, effects: Effects) -> None:
+    def _begin_when_caught_up(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         """Begin phase 2, unless an acceptor has compacted instances that we have not learned.
 
         Those instances are decided, but no promise reports their values, so proposing there could
@@ -303,7 +316,7 @@ class PaxosLeader(Role):
         if phase.compacted <= self.log.chosen_up_to:
             self._begin_phase_two(phase, now, effects)
         else:
-            self.learner.hear_of(phase.compacted, now)
+            self.learner.on_peer_progress(phase.compacted, now)
 
     def _begin_phase_two(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         """Become primary: plan to re-propose the reported values, and no-ops for the holes.
@@ -314,29 +327,29 @@ class PaxosLeader(Role):
         assert phase.is_complete, "phase 2 begins with the promises of a quorum"
         assert phase.number == self.number, "only promises for this number count"
         self._phase_one, self._promises = None, phase
-        was_primary = self.standing is Standing.PRIMARY
-        self.standing = Standing.PRIMARY
+        was_primary = self.state is LeaderState.PRIMARY
+        self.state = LeaderState.PRIMARY
         self._recover_next = self.log.chosen_up_to + 1
         wanted = max(self._proposals.own, default=0)
         self._recover_last = max(phase.highest_reported, self.log.highest_chosen, wanted)
         self._next_instance = self._recover_last + 1
-        self._gaps.forget()
+        self._gaps.reset()
         if not was_primary:
-            self._pulse.begin(phase.promised_by, now)
-            self.election.won(self.number)
-            effects.say(BecamePrimary(self.number, phase.reason))
-            self._beat(now, effects)
+            self._heartbeats.begin(phase.promised_by, now)
+            self.election.on_elected(self.number)
+            effects.emit(BecamePrimary(self.number, phase.reason))
+            self._send_heartbeat(now, effects)
 
-    def _promise_for_one(
+    def _on_classic_promise(
         self, envelope: Envelope, promise: Promise, now: float, effects: Effects
     ) -> None:
         """Count a promise of classic mode, and propose when it completes the quorum."""
-        proposal = self._proposals.under_way.get(promise.first)
-        if proposal is None or proposal.number != promise.number or not promise.tells_of_one:
+        proposal = self._proposals.in_flight.get(promise.first)
+        if proposal is None or proposal.number != promise.number or not promise.is_complete_single:
             return
         was = proposal.state
         report = promise.reported[0] if promise.reported else None
-        heard = PromiseHeard(envelope.sender, report, (envelope.id,))
+        heard = PromiseReceived(envelope.sender, report, (envelope.id,))
         if was is ProposalState.PREPARING and proposal.transition(heard) is ProposalState.PREPARED:
             self._phase_two(proposal, now, effects)
 
@@ -346,13 +359,13 @@ class PaxosLeader(Role):
         """Fill the pipeline: first the instances that phase 1 left open, then new commands."""
         if self._phase_one is not None:
             return
-        under_way = self._proposals.under_way
-        while len(under_way) < self._pipeline:
+        in_flight = self._proposals.in_flight
+        while len(in_flight) < self._pipeline:
             if self._recover_next <= self._recover_last:
                 instance, self._recover_next = self._recover_next, self._recover_next + 1
                 if not self.log.knows(instance):
                     self._filling[instance] = (self._promises.reason, None)
-                    effects.say(GapFound(instance, self._promises.reason))
+                    effects.emit(GapFound(instance, self._promises.reason))
                     self._propose(instance, False, now, effects)
             elif self.log.knows(self._next_instance):
                 self._next_instance += 1
@@ -368,107 +381,111 @@ class PaxosLeader(Role):
         proposal = self.learner.record(instance).proposal(self.number)
         assert proposal.value is None, f"{self.number} has proposed for {instance} already"
         if prepare:
-            effects.say(Prepared(self.number, instance, instance, "classic", self._round_mark))
+            effects.emit(Prepared(self.number, instance, instance, "classic", self._round_mark))
             everyone = self.quorums.acceptors
-            send(proposal, everyone, self.peers, self.log.chosen_up_to, effects)
+            send_proposal(proposal, everyone, self.peers, self.log.chosen_up_to, effects)
         else:
             assert self._promises.number == self.number, "only promises for this number count"
             for promise in self._promises.promises_for(instance):
                 proposal.transition(promise)
             self._phase_two(proposal, now, effects)
-        self._proposals.begin(proposal, now)
+        self._proposals.track(proposal, now)
 
     def _phase_two(self, proposal: PaxosLeaderProtocol, now: float, effects: Effects) -> None:
         assert proposal.number == self.number, "a number that was given up proposes nothing more"
         instance = proposal.instance
         own = self._proposals.own.get(instance, NOOP)
-        found = proposal.found
+        found = proposal.highest_report
         value = proposal.propose(own)
         if instance in self._filling:
             self._filling[instance] = (self._filling[instance][0], found)
         if value is not own and value != own:
-            self._proposals.displaced(instance, value)
-        effects.say(Proposed(instance, proposal.number, value, proposal.promise_messages))
-        alive = self._pulse.heard_lately(now) if self._thrifty else ()
+            self._proposals.requeue_displaced(instance, value)
+        effects.emit(Proposed(instance, proposal.number, value, proposal.promise_messages))
+        alive = self._heartbeats.active_acceptors(now) if self._thrifty else ()
         everyone = self.quorums.acceptors
-        asked = self.quorums.one_of_phase2(instance, alive) if self._thrifty else everyone
-        send(proposal, asked, self.peers, self.log.chosen_up_to, effects)
+        recipients = self.quorums.pick_phase2(instance, alive) if self._thrifty else everyone
+        send_proposal(proposal, recipients, self.peers, self.log.chosen_up_to, effects)
 
-    def _decided(self, instances: list[int], now: float, effects: Effects) -> None:
+    def _on_decided(self, instances: list[int], now: float, effects: Effects) -> None:
         for instance in instances:
             chosen = self.log.chosen(instance)
             assert chosen is not None, "decided means chosen"
             wanted = self._proposals.own.get(instance)
-            self._proposals.decided(instance, chosen.value)
+            self._proposals.on_decided(instance, chosen.value)
             if (gap := self._filling.pop(instance, None)) is not None:
-                effects.say(how_filled(instance, gap, chosen.value, wanted))
+                effects.emit(gap_filled_event(instance, gap, chosen.value, wanted))
 
     # --- leading -------------------------------------------------------------------------
 
-    def _heartbeat(self, sender: str, beat: Heartbeat, now: float, effects: Effects) -> None:
-        effects.say(HeartbeatHeard(beat.number, sender))
-        self.learner.hear_of(beat.chosen_up_to, now)
-        self.learner.compact(beat.compacted, effects)
+    def _on_heartbeat(
+        self, sender: str, heartbeat: Heartbeat, now: float, effects: Effects
+    ) -> None:
+        effects.emit(HeartbeatHeard(heartbeat.number, sender))
+        self.learner.on_peer_progress(heartbeat.chosen_up_to, now)
+        self.learner.compact(heartbeat.compacted, effects)
         snapshot = self.learner.snapshot_applied
-        effects.send(sender, HeartbeatReply(beat.number, beat.number, snapshot))
-        if self.standing is not Standing.FOLLOWING:
-            in_vain = self._phase_one is not None and self._phase_one.is_unheard
-            if not (in_vain or self.election.yields_to(beat.number, self.number)):
+        effects.send(sender, HeartbeatReply(heartbeat.number, heartbeat.number, snapshot))
+        if self.state is not LeaderState.FOLLOWING:
+            unanswered = self._phase_one is not None and self._phase_one.is_unanswered
+            if not (unanswered or self.election.yields_to(heartbeat.number, self.number)):
                 return
-            of = "higher number" if beat.number > self.number else "leader that is heard"
-            self._yield(beat.number, f"a heartbeat of a {of}", now, effects)
-        if self.election.heeds(beat.number):
-            self.election.heard(sender, beat.number, now)
-            self._reception.hear(sender, beat.number, effects)
+            of = "higher number" if heartbeat.number > self.number else "leader that is heard"
+            self._step_down(heartbeat.number, f"a heartbeat of a {of}", now, effects)
+        if self.election.heeds(heartbeat.number):
+            self.election.on_heartbeat(sender, heartbeat.number, now)
+            self._request_handler.on_primary(sender, heartbeat.number, effects)
 
-    def _pre_voted(self, acceptor: str, reply: PreVoteReply, now: float, effects: Effects) -> None:
-        if self.standing is Standing.FOLLOWING and self._inquiry.hear(acceptor, reply, now):
-            self._reception.hear(reply.number.leader, reply.number, effects)
+    def _on_pre_vote_reply(
+        self, acceptor: str, reply: PreVoteReply, now: float, effects: Effects
+    ) -> None:
+        if self.state is LeaderState.FOLLOWING and self._pre_vote.on_reply(acceptor, reply, now):
+            self._request_handler.on_primary(reply.number.leader, reply.number, effects)
 
-    def _beat(self, now: float, effects: Effects) -> None:
+    def _send_heartbeat(self, now: float, effects: Effects) -> None:
         """Send a heartbeat to the acceptors, and to the peers only while a quorum responds.
 
         A primary that can send but not receive must stop announcing itself, or its heartbeats would
         prevent a takeover for ever (S15).
         """
-        self.copies.know(self.name, self.learner.snapshot_applied)
-        compacted = min(self.copies.covered, self.log.chosen_up_to)
+        self.snapshot_tracker.update(self.name, self.learner.snapshot_applied)
+        compacted = min(self.snapshot_tracker.compaction_point, self.log.chosen_up_to)
         self.learner.compact(compacted, effects)
         leads = self.may_say_that_it_leads(now)
-        beat = Heartbeat(self.number, self.log.chosen_up_to, compacted, leads)
-        effects.send_all(self.quorums.acceptors, beat)
+        heartbeat = Heartbeat(self.number, self.log.chosen_up_to, compacted, leads)
+        effects.send_all(self.quorums.acceptors, heartbeat)
         if leads:
-            effects.send_all(self.peers, beat)
-        self._pulse.tell(self.number, now, effects)
-        self._pulse.beaten(now)
+            effects.send_all(self.peers, heartbeat)
+        self._heartbeats.report_quorum_change(self.number, now, effects)
+        self._heartbeats.schedule_next(now)
 
     def may_say_that_it_leads(self, now: float) -> bool:
         """Return whether phase 1 is complete and a quorum has responded recently (S15)."""
-        return self._pulse.hears_quorum(now) and self._phase_one is None
+        return self._heartbeats.has_quorum(now) and self._phase_one is None
 
     def _outbid(
         self, acceptor: str, answer: Nack | HeartbeatReply, now: float, effects: Effects
     ) -> None:
         """Step down, or prepare again, if `acceptor` has promised a number above ours."""
         number, promised = answer.number, answer.promised
-        current = number == self.number and self.standing is not Standing.FOLLOWING
+        current = number == self.number and self.state is not LeaderState.FOLLOWING
         if current and promised > number and promised.rank != self.election.rank:
-            self._yield(promised, f"{acceptor} has promised {promised}", now, effects)
+            self._step_down(promised, f"{acceptor} has promised {promised}", now, effects)
         elif current and promised > number:
             # Our own number from before a restart or recovery: there is no rival to yield to.
             self._prepare("outbid by an own number", now, effects)
 
-    def _yield(self, number: ProposalNumber, reason: str, now: float, effects: Effects) -> None:
+    def _step_down(self, number: ProposalNumber, reason: str, now: float, effects: Effects) -> None:
         """Become a follower; the next phase 1 finds any proposal that may still be chosen."""
-        assert self.standing is not Standing.FOLLOWING
-        self.standing = Standing.FOLLOWING
+        assert self.state is not LeaderState.FOLLOWING
+        self.state = LeaderState.FOLLOWING
         self._phase_one = None
         self._proposals.abandon()
         self._filling.clear()
-        self._pulse.stop()
+        self._heartbeats.stop()
         self.election.back_off(now)
-        effects.say(Yielded(number, reason))
-        self._reception.send_on(self.election.primary, effects)
+        effects.emit(Yielded(number, reason))
+        self._request_handler.redirect_all(self.election.primary, effects)
 
     def _watch_for_gaps(self, now: float, effects: Effects) -> None:
         """Fill a gap that has outlived `gap_fill_after`, by phase 1 under a new number."""
@@ -478,17 +495,17 @@ class PaxosLeader(Role):
 
     # --- clients -------------------------------------------------------------------------
 
-    def _requests(
+    def _on_requests(
         self, node: str, commands: Iterable[Command], now: float, effects: Effects
     ) -> None:
         """Handle requests; acknowledge those already pending with one redirect to ourselves."""
-        in_hand = [each for each in commands if self._request(node, each, now, effects)]
-        if in_hand:
-            effects.send(node, Redirect(in_hand[-1].client, in_hand[-1].sequence, self.name))
+        duplicates = [each for each in commands if self._on_request(node, each, now, effects)]
+        if duplicates:
+            effects.send(node, Redirect(duplicates[-1].client, duplicates[-1].sequence, self.name))
 
-    def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
+    def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         """Queue, answer, forward or redirect a command; return whether it was already pending."""
-        if self.standing is Standing.PRIMARY:
-            return self._reception.lead(node, command, effects)
-        self._reception.follow(node, command, self.election.primary, now, effects)
+        if self.state is LeaderState.PRIMARY:
+            return self._request_handler.handle_as_primary(node, command, effects)
+        self._request_handler.handle_as_follower(node, command, self.election.primary, now, effects)
         return False

@@ -35,7 +35,7 @@ class ProposalState(Enum):
     CHOSEN = "chosen"
 
 
-class PromiseHeard(Struct, frozen=True, gc=False):
+class PromiseReceived(Struct, frozen=True, gc=False):
     """An acceptor's complete promise for this instance; `messages` are its message ids."""
 
     acceptor: str
@@ -49,20 +49,20 @@ class AcceptSeen(Struct, frozen=True, gc=False):
     value: Value
 
 
-class AcceptedHeard(Struct, frozen=True, gc=False):
+class VoteReceived(Struct, frozen=True, gc=False):
     """An acceptor's vote."""
 
     acceptor: str
 
 
-class DecisionHeard(NamedTuple):
+class DecisionReceived(NamedTuple):
     """The proposing leader's notice that a quorum has accepted; `message` is its id."""
 
     leader: str
     message: str
 
 
-Input: TypeAlias = PromiseHeard | AcceptSeen | AcceptedHeard | DecisionHeard
+ProposalInput: TypeAlias = PromiseReceived | AcceptSeen | VoteReceived | DecisionReceived
 
 
 class PaxosLeaderProtocol:
@@ -90,9 +90,9 @@ class PaxosLeaderProtocol:
         self.number = number
         self.quorums = quorums
         self.state = ProposalState.PREPARING
-        self.promises: dict[str, PromiseHeard] = {}
+        self.promises: dict[str, PromiseReceived] = {}
         self.voters: list[str] = []
-        self.decision: DecisionHeard | None = None
+        self.decision: DecisionReceived | None = None
         self.value: Value | None = None
 
     def is_quorum(self, voters: Collection[str], size: int) -> bool:
@@ -111,13 +111,13 @@ class PaxosLeaderProtocol:
         assert all(report.instance == self.instance for report in reports)
         return max(reports, key=lambda report: report.number).value
 
-    def lacks(self, acceptor: str) -> bool:
+    def awaits(self, acceptor: str) -> bool:
         """Return whether `acceptor` has yet to respond in the current phase."""
         preparing = self.state is ProposalState.PREPARING
         return acceptor not in (self.promises if preparing else self.voters)
 
     @property
-    def found(self) -> AcceptedReport | None:
+    def highest_report(self) -> AcceptedReport | None:
         """The highest-numbered proposal that the promises reported for this instance."""
         reports = [p.report for p in self.promises.values() if p.report is not None]
         return max(reports, key=lambda report: report.number, default=None)
@@ -136,29 +136,29 @@ class PaxosLeaderProtocol:
         self.state = ProposalState.ACCEPTING
         return self.value
 
-    def transition(self, heard: Input) -> ProposalState:
+    def transition(self, received: ProposalInput) -> ProposalState:
         """Apply one input and return the new state; an irrelevant input is ignored."""
-        match heard:
-            case AcceptedHeard(acceptor=acceptor):
+        match received:
+            case VoteReceived(acceptor=acceptor):
                 self.voters.append(acceptor)
-                self._count()
-            case DecisionHeard() as decision:
+                self._check_chosen()
+            case DecisionReceived() as decision:
                 self.decision = decision
-                self._count()
+                self._check_chosen()
             case AcceptSeen(value=value) if self.value is None:
                 self.value = value
                 self.state = ProposalState.ACCEPTING
-                self._count()
+                self._check_chosen()
             # Later promises are not needed: any quorum reports whatever may have been chosen.
-            case PromiseHeard() if self.state is ProposalState.PREPARING:
-                self.promises.setdefault(heard.acceptor, heard)
+            case PromiseReceived() if self.state is ProposalState.PREPARING:
+                self.promises.setdefault(received.acceptor, received)
                 if self.is_quorum(self.promises, self.quorums.phase1):
                     self.state = ProposalState.PREPARED
             case _:
                 pass
         return self.state
 
-    def _count(self) -> None:
+    def _check_chosen(self) -> None:
         # Votes alone decide, whoever proposed the value and whether or not that leader still leads.
         # They may overtake the accept that tells the value; without it nothing is known yet.
         if self.value is not None and (

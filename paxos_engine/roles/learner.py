@@ -14,7 +14,7 @@ from itertools import islice
 from typing import Final
 
 from paxos_engine.roles.acceptor import PAGE_BYTES
-from paxos_engine.roles.belief import WINDOW, Belief
+from paxos_engine.roles.coalesce import decisions
 from paxos_engine.roles.effects import (
     ChosenRecord,
     CompactedRecord,
@@ -34,13 +34,12 @@ from paxos_engine.roles.events import (
     SnapshotMade,
 )
 from paxos_engine.roles.instance_record import InstanceRecord
-from paxos_engine.roles.joining import decisions
 from paxos_engine.roles.leader_protocol import (
-    AcceptedHeard,
     AcceptSeen,
-    DecisionHeard,
+    DecisionReceived,
     PaxosLeaderProtocol,
     ProposalState,
+    VoteReceived,
 )
 from paxos_engine.roles.log import ReplicatedLog, Snapshot
 from paxos_engine.roles.machine import KeyValueStore, StateMachine
@@ -56,8 +55,9 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.transfer import SnapshotTransfer, chunk
+from paxos_engine.roles.transfer import SnapshotTransfer, make_chunk
 from paxos_engine.roles.values import ProposalNumber, Value, value_size
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
 
 CATCH_UP_SPAN: Final = 4096
 """The maximum number of instances in one catch-up request."""
@@ -65,7 +65,7 @@ CATCH_UP_SPAN: Final = 4096
 TRANSFER_STALLS: Final = 4
 """A snapshot transfer restarts after this many `catch_up_after` periods without a chunk."""
 
-HOLES_NAMED: Final = 64
+MAX_HOLES_REPORTED: Final = 64
 """The maximum number of holes per catch-up request that get their own trace event."""
 
 
@@ -107,10 +107,10 @@ class Learner:
         self._protocol = protocol
         self._distinguished = distinguished
         self._target = 0
-        self._instances = Belief(WINDOW)
+        self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
         self._asked_from = 0
         self._source = ""  # the sender of the snapshot being received
-        self._heard_piece_at = 0.0
+        self._last_chunk_at = 0.0
         self._turn = 0
 
     def record(self, instance: int) -> InstanceRecord:
@@ -124,28 +124,28 @@ class Learner:
     def is_open(self, instance: int) -> bool:
         """Return whether `instance` is not known as chosen and lies within the tracked window."""
         known = self.log.chosen_up_to
-        return known < instance <= known + WINDOW and not self.log.knows(instance)
+        return known < instance <= known + MAX_INSTANCE_JUMP and not self.log.knows(instance)
 
-    def believes(self, instance: int) -> bool:
+    def admit_instance(self, instance: int) -> bool:
         """Advance the instance watermark; return whether `instance` is plausible."""
-        self._instances.know(self.log.chosen_up_to)
-        return self._instances.takes(instance)
+        self._instances.raise_to(self.log.chosen_up_to)
+        return self._instances.admit(instance)
 
     def receive(self, envelope: Envelope, now: float, effects: Effects) -> list[int]:
         """Handle a peer's accept or catch-up message; return the newly decided instances."""
         sender = envelope.sender
         match envelope.message:
             case Accept() | Accepts() as accepts:
-                return self._see_accepts(accepts, effects)
+                return self._on_accepts(accepts, effects)
             case CatchUpReply() as reply:
-                return self._take(sender, envelope.id, reply, now, effects)
+                return self._on_catch_up_reply(sender, envelope.id, reply, now, effects)
             case CatchUpRequest() as request:
-                self._answer(sender, request, effects)
+                self._on_catch_up_request(sender, request, effects)
             case SnapshotRequest() as request:
                 self._send_snapshot(sender, request, effects)
         return []
 
-    def _see_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
+    def _on_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
         """Record proposed values, which votes do not carry; return the newly decided instances."""
         new: list[int] = []
         for accept in accepts.each():
@@ -156,43 +156,43 @@ class Learner:
                 new += self._chosen(proposal, effects)
         return new
 
-    def see_votes(
-        self, envelope: Envelope, said: Accepted | Decision, now: float, effects: Effects
+    def on_votes(
+        self, envelope: Envelope, votes: Accepted | Decision, now: float, effects: Effects
     ) -> list[int]:
         """Count an acceptor's votes or a leader's decision; return the newly decided instances.
 
         Both messages may cover many instances. If the accept for one was lost, its value is
         unknown, and a catch-up is scheduled.
         """
-        heard: AcceptedHeard | DecisionHeard
-        if isinstance(said, Accepted):
-            heard = AcceptedHeard(envelope.sender)
+        received: VoteReceived | DecisionReceived
+        if isinstance(votes, Accepted):
+            received = VoteReceived(envelope.sender)
         else:
-            heard = DecisionHeard(envelope.sender, envelope.id)
+            received = DecisionReceived(envelope.sender, envelope.id)
         new: list[int] = []
         unknown = 0
-        for proposal in self._open_proposals(said):
-            if proposal.transition(heard) is ProposalState.CHOSEN:
+        for proposal in self._open_proposals(votes):
+            if proposal.transition(received) is ProposalState.CHOSEN:
                 new += self._chosen(proposal, effects)
             elif proposal.value is None and self._has_quorum(proposal):
                 unknown = proposal.instance
         if unknown:  # the only sign of lag for a leader that is cut off from the primary alone
-            self.hear_of(unknown, now)
-        if isinstance(said, Decision):
-            self.hear_of(max((high for _, high in said.intervals), default=0), now)
+            self.on_peer_progress(unknown, now)
+        if isinstance(votes, Decision):
+            self.on_peer_progress(max((high for _, high in votes.intervals), default=0), now)
         elif new and self._distinguished:
-            for decision in decisions(said.number, new):
+            for decision in decisions(votes.number, new):
                 effects.send_all(self._peers, decision)
         return new
 
-    def _open_proposals(self, said: Accepted | Decision) -> Iterator[PaxosLeaderProtocol]:
+    def _open_proposals(self, votes: Accepted | Decision) -> Iterator[PaxosLeaderProtocol]:
         """Yield the proposals that `votes` refers to, skipping instances known as chosen."""
-        for low, high in said.intervals:
+        for low, high in votes.intervals:
             # Clipped to what can be open: an interval of 2^48 instances costs no more than that.
             known = self.log.chosen_up_to
-            for instance in range(max(low, known + 1), min(high, known + WINDOW) + 1):
+            for instance in range(max(low, known + 1), min(high, known + MAX_INSTANCE_JUMP) + 1):
                 if not self.log.knows(instance):
-                    yield self.record(instance).proposal(said.number)
+                    yield self.record(instance).proposal(votes.number)
 
     def _has_quorum(self, proposal: PaxosLeaderProtocol) -> bool:
         return proposal.is_quorum(proposal.voters, self._quorums.phase2)
@@ -202,16 +202,16 @@ class Learner:
         assert proposal.state is ProposalState.CHOSEN
         assert value is not None, "a decision and a quorum of votes count only for a known value"
         instance, number = proposal.instance, proposal.number
-        mark = self.decree(instance, number, value, effects)
+        mark = self.commit(instance, number, value, effects)
         if proposal.decision is not None:
             learned = Learned(instance, number, value, "decision", (), *proposal.decision, mark)
         else:
             voters = tuple(sorted(self._quorums.distinct(proposal.voters)))
             learned = Learned(instance, number, value, "votes", voters, mark=mark)
-        effects.say(learned)
+        effects.emit(learned)
         return [instance]
 
-    def decree(self, instance: int, number: ProposalNumber, value: Value, effects: Effects) -> int:
+    def commit(self, instance: int, number: ProposalNumber, value: Value, effects: Effects) -> int:
         """Add the chosen `value` to the log at `instance`; return the mark of its record.
 
         No message waits for that record, not even the client's reply: the votes of a quorum are
@@ -220,7 +220,7 @@ class Learner:
         is_new = self.log.learn(instance, number, value)
         assert is_new, f"instance {instance} is decided already"
         self.records.pop(instance, None)
-        return effects.note(ChosenRecord(instance, number, value))
+        return effects.record_lazily(ChosenRecord(instance, number, value))
 
     def apply(self, effects: Effects) -> list[Applied]:
         """Apply the chosen prefix and take a snapshot if due; return the `Applied` events."""
@@ -231,7 +231,7 @@ class Learner:
             assert self.log.applied_up_to == self.log.chosen_up_to, "nothing chosen may wait"
         if self.log.applied_up_to >= self.snapshot_applied + self._snapshot_every:
             snapshot = self.log.take_snapshot()
-            self._keep(snapshot, "taken", effects)
+            self._persist_snapshot(snapshot, "taken", effects)
         return rows
 
     # --- snapshots and compaction --------------------------------------------------------
@@ -246,7 +246,7 @@ class Learner:
         before = self.log.compacted
         if self.log.compact(up_to) > before:
             effects.record(CompactedRecord(self.log.compacted))
-            effects.say(Dropped(self.log.compacted))
+            effects.emit(Dropped(self.log.compacted))
             effects.compact = True
 
     def restore(self, record: Record) -> None:
@@ -281,63 +281,65 @@ class Learner:
             served = self.log.snapshot
         if served is not None:
             self._served[peer] = served
-            effects.send(peer, chunk(served, request))
+            effects.send(peer, make_chunk(served, request))
 
-    def take_chunk(
-        self, peer: str, message: str, piece: SnapshotChunk, now: float, effects: Effects
+    def on_snapshot_chunk(
+        self, peer: str, message: str, incoming: SnapshotChunk, now: float, effects: Effects
     ) -> Snapshot | None:
         """Handle a snapshot chunk; return the snapshot once it is complete and installed."""
-        if piece.applied <= self.log.applied_up_to:
+        if incoming.applied <= self.log.applied_up_to:
             return None
         transfer = self._transfer
         if transfer is None:
-            transfer = self._transfer = SnapshotTransfer(piece)
+            transfer = self._transfer = SnapshotTransfer(incoming)
             self._source = peer
         elif peer != self._source:
             return None  # one source at a time: different snapshots would displace each other
-        had = transfer.received
-        snapshot = transfer.take(piece)
+        received_before = transfer.received
+        snapshot = transfer.add(incoming)
         if snapshot is None:
-            if transfer.received != had:  # a duplicate chunk must not trigger a second request
+            if (
+                transfer.received != received_before
+            ):  # a duplicate chunk must not trigger a second request
                 effects.send(peer, transfer.request)
-                self._heard_piece_at = now
+                self._last_chunk_at = now
                 self.ask_at = now + self._timing.retransmit_after
             return None
         self._transfer = None
         if not self.log.install(snapshot):
             reason = f"the snapshot of {snapshot.applied} cannot be read"
-            effects.say(Refused(message, peer, reason))
+            effects.emit(Refused(message, peer, reason))
             return None
         for instance in [i for i in self.records if i <= snapshot.applied]:
             del self.records[instance]
         assert self.log.applied_up_to == snapshot.applied <= self.log.chosen_up_to
         self.ask_at = None
-        self._keep(snapshot, "installed", effects)
+        self._persist_snapshot(snapshot, "installed", effects)
         effects.compact = True
-        self.watch(now)
+        self.check_lag(now)
         return snapshot
 
-    def _keep(self, snapshot: Snapshot, kind: str, effects: Effects) -> None:
+    def _persist_snapshot(self, snapshot: Snapshot, kind: str, effects: Effects) -> None:
         mark = effects.record(SnapshotRecord(snapshot))
         size = len(snapshot.body)
-        effects.say(SnapshotMade(kind, snapshot.applied, snapshot.state, size, mark))
+        effects.emit(SnapshotMade(kind, snapshot.applied, snapshot.state, size, mark))
 
     # --- catching up ---------------------------------------------------------------------
 
-    def hear_of(self, chosen_up_to: int, now: float) -> None:
+    def on_peer_progress(self, chosen_up_to: int, now: float) -> None:
         """Record that instances up to `chosen_up_to` are chosen; schedule a catch-up if needed."""
-        self._instances.know(self.log.chosen_up_to)
-        self._target = max(self._target, self._instances.hear(chosen_up_to))
-        self.watch(now)
+        self._instances.raise_to(self.log.chosen_up_to)
+        self._target = max(self._target, self._instances.advance(chosen_up_to))
+        self.check_lag(now)
 
-    def watch(self, now: float) -> None:
+    def check_lag(self, now: float) -> None:
         """Schedule a catch-up if the log lags or has a hole, unless one is scheduled."""
-        if self.ask_at is None and self._behind() and self._peers:
-            self._plan(now)
+        if self.ask_at is None and self._is_lagging() and self._peers:
+            self._schedule_catch_up(now)
 
-    def ask_now(self, now: float) -> None:
+    def catch_up_now(self, now: float) -> None:
         """Request catch-up at the next tick instead of waiting for a stall."""
-        if self._behind() and self._peers:
+        if self._is_lagging() and self._peers:
             self._asked_from = self.log.chosen_up_to
             self.ask_at = now
 
@@ -347,16 +349,16 @@ class Learner:
             return
         self.ask_at = None
         if self._transfer is not None:
-            if now <= self._heard_piece_at + TRANSFER_STALLS * self._timing.catch_up_after:
+            if now <= self._last_chunk_at + TRANSFER_STALLS * self._timing.catch_up_after:
                 effects.send(self._source, self._transfer.request)
                 self.ask_at = now + self._timing.retransmit_after
                 return
             self._transfer = None  # the sender is down, or has a different snapshot by now
-        if self._behind() and self.log.chosen_up_to == self._asked_from:
-            self._ask(self._next_peer(primary), effects)
-        self.watch(now)
+        if self._is_lagging() and self.log.chosen_up_to == self._asked_from:
+            self._request_catch_up(self._next_peer(primary), effects)
+        self.check_lag(now)
 
-    def _answer(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
+    def _on_catch_up_request(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
         """Send `peer` as many of the requested log entries as fit one message."""
         base, kept, _ = self.log.tail
         if request.first <= base:
@@ -373,7 +375,7 @@ class Learner:
         page = tuple((row.number, row.value) for row in rows[:count])
         effects.send(peer, CatchUpReply(request.first, page, self.log.chosen_up_to))
 
-    def _take(
+    def _on_catch_up_reply(
         self, peer: str, message: str, reply: CatchUpReply, now: float, effects: Effects
     ) -> list[int]:
         """Learn the entries that `peer` sent, and request the next page if there is one.
@@ -389,27 +391,27 @@ class Learner:
         for offset, (number, value) in enumerate(reply.entries):
             instance = reply.first + offset
             if self.is_open(instance):
-                mark = self.decree(instance, number, value, effects)
-                effects.say(Learned(instance, number, value, "catch-up", (), peer, message, mark))
+                mark = self.commit(instance, number, value, effects)
+                effects.emit(Learned(instance, number, value, "catch-up", (), peer, message, mark))
                 new.append(instance)
                 if instance in holes:
-                    effects.say(GapFilled(instance, "missed", "catch-up", value))
-        self.hear_of(reply.chosen_up_to, now)
+                    effects.emit(GapFilled(instance, "missed", "catch-up", value))
+        self.on_peer_progress(reply.chosen_up_to, now)
         if new and reply.chosen_up_to > self.log.chosen_up_to:
-            self._ask(peer, effects)
+            self._request_catch_up(peer, effects)
             self.ask_at = None
-        self.watch(now)
+        self.check_lag(now)
         return new
 
     def _holes(self) -> list[int]:
-        return list(islice(self.log.holes(), HOLES_NAMED))
+        return list(islice(self.log.holes(), MAX_HOLES_REPORTED))
 
-    def _plan(self, now: float) -> None:
+    def _schedule_catch_up(self, now: float) -> None:
         """Set the catch-up timer, and remember the chosen prefix to detect progress."""
         self._asked_from = self.log.chosen_up_to
         self.ask_at = now + self._timing.catch_up_after
 
-    def _behind(self) -> bool:
+    def _is_lagging(self) -> bool:
         return max(self._target, self.log.highest_chosen) > self.log.chosen_up_to
 
     def _next_peer(self, primary: str | None) -> str:
@@ -418,12 +420,12 @@ class Learner:
             return primary
         return self._peers[self._turn // 2 % len(self._peers)]
 
-    def _ask(self, peer: str, effects: Effects) -> None:
+    def _request_catch_up(self, peer: str, effects: Effects) -> None:
         first = self.log.chosen_up_to + 1
         last = max(self._target, self.log.highest_chosen)
         last = min(last, first + CATCH_UP_SPAN - 1)
         assert first <= last, "only a leader that is behind asks"
         for hole in self._holes():
-            effects.say(GapFound(hole, "missed"))
-        effects.say(CatchUpAsked(peer, first, last))
+            effects.emit(GapFound(hole, "missed"))
+        effects.emit(CatchUpAsked(peer, first, last))
         effects.send(peer, CatchUpRequest(first, last))

@@ -28,10 +28,10 @@ from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.sessions import EXPIRED, Session, Sessions
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
 
-RESULT_BYTES: Final = 60_000
+MAX_RESULT_BYTES: Final = 60_000
 """The size limit of a result; a larger reply would not fit a datagram."""
 
-LONG: Final = 512
+PREHASH_LENGTH: Final = 512
 """Values of at least this many characters or bytes enter the state hash as their digest."""
 
 
@@ -81,7 +81,7 @@ class Tail(NamedTuple):
 
     base: int
     rows: list[Chosen]
-    silent: set[tuple[int, int]]
+    skipped: set[tuple[int, int]]
 
 
 class ReplicatedLog:
@@ -102,7 +102,7 @@ class ReplicatedLog:
         self.applied_up_to = 0
         self.snapshot: Snapshot | None = None
         self.restore_error: StateMachineError | None = None  # why `install` last failed
-        self._beyond: dict[int, Chosen] = {}
+        self._out_of_order: dict[int, Chosen] = {}
         self._highest = 0
         self._sessions = Sessions()
         self._digest = bytes(8)
@@ -134,14 +134,14 @@ class ReplicatedLog:
 
     def knows(self, instance: int) -> bool:
         """Return whether `instance` is known as chosen, even if it is compacted."""
-        return instance <= self.chosen_up_to or instance in self._beyond
+        return instance <= self.chosen_up_to or instance in self._out_of_order
 
     def chosen(self, instance: int) -> Chosen | None:
         """Return the entry for `instance`, or None if it is unknown or compacted."""
         base, rows, _ = self.tail
         if base < instance <= base + len(rows):
             return rows[instance - base - 1]
-        return self._beyond.get(instance)
+        return self._out_of_order.get(instance)
 
     @property
     def has_holes(self) -> bool:
@@ -151,13 +151,13 @@ class ReplicatedLog:
     def holes(self) -> Iterator[int]:
         """Yield the undecided instances below the highest chosen instance."""
         for instance in range(self.chosen_up_to + 1, self.highest_chosen):
-            if instance not in self._beyond:
+            if instance not in self._out_of_order:
                 yield instance
 
     def all_chosen(self) -> Iterator[tuple[int, Chosen]]:
         """Yield (instance, entry) for all uncompacted entries, including those after holes."""
         yield from enumerate(self.tail.rows, self.tail.base + 1)
-        yield from sorted(self._beyond.items())
+        yield from sorted(self._out_of_order.items())
 
     def newest(self) -> Iterator[AcceptedReport]:
         """Yield the uncompacted entries, highest instance first."""
@@ -168,10 +168,10 @@ class ReplicatedLog:
         """Add a chosen value; return False if the instance was already known."""
         if self.knows(instance):
             return False
-        self._beyond[instance] = Chosen(number, value)
+        self._out_of_order[instance] = Chosen(number, value)
         if instance > self._highest:
             self._highest = instance
-        self._join()
+        self._extend_prefix()
         return True
 
     def reply(self, command: Command) -> tuple[int, str] | None:
@@ -223,27 +223,29 @@ class ReplicatedLog:
         self.snapshot = snapshot
         base, rows, _ = self.tail
         kept = rows[max(0, snapshot.applied - base) :]
-        self._beyond = {i: c for i, c in self._beyond.items() if i > snapshot.applied}
+        self._out_of_order = {i: c for i, c in self._out_of_order.items() if i > snapshot.applied}
         # Order matters: another thread must find every entry up to `applied_up_to`.
         self.tail = Tail(snapshot.applied, kept, set())
-        self._join()
+        self._extend_prefix()
         self.applied_up_to = snapshot.applied
         return True
 
     def compact(self, up_to: int) -> int:
         """Drop entries up to `up_to` that the local snapshot covers; return the new base."""
         covered = self.snapshot.applied if self.snapshot else 0
-        base, rows, silent = self.tail
+        base, rows, skipped = self.tail
         last = min(up_to, covered, self.chosen_up_to)
         if last > base:
-            self.tail = Tail(last, rows[last - base :], {at for at in silent if at[0] > last})
+            self.tail = Tail(
+                last, rows[last - base :], {position for position in skipped if position[0] > last}
+            )
         return self.tail.base
 
     # --- inside --------------------------------------------------------------------------
 
-    def _join(self) -> None:
+    def _extend_prefix(self) -> None:
         base, rows, _ = self.tail
-        while (row := self._beyond.pop(base + len(rows) + 1, None)) is not None:
+        while (row := self._out_of_order.pop(base + len(rows) + 1, None)) is not None:
             rows.append(row)
         assert base + len(rows) >= self.chosen_up_to, "what is chosen stays chosen"
         self.chosen_up_to = base + len(rows)
@@ -252,33 +254,33 @@ class ReplicatedLog:
         self._sessions.expire(instance)
         commands = commands_of(value)
         if not commands:
-            state = self._chain("no-op")
+            state = self._extend_hash("no-op")
             return [Applied(instance, None, None, state, None)]
         last = len(commands) - 1
         return [
-            self._apply_command((instance, place), command, place < last)
-            for place, command in enumerate(commands)
+            self._apply_command((instance, index), command, index < last)
+            for index, command in enumerate(commands)
         ]
 
-    def _apply_command(self, at: tuple[int, int], command: Command, more: bool) -> Applied:
-        instance, _ = at
+    def _apply_command(self, position: tuple[int, int], command: Command, more: bool) -> Applied:
+        instance, _ = position
         if command.opens_session:
             self._sessions.open(command.client, instance)
-            return self._without_effect(at, command, f"session {instance}", None, more)
+            return self._without_effect(position, command, f"session {instance}", None, more)
         session = self._sessions.use(command, instance)
         if session is None:
             # It may have been applied before its session expired: to apply it now could do so a
             # second time.
-            return self._without_effect(at, command, EXPIRED, None, more, expired=True)
+            return self._without_effect(position, command, EXPIRED, None, more, expired=True)
         session.forget_before(command.oldest)
         if self.is_done(command, session):
             # Chosen a second time, after a retry: applying it again would run it twice.
             first, result = session.replies.get(command.sequence, (0, ""))
-            return self._without_effect(at, command, result, first, more)
+            return self._without_effect(position, command, result, first, more)
         result, changed = self._run_machine(instance, command.value)
         result = clipped(result)
         session.replies[command.sequence] = (instance, result)
-        state = self._chain(
+        state = self._extend_hash(
             f"({command.client!r}, {command.session}, {command.sequence},"
             f" {_hashed(command.value)!r}, {_hashed(result)!r})"
         )
@@ -299,21 +301,21 @@ class ReplicatedLog:
 
     def _without_effect(
         self,
-        at: tuple[int, int],
+        position: tuple[int, int],
         command: Command,
         result: str,
         duplicate_of: int | None,
         more: bool,
         expired: bool = False,
     ) -> Applied:
-        self.tail.silent.add(at)
-        state = self._chain(repr((command.client, _hashed(result), duplicate_of)))
-        return Applied(at[0], command, result, state, duplicate_of, (), expired, more)
+        self.tail.skipped.add(position)
+        state = self._extend_hash(repr((command.client, _hashed(result), duplicate_of)))
+        return Applied(position[0], command, result, state, duplicate_of, (), expired, more)
 
-    def _chain(self, did: str) -> str:
+    def _extend_hash(self, text: str) -> str:
         """Chain `text` into the state hash, and return the new hash."""
         hashed = _new_hash()
-        hashed.update(self._digest + did.encode("utf-8", "surrogatepass"))
+        hashed.update(self._digest + text.encode("utf-8", "surrogatepass"))
         self._digest = hashed.digest()
         return self._digest.hex()
 
@@ -326,17 +328,17 @@ def _machine_error(call: str, instance: int, cause: Exception) -> StateMachineEr
 
 def clipped(result: str) -> str:
     """Truncate `result` to fit a reply, identically on every leader."""
-    if len(result) * 4 <= RESULT_BYTES:
+    if len(result) * 4 <= MAX_RESULT_BYTES:
         return result
     data = _bytes(result)
-    if len(data) <= RESULT_BYTES:
+    if len(data) <= MAX_RESULT_BYTES:
         return result
-    return data[: RESULT_BYTES - 16].decode("utf-8", "ignore") + "... (clipped)"
+    return data[: MAX_RESULT_BYTES - 16].decode("utf-8", "ignore") + "... (clipped)"
 
 
 def _hashed(text: str | bytes) -> str | bytes | tuple[str, bytes]:
     """Return `text`, or its digest if it is long: hashing a long `repr` would be slower."""
-    if len(text) < LONG:
+    if len(text) < PREHASH_LENGTH:
         return text
     digest = sha256(_bytes(text) if isinstance(text, str) else text).digest()
     return (type(text).__name__, digest)  # a tuple's repr cannot collide with str or bytes

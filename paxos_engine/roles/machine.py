@@ -73,10 +73,10 @@ def as_outcome(returned: Any) -> Outcome:
     raise TypeError(f"return a str or an Outcome with a str, not {reprlib.repr(returned)}")
 
 
-WHOLE_NUMBER: Final = re.compile(r"-?[0-9]{1,18}", re.ASCII)
+INTEGER_PATTERN: Final = re.compile(r"-?[0-9]{1,18}", re.ASCII)
 """The integers that `incr` accepts: bounded, so that every leader can increment them."""
 
-FORMS: Final = {
+USAGE: Final = {
     "set": "set KEY CONTENT",
     "get": "get KEY",
     "del": "del KEY",
@@ -85,7 +85,7 @@ FORMS: Final = {
 }
 """The syntax of each command."""
 
-_BEGINNINGS: Final = frozenset(word[:3] for word in FORMS)
+_COMMAND_PREFIXES: Final = frozenset(word[:3] for word in USAGE)
 """A fast check: a value without one of these prefixes is not parsed."""
 
 ABSENT: Final = "(none)"
@@ -105,7 +105,7 @@ class KeyValueStore:
 
     def apply(self, value: str | bytes) -> Outcome:
         """Apply one command; a result that begins with "error" has changed nothing."""
-        if isinstance(value, bytes) or value.lstrip()[:3] not in _BEGINNINGS:
+        if isinstance(value, bytes) or value.lstrip()[:3] not in _COMMAND_PREFIXES:
             return OK
         match value.split():
             case ["set", key, _, *_]:
@@ -123,8 +123,8 @@ class KeyValueStore:
                 if found != old:
                     return Outcome(f"error: {key} is {found}, not {old}")
                 return self._put(key, new, "ok")
-            case [word, *_] if word in FORMS:
-                return Outcome(f"error: write {FORMS[word]}")
+            case [word, *_] if word in USAGE:
+                return Outcome(f"error: write {USAGE[word]}")
         return OK
 
     def snapshot(self) -> bytes:
@@ -140,7 +140,7 @@ class KeyValueStore:
 
     def _increment(self, key: str) -> Outcome:
         found = self.items.get(key, "0")
-        if not WHOLE_NUMBER.fullmatch(found):
+        if not INTEGER_PATTERN.fullmatch(found):
             return Outcome(f"error: {key} holds no whole number of at most 18 digits")
         counted = str(int(found) + 1)
         return self._put(key, counted, counted)

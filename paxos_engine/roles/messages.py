@@ -62,7 +62,7 @@ class Promise(Struct, frozen=True, gc=False):
     reported: tuple[AcceptedReport, ...]
 
     @property
-    def tells_of_one(self) -> bool:
+    def is_complete_single(self) -> bool:
         """Whether this is a complete promise for exactly one uncompacted instance."""
         one = self.first == self.cursor == self.last
         fits = all(report.instance == self.first for report in self.reported)
@@ -70,9 +70,9 @@ class Promise(Struct, frozen=True, gc=False):
 
     def describe(self) -> str:
         """Return the message as one line."""
-        said = ", ".join(f"{r.instance}: {r.number} {r.value}" for r in self.reported[:3])
+        votes = ", ".join(f"{r.instance}: {r.number} {r.value}" for r in self.reported[:3])
         more = f", and {len(self.reported) - 3} more" if len(self.reported) > 3 else ""
-        report = f"accepted {said}{more}" if self.reported else "nothing accepted"
+        report = f"accepted {votes}{more}" if self.reported else "nothing accepted"
         page = "" if self.final else f", more after {self.covers_to}"
         return f"promise {self.number} {span(self.first, self.last)} ({report}{page})"
 

@@ -11,19 +11,19 @@ import random
 from bisect import bisect_right
 from typing import Final, NamedTuple
 
-from paxos_engine.roles.belief import WINDOW
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.election import Timing
-from paxos_engine.roles.leader_protocol import PromiseHeard
+from paxos_engine.roles.leader_protocol import PromiseReceived
 from paxos_engine.roles.messages import AcceptedReport, Prepare, Promise
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 
-OFTEN: Final = 8
+MAX_UNANSWERED_ATTEMPTS: Final = 8
 """More unanswered prepares than a slow network explains; they take about four seconds."""
 
 
-class _Page(NamedTuple):
+class _ReceivedPage(NamedTuple):
     """A received page of a promise: its first instance and its message id."""
 
     cursor: int
@@ -45,14 +45,14 @@ class PhaseOne:
         self.first = first
         self.reason = reason
         self.attempts = 0
-        self.ask_again_at = 0.0
+        self.retransmit_at = 0.0
         self._quorums = quorums
         self._cursor = dict.fromkeys(quorums.acceptors, first)
-        self._pages: dict[str, list[_Page]] = {name: [] for name in quorums.acceptors}
+        self._pages: dict[str, list[_ReceivedPage]] = {name: [] for name in quorums.acceptors}
         self._reports: dict[str, dict[int, AcceptedReport]] = {n: {} for n in quorums.acceptors}
         self._complete: list[str] = []
         self.compacted = 0  # the highest compaction point among the complete promises
-        self._of_the_rest: tuple[int, list[PromiseHeard]] | None = None
+        self._default_promises: tuple[int, list[PromiseReceived]] | None = None
 
     @property
     def is_complete(self) -> bool:
@@ -65,41 +65,43 @@ class PhaseOne:
         return tuple(self._complete)
 
     @property
-    def is_unheard(self) -> bool:
+    def is_unanswered(self) -> bool:
         """Whether no acceptor has promised, despite many retransmissions.
 
         Such a claim can only obstruct a primary that does reach a quorum.
         """
-        return self.attempts >= OFTEN and not any(self._pages.values())
+        return self.attempts >= MAX_UNANSWERED_ATTEMPTS and not any(self._pages.values())
 
     @property
     def highest_reported(self) -> int:
         """The highest instance in which the quorum has accepted anything; 0 for none.
 
         Each chosen instance is in some report of the quorum, and nothing is accepted more than
-        `WINDOW` beyond the chosen prefix: a report beyond a wider jump is nonsense, and filling
-        up to it would take for ever.
+        `MAX_INSTANCE_JUMP` beyond the chosen prefix: a report beyond a wider jump is invalid, and
+        filling up to it would never end.
         """
         highest = max(self.first - 1, self.compacted)  # what is compacted is chosen
         for instance in sorted({i for a in self._complete for i in self._reports[a]}):
-            if instance > highest + WINDOW:
+            if instance > highest + MAX_INSTANCE_JUMP:
                 break
             highest = instance
         return highest
 
-    def ask_all(self, now: float, timing: Timing, rng: random.Random, effects: Effects) -> None:
+    def send_prepares(
+        self, now: float, timing: Timing, rng: random.Random, effects: Effects
+    ) -> None:
         """Ask for the next page of every promise that is not complete yet."""
         for acceptor in self._cursor:
             if acceptor not in self._complete:
-                effects.send(acceptor, self.ask(acceptor))
-        self.ask_again_at = now + timing.retransmission(self.attempts, rng)
+                effects.send(acceptor, self.next_prepare(acceptor))
+        self.retransmit_at = now + timing.retransmit_timeout(self.attempts, rng)
         self.attempts += 1
 
-    def ask(self, acceptor: str) -> Prepare:
+    def next_prepare(self, acceptor: str) -> Prepare:
         """Return the prepare that requests the next page from `acceptor`."""
         return Prepare(self.number, self.first, None, self._cursor[acceptor])
 
-    def hear(self, acceptor: str, promise: Promise, message: str) -> bool:
+    def on_promise(self, acceptor: str, promise: Promise, message: str) -> bool:
         """Add one page of a promise; return whether it was the expected page.
 
         A page is ignored if it is a duplicate, out of order, or for another number or range.
@@ -111,20 +113,20 @@ class PhaseOne:
         covers = promise.reported[-1].instance if promise.reported else 0
         if not promise.final and (promise.covers_to != covers or covers < promise.cursor):
             return False  # a page that is not the last ends with its last report
-        self._pages[acceptor].append(_Page(promise.cursor, message))
+        self._pages[acceptor].append(_ReceivedPage(promise.cursor, message))
         for report in promise.reported:
             if report.instance >= promise.cursor:
                 self._reports[acceptor][report.instance] = report
         if promise.final:
             self.compacted = max(self.compacted, promise.compacted)
             self._complete.append(acceptor)
-            self._of_the_rest = None
+            self._default_promises = None
             return True
         self.attempts = 0  # progress: reset the backoff
         self._cursor[acceptor] = covers + 1
         return True
 
-    def promises_for(self, instance: int) -> list[PromiseHeard]:
+    def promises_for(self, instance: int) -> list[PromiseReceived]:
         """Return each complete promise as it applies to `instance`, in arrival order.
 
         The result is the same for every instance after the last reported vote, which is nearly
@@ -132,18 +134,18 @@ class PhaseOne:
         them (3).
         """
         assert instance >= self.first, f"nobody was asked to promise anything for {instance}"
-        if self._of_the_rest is None:
+        if self._default_promises is None:
             assert self.is_complete, "a proposal rests on the promises of a quorum"
             pages = [self._pages[a][-1].cursor for a in self._complete]
             reports = [i for a in self._complete for i in self._reports[a]]
             last = max([*pages, *reports], default=0)
-            self._of_the_rest = (last, self._promises_for(last + 1))
-        last, rest = self._of_the_rest
+            self._default_promises = (last, self._promises_for(last + 1))
+        last, rest = self._default_promises
         return rest if instance > last else self._promises_for(instance)
 
-    def _promises_for(self, instance: int) -> list[PromiseHeard]:
+    def _promises_for(self, instance: int) -> list[PromiseReceived]:
         return [
-            PromiseHeard(a, self._reports[a].get(instance), self._messages(a, instance))
+            PromiseReceived(a, self._reports[a].get(instance), self._messages(a, instance))
             for a in self._complete
         ]
 

@@ -17,14 +17,14 @@ from paxos_engine.roles.election import Election
 from paxos_engine.roles.messages import PreVote, PreVoteReply
 from paxos_engine.roles.quorum import Quorums
 
-EARLY: Final = 0.4
+LEAD_FRACTION: Final = 0.4
 """How long before the election timer expires the pre-vote starts, as a fraction of the timeout.
 
 Replies then arrive in time, even if one is lost, and do not delay a takeover.
 """
 
 
-class Inquiry:
+class PreVotePoll:
     """Sends one leader's pre-votes and counts the replies.
 
     Args:
@@ -37,7 +37,7 @@ class Inquiry:
         self._election = election
         self._quorums = quorums
         self._rng = rng
-        self._suspicion = -1.0  # the `suspect_at` for which the last pre-vote was sent
+        self._polled_deadline = -1.0  # the `suspect_at` for which the last pre-vote was sent
         self._attempts = 0
         self._answered: set[str] = set()
 
@@ -46,29 +46,33 @@ class Inquiry:
         """When the next pre-vote starts: once per election timeout, except in a new cluster."""
         election = self._election
         is_new = election.rounds.highest == 0
-        if is_new or election.primary == election.name or self._suspicion == election.suspect_at:
+        if (
+            is_new
+            or election.primary == election.name
+            or self._polled_deadline == election.suspect_at
+        ):
             return math.inf
-        return election.suspect_at - EARLY * election.timing.election_timeout
+        return election.suspect_at - LEAD_FRACTION * election.timing.election_timeout
 
-    def ask(self, effects: Effects) -> None:
+    def start(self, effects: Effects) -> None:
         """Start a new pre-vote with all acceptors."""
         self._answered.clear()
         self._attempts = 0
         self._send(effects)
 
     def _send(self, effects: Effects) -> None:
-        self._suspicion = self._election.suspect_at
+        self._polled_deadline = self._election.suspect_at
         effects.send_all(self._quorums.acceptors, PreVote(self._election.primary_number))
 
-    def holds_back(self, now: float, effects: Effects) -> bool:
+    def defers_claim(self, now: float, effects: Effects) -> bool:
         """Return whether a claim must wait for a quorum of replies, and if so retransmit.
 
         A claim without a pre-vote, such as one that the user forces, does not wait.
         """
         election = self._election
-        if self._suspicion != election.suspect_at or self._reaches_quorum:
+        if self._polled_deadline != election.suspect_at or self._reaches_quorum:
             return False
-        election.suspect_at = now + election.timing.retransmission(self._attempts, self._rng)
+        election.suspect_at = now + election.timing.retransmit_timeout(self._attempts, self._rng)
         self._attempts += 1
         self._send(effects)
         return True
@@ -77,15 +81,15 @@ class Inquiry:
     def _reaches_quorum(self) -> bool:
         return len(self._answered) >= self._quorums.phase1
 
-    def hear(self, acceptor: str, reply: PreVoteReply, now: float) -> bool:
+    def on_reply(self, acceptor: str, reply: PreVoteReply, now: float) -> bool:
         """Count a pre-vote reply; return whether it shows that a primary is alive.
 
         One such reply is enough, because a primary announces itself only while a quorum responds.
         """
         election = self._election
-        if election.hears_of(reply.number, now - reply.ago / 1000):
+        if election.on_indirect_heartbeat(reply.number, now - reply.ago / 1000):
             return True
         self._answered.add(acceptor)
         if self._attempts and self._reaches_quorum:
-            election.suspect_at = self._suspicion = min(now, election.suspect_at)
+            election.suspect_at = self._polled_deadline = min(now, election.suspect_at)
         return False

@@ -11,7 +11,7 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, ProposalState
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import Accept, Accepted, Envelope, Prepare
-from paxos_engine.roles.pace import Pace
+from paxos_engine.roles.retransmit import RetransmitTimer
 from paxos_engine.roles.values import (
     MAX_COMMAND_BYTES,
     NOOP,
@@ -32,23 +32,23 @@ class Proposals:
     instance holds up to `batch` commands.
     """
 
-    paces: Mapping[str, Pace]
+    retransmit_timers: Mapping[str, RetransmitTimer]
     batch: int = 1
     own: dict[int, Value] = field(default_factory=dict)
-    under_way: dict[int, PaxosLeaderProtocol] = field(default_factory=dict)
+    in_flight: dict[int, PaxosLeaderProtocol] = field(default_factory=dict)
     _queue: deque[tuple[Command, int]] = field(default_factory=deque)  # each with its size
     _queued_bytes: int = 0
     _first_sent: dict[int, float] = field(
         default_factory=dict
     )  # instance -> when it was first sent
-    _look_at: float = math.inf  # no retransmission is due before this time
+    _next_check_at: float = math.inf  # no retransmission is due before this time
 
     @property
     def deadline(self) -> float | None:
         """The time of the next retransmission check; None if nothing is in flight."""
-        return self._look_at if self.under_way else None
+        return self._next_check_at if self.in_flight else None
 
-    def take(self, command: Command) -> None:
+    def enqueue(self, command: Command) -> None:
         """Queue a client command that is not already pending (see `PendingReplies.add`)."""
         size = command_size(command)
         self._queue.append((command, size))
@@ -63,7 +63,7 @@ class Proposals:
         if not self._queue:
             return None
         full = len(self._queue) >= self.batch or self._queued_bytes > MAX_COMMAND_BYTES
-        if self.under_way and not full:
+        if self.in_flight and not full:
             return None
         commands: list[Command] = []
         size = 0
@@ -83,20 +83,20 @@ class Proposals:
         assert self._queue or not self._queued_bytes, "an empty queue holds no bytes"
         return value_of(commands) if commands else None
 
-    def begin(self, proposal: PaxosLeaderProtocol, now: float) -> None:
+    def track(self, proposal: PaxosLeaderProtocol, now: float) -> None:
         """Track a proposal for retransmission until it is chosen."""
-        assert proposal.instance not in self.under_way, "one proposal for each instance"
-        self.under_way[proposal.instance] = proposal
+        assert proposal.instance not in self.in_flight, "one proposal for each instance"
+        self.in_flight[proposal.instance] = proposal
         self._first_sent[proposal.instance] = now
-        self._look_at = min(self._look_at, now + self._least_wait)
+        self._next_check_at = min(self._next_check_at, now + self._min_timeout)
 
-    def decided(self, instance: int, value: Value) -> None:
+    def on_decided(self, instance: int, value: Value) -> None:
         """Stop tracking a decided instance, and requeue our commands that it did not choose."""
-        self.under_way.pop(instance, None)
+        self.in_flight.pop(instance, None)
         self._first_sent.pop(instance, None)
-        self.displaced(instance, value)
+        self.requeue_displaced(instance, value)
 
-    def displaced(self, instance: int, value: Value) -> None:
+    def requeue_displaced(self, instance: int, value: Value) -> None:
         """Requeue, at the front, our commands for `instance` that `value` does not contain.
 
         A command that is chosen twice in the end is still applied once (`log.py`).
@@ -104,15 +104,15 @@ class Proposals:
         wanted = self.own.pop(instance, NOOP)
         if wanted is value:
             return
-        came = {_key(command) for command in commands_of(value)}
-        lost = [(c, command_size(c)) for c in commands_of(wanted) if _key(c) not in came]
+        included = {_key(command) for command in commands_of(value)}
+        lost = [(c, command_size(c)) for c in commands_of(wanted) if _key(c) not in included]
         self._queue.extendleft(reversed(lost))
         self._queued_bytes += sum(size for _, size in lost)
 
-    def overtaken(self, up_to: int) -> None:
+    def on_snapshot_installed(self, up_to: int) -> None:
         """Forget the instances that a snapshot covers; their commands are proposed again."""
-        for instance in [i for i in {*self.under_way, *self.own} if i <= up_to]:
-            self.decided(instance, NOOP)
+        for instance in [i for i in {*self.in_flight, *self.own} if i <= up_to]:
+            self.on_decided(instance, NOOP)
 
     def abandon(self) -> None:
         """Drop all proposals and queued commands; the clients retry with the next primary."""
@@ -123,23 +123,23 @@ class Proposals:
 
     def pause(self) -> None:
         """Stop retransmitting under the old number, but keep the commands."""
-        self.under_way.clear()
+        self.in_flight.clear()
         self._first_sent.clear()
-        self._look_at = math.inf
+        self._next_check_at = math.inf
 
-    def hear(self, envelope: Envelope, now: float) -> None:
+    def on_response(self, envelope: Envelope, now: float) -> None:
         """Update the RTT estimate of the responding acceptor, and reset its backoff."""
-        pace, message = self.paces.get(envelope.sender), envelope.message
-        if pace is None:
+        timer, message = self.retransmit_timers.get(envelope.sender), envelope.message
+        if timer is None:
             return
         if isinstance(message, Accepted) and message.intervals:
             instance = message.intervals[-1][1]
-            proposal = self.under_way.get(instance)
+            proposal = self.in_flight.get(instance)
             ours = proposal is not None and proposal.number == message.number
             sent = self._first_sent[instance] if ours else None
-            pace.voted(envelope.id, message.intervals, sent, now)
-        if pace.hear():
-            self._look_at = min(self._look_at, now)
+            timer.on_vote(envelope.id, message.intervals, sent, now)
+        if timer.reset_backoff():
+            self._next_check_at = min(self._next_check_at, now)
 
     def retransmit(
         self, now: float, peers: tuple[str, ...], chosen_up_to: int, effects: Effects
@@ -148,35 +148,37 @@ class Proposals:
 
         It gets the same number and value as before, so a vote counts whichever copy it answers.
         """
-        if now < self._look_at:
+        if now < self._next_check_at:
             return
-        lacking = {acceptor: self._lacking(acceptor) for acceptor in self.paces}
-        if any(self._due(acceptor, lacking) <= now for acceptor in lacking):
-            again: dict[int, list[str]] = {}
-            for acceptor, pace in self.paces.items():
-                late = [i for i in lacking[acceptor] if pace.nearly_due(self._first_sent[i], now)]
+        unanswered = {acceptor: self._unanswered(acceptor) for acceptor in self.retransmit_timers}
+        if any(self._due(acceptor, unanswered) <= now for acceptor in unanswered):
+            resend: dict[int, list[str]] = {}
+            for acceptor, timer in self.retransmit_timers.items():
+                late = [
+                    i for i in unanswered[acceptor] if timer.nearly_due(self._first_sent[i], now)
+                ]
                 if late:
                     newest = max(late, key=self._first_sent.__getitem__)
-                    pace.ask_again(newest, self._first_sent[newest], now)
+                    timer.on_retransmit(newest, self._first_sent[newest], now)
                 for instance in late:
-                    again.setdefault(instance, []).append(acceptor)
-            for instance, acceptors in sorted(again.items()):
-                send(self.under_way[instance], acceptors, peers, chosen_up_to, effects)
-        self._look_at = min(self._due(acceptor, lacking) for acceptor in lacking)
+                    resend.setdefault(instance, []).append(acceptor)
+            for instance, acceptors in sorted(resend.items()):
+                send_proposal(self.in_flight[instance], acceptors, peers, chosen_up_to, effects)
+        self._next_check_at = min(self._due(acceptor, unanswered) for acceptor in unanswered)
 
-    def _lacking(self, acceptor: str) -> list[int]:
-        return [i for i, proposal in self.under_way.items() if proposal.lacks(acceptor)]
+    def _unanswered(self, acceptor: str) -> list[int]:
+        return [i for i, proposal in self.in_flight.items() if proposal.awaits(acceptor)]
 
-    def _due(self, acceptor: str, lacking: Mapping[str, Sequence[int]]) -> float:
-        due = self.paces[acceptor].due
-        return min((due(self._first_sent[i]) for i in lacking[acceptor]), default=math.inf)
+    def _due(self, acceptor: str, unanswered: Mapping[str, Sequence[int]]) -> float:
+        due = self.retransmit_timers[acceptor].due
+        return min((due(self._first_sent[i]) for i in unanswered[acceptor]), default=math.inf)
 
     @property
-    def _least_wait(self) -> float:
-        return min(pace.wait for pace in self.paces.values())
+    def _min_timeout(self) -> float:
+        return min(timer.timeout for timer in self.retransmit_timers.values())
 
 
-def send(
+def send_proposal(
     proposal: PaxosLeaderProtocol,
     acceptors: Iterable[str],
     peers: tuple[str, ...],
@@ -195,13 +197,13 @@ def send(
         effects: collects the messages.
     """
     instance, number = proposal.instance, proposal.number
-    lacking = [acceptor for acceptor in acceptors if proposal.lacks(acceptor)]
+    unanswered = [acceptor for acceptor in acceptors if proposal.awaits(acceptor)]
     if proposal.state is ProposalState.PREPARING:
-        effects.send_all(lacking, Prepare(number, instance, instance, instance))
+        effects.send_all(unanswered, Prepare(number, instance, instance, instance))
     else:
         assert proposal.value is not None, "phase 2 begins with a value"
         accept = Accept(number, instance, proposal.value, chosen_up_to)
-        effects.send_all((*lacking, *peers), accept)
+        effects.send_all((*unanswered, *peers), accept)
 
 
 def _key(command: Command) -> tuple[str, int]:

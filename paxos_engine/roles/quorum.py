@@ -40,17 +40,17 @@ class Quorums:
         """Return the acceptors among `voters`, each once: a duplicate is no second vote."""
         return frozenset(self.acceptors).intersection(voters)
 
-    def one_of_phase2(self, instance: int, alive: Collection[str]) -> tuple[str, ...]:
+    def pick_phase2(self, instance: int, alive: Collection[str]) -> tuple[str, ...]:
         """Pick a phase 2 quorum for `instance`, preferring acceptors that are `alive`.
 
         The choice rotates with the instance, to spread the load. Safety depends only on which
         acceptors vote, not on which are asked.
         """
-        turn = instance % len(self.acceptors)
-        in_turn = (*self.acceptors[turn:], *self.acceptors[:turn])
-        asked = tuple(sorted(in_turn, key=lambda acceptor: acceptor not in alive)[: self.phase2])
-        assert len(asked) == self.phase2, "fewer could not choose anything"
-        return asked
+        offset = instance % len(self.acceptors)
+        rotated = (*self.acceptors[offset:], *self.acceptors[:offset])
+        picked = tuple(sorted(rotated, key=lambda acceptor: acceptor not in alive)[: self.phase2])
+        assert len(picked) == self.phase2, "fewer could not choose anything"
+        return picked
 
 
 def majority(count: int) -> int:

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from paxos_engine.roles.values import Command
 
-LIFE: Final = 100_000
+SESSION_TTL: Final = 100_000
 """Idle instances after which a session expires; not a time, because leaders' clocks differ."""
 
 EXPIRED: Final = "session expired, outcome unknown"
@@ -74,15 +74,15 @@ class Sessions:
         """Close the sessions that have been idle for `SESSION_TTL` instances as of `instance`."""
         while self._open:
             oldest = next(iter(self._open))
-            if self._open[oldest].last_used + LIFE > instance:
+            if self._open[oldest].last_used + SESSION_TTL > instance:
                 return
             del self._open[oldest]
 
     def to_plain(self) -> list[Any]:
         """Serialize the sessions, in order, as JSON-compatible lists."""
         return [
-            [at, s.client, s.last_used, s.oldest, [[k, *v] for k, v in s.replies.items()]]
-            for at, s in self._open.items()
+            [session_id, s.client, s.last_used, s.oldest, [[k, *v] for k, v in s.replies.items()]]
+            for session_id, s in self._open.items()
         ]
 
     @classmethod
@@ -94,11 +94,17 @@ class Sessions:
             TypeError: likewise.
         """
         sessions = cls()
-        for at, client, last_used, oldest, replies in plain:
+        for session_id, client, last_used, oldest, replies in plain:
             known = {sequence: (instance, result) for sequence, instance, result in replies}
-            counts = [at, last_used, oldest, *known, *(instance for instance, _ in known.values())]
+            counts = [
+                session_id,
+                last_used,
+                oldest,
+                *known,
+                *(instance for instance, _ in known.values()),
+            ]
             texts = [client, *(result for _, result in known.values())]
             if {*map(type, counts)} != {int} or {*map(type, texts)} != {str}:
                 raise ValueError("a session is made of whole numbers and texts")
-            sessions._open[at] = Session(client, last_used, oldest, known)
+            sessions._open[session_id] = Session(client, last_used, oldest, known)
         return sessions

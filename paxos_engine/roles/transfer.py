@@ -10,7 +10,7 @@ from paxos_engine.roles.messages import SnapshotChunk, SnapshotRequest
 CHUNK_BYTES: Final = 32_000
 
 
-def chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
+def make_chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
     """Return the requested chunk, or the first chunk if the request is for another snapshot."""
     same = request.applied == snapshot.applied
     offset = min(request.offset, len(snapshot.body)) if same else 0
@@ -28,12 +28,12 @@ class SnapshotTransfer:
 
     def __init__(self, first: SnapshotChunk) -> None:
         self.applied = first.applied
-        self._head = (first.applied, first.state, first.size, first.digest)
+        self._identity = (first.applied, first.state, first.size, first.digest)
         self._body = bytearray()
 
-    def is_of(self, piece: SnapshotChunk) -> bool:
+    def matches(self, incoming: SnapshotChunk) -> bool:
         """Return whether a chunk belongs to the snapshot being fetched."""
-        return (piece.applied, piece.state, piece.size, piece.digest) == self._head
+        return (incoming.applied, incoming.state, incoming.size, incoming.digest) == self._identity
 
     @property
     def received(self) -> int:
@@ -45,18 +45,18 @@ class SnapshotTransfer:
         """The request for the next chunk."""
         return SnapshotRequest(self.applied, len(self._body))
 
-    def take(self, piece: SnapshotChunk) -> Snapshot | None:
+    def add(self, incoming: SnapshotChunk) -> Snapshot | None:
         """Append a chunk; return the snapshot once it is complete and its digest matches.
 
         Duplicate and out-of-order chunks are ignored. A digest mismatch restarts the transfer.
         """
-        if not self.is_of(piece) or piece.offset != len(self._body):
+        if not self.matches(incoming) or incoming.offset != len(self._body):
             return None
-        self._body += piece.data
-        if len(self._body) < piece.size:
+        self._body += incoming.data
+        if len(self._body) < incoming.size:
             return None
-        snapshot = Snapshot(self.applied, piece.state, bytes(self._body))
-        if snapshot.digest != piece.digest:
+        snapshot = Snapshot(self.applied, incoming.state, bytes(self._body))
+        if snapshot.digest != incoming.digest:
             self._body.clear()
             return None
         return snapshot

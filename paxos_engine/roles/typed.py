@@ -10,7 +10,7 @@ import re
 from typing import Final
 
 from paxos_engine.roles.client import check_value
-from paxos_engine.roles.machine import FORMS
+from paxos_engine.roles.machine import USAGE
 
 _QUOTES: Final = {
     '"': '"',
@@ -25,7 +25,7 @@ _QUOTES: Final = {
 _PADDING: Final = re.compile(r"[\s\ufeff\u200b\u2060]*")
 """White space, and the invisible characters that come along with copied text."""
 
-_SECOND_COMMAND: Final = re.compile(rf";\s*(?:{'|'.join(FORMS)})\s", re.IGNORECASE)
+_SECOND_COMMAND: Final = re.compile(rf";\s*(?:{'|'.join(USAGE)})\s", re.IGNORECASE)
 
 
 def parse_value(text: str) -> str:
@@ -42,7 +42,7 @@ def parse_value(text: str) -> str:
     if not value:
         raise ValueError("the value is empty")
     verb, rest = _first_word(_strip(_unquote(value)))
-    if (verb := verb.lower()) in FORMS:
+    if (verb := verb.lower()) in USAGE:
         value = " ".join([verb, *_arguments(verb, rest)])
     check_value(value)
     return value
@@ -50,12 +50,12 @@ def parse_value(text: str) -> str:
 
 def is_store_command(value: str | bytes) -> bool:
     """Return whether the key-value store reads `value` as a command; others are only ordered."""
-    return isinstance(value, str) and _first_word(value)[0] in FORMS
+    return isinstance(value, str) and _first_word(value)[0] in USAGE
 
 
 def _arguments(verb: str, rest: str) -> list[str]:
-    """Split the text after `verb` into the arguments that `FORMS` lists for it."""
-    form = FORMS[verb]
+    """Split the text after `verb` into the arguments that `USAGE` lists for it."""
+    form = USAGE[verb]
     arguments = []
     for name in form.split()[1:]:
         if not rest:

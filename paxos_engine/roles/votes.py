@@ -34,33 +34,33 @@ class Votes:
     def cast(self, instance: int, number: ProposalNumber, value: Value) -> None:
         """Store a vote, replacing any earlier vote for the same instance."""
         if instance > self.last:  # the common case
-            at = len(self.instances)
+            index = len(self.instances)
         else:
-            at = bisect_left(self.instances, instance)
-            if self.instances[at] == instance:
-                self._numbers[at], self._values[at] = number, value
+            index = bisect_left(self.instances, instance)
+            if self.instances[index] == instance:
+                self._numbers[index], self._values[index] = number, value
                 return
-        self.instances.insert(at, instance)
-        self._numbers.insert(at, number)
-        self._values.insert(at, value)
+        self.instances.insert(index, instance)
+        self._numbers.insert(index, number)
+        self._values.insert(index, value)
 
-    def of(self, instance: int) -> Vote | None:
+    def get(self, instance: int) -> Vote | None:
         """Return the vote for `instance`, None where there is none."""
         if not self.instances or instance > self.instances[-1]:
             return None  # the common case: a new instance
-        at = bisect_left(self.instances, instance)
-        if self.instances[at] != instance:
+        index = bisect_left(self.instances, instance)
+        if self.instances[index] != instance:
             return None
-        return self._numbers[at], self._values[at]
+        return self._numbers[index], self._values[index]
 
     def numbers(self, first: int) -> Iterator[tuple[int, ProposalNumber]]:
         """Yield the instances from `first` on, each with the number of its vote."""
-        for at in range(bisect_left(self.instances, first), len(self.instances)):
-            yield self.instances[at], self._numbers[at]
+        for index in range(bisect_left(self.instances, first), len(self.instances)):
+            yield self.instances[index], self._numbers[index]
 
     def drop(self, up_to: int) -> None:
         """Forget every vote up to `up_to`."""
-        gone = bisect_right(self.instances, up_to)
+        count = bisect_right(self.instances, up_to)
         for column in (self.instances, self._numbers, self._values):
-            del column[:gone]
+            del column[:count]
         assert len(self.instances) == len(self._numbers) == len(self._values)

@@ -26,20 +26,20 @@ from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures, OutcomeUnknown
-from paxos_engine.runtime.histories import Histories
-from paxos_engine.runtime.life import Life
+from paxos_engine.runtime.journal_writer import make_journal_writer
+from paxos_engine.runtime.leader_logs import LeaderLogs
+from paxos_engine.runtime.lifecycle import Lifecycle
 from paxos_engine.runtime.loop import loops_for
-from paxos_engine.runtime.memory import memory_of
-from paxos_engine.runtime.network import Network
+from paxos_engine.runtime.network import UdpNetwork
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.observers import Observers
-from paxos_engine.runtime.openfiles import allow_open_files, files_of
+from paxos_engine.runtime.openfiles import allow_open_files, files_needed
+from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.submissions import CLIENT, Submissions
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
-from paxos_engine.runtime.turns import TurnOrder
-from paxos_engine.runtime.way import RightOfWay
+from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.runtime.writeoffs import WriteOffs
-from paxos_engine.trace.decisions import Decisions
+from paxos_engine.trace.decisions import DecisionDetector
 from paxos_engine.trace.view import ClusterView
 
 
@@ -68,59 +68,64 @@ class Cluster:
         self._clock: Callable[[], float] = lambda: clock() - began
         # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
         run = secrets.token_hex(3) if self.config.data_dir is not None else ""
-        shape = self.config.shape
-        self.leaders = list(shape.leader_names)
-        self.acceptors = list(shape.acceptor_names)
+        protocol = self.config.shape
+        self.leaders = list(protocol.leader_names)
+        self.acceptors = list(protocol.acceptor_names)
         self.nodes = [*self.leaders, *self.acceptors]
-        self.quorums = shape.quorums
-        self._failures = Failures(shape, self._fail_waiters)
+        self.quorums = protocol.quorums
+        self._failures = Failures(protocol, self._fail_waiters)
         trace_clock = self._failures.guard_clock(self._clock)
         self.faults = FaultPlan(self.config.seed)
         self.faults.set_profile(self.config.profile)
-        allow_open_files(files_of(self.config))
+        allow_open_files(files_needed(self.config))
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
         with contextlib.ExitStack() as undo:  # cleans up if construction fails
-            network = Network(everyone, self.config.base_port)
+            network = UdpNetwork(everyone, self.config.base_port)
             undo.callback(network.close)
-            self._shape = replace(shape, run=run, room=network.room)
+            self._protocol = replace(protocol, run=run, room=network.capacity)
             self.ports = network.ports
-            self._disks = Disks(self.config, shape)
+            self._disks = Disks(self.config, protocol)
             undo.callback(self._disks.close)
             # Last, so that an existing recording is overwritten only if the cluster can start.
             self._observers = Observers(self.config, self.ports, self.faults.to_dict(), trace_clock)
             undo.callback(self._observers.stop)
             self.trace = self._observers.trace
-            self._votes = Decisions(self.quorums.phase2, self.trace.publish)
+            self._votes = DecisionDetector(self.quorums.phase2, self.trace.publish)
             self.faults.on_change = self._faults_changed
             self._write_offs = WriteOffs(
                 self.leaders,
                 self.config.written_off,
                 lambda event: self.trace.publish("cluster", event),
-                self._tell_written_off,
+                self._broadcast_write_offs,
             )
-            tell = partial(self.trace.publish, CLIENT)
-            self._submissions = Submissions(lambda: self._running[CLIENT].post(self._ask), tell)
-            self._histories = Histories(self.leaders, lambda name: self._running[name].role)
-            told = self.trace.publish if self._observers.tells_messages else None
-            self._pumps = network.pumps(self.config.coalesce_bytes, told, self.faults)
+            publish_client = partial(self.trace.publish, CLIENT)
+            self._submissions = Submissions(
+                lambda: self._running[CLIENT].post(self._flush_submissions), publish_client
+            )
+            self._histories = LeaderLogs(self.leaders, lambda name: self._running[name].role)
+            publish_messages = self.trace.publish if self._observers.traces_messages else None
+            self._pumps = network.pumps(self.config.coalesce_bytes, publish_messages, self.faults)
             self._running = {name: self._new_node(name) for name in everyone}
-            gone = self._write_offs.names
-            self._memory = memory_of(self.config, self._shape, self.trace, gone)
-            if self._memory is not None:
-                self._observers.watch.pass_on = self._memory.take
+            self._journal_writer = make_journal_writer(
+                self.config, self._protocol, self.trace, self._write_offs.names
+            )
+            if self._journal_writer is not None:
+                self._observers.watch.on_checked = self._journal_writer.add_entries
                 for name, running in self._running.items():
-                    self._memory.follow(running, self._pumps[name])
-            order = TurnOrder([*self._running.values()], self._shape)
-            self.right_of_way = RightOfWay()  # lets a UI pause the nodes briefly
-            self._observers.watch.rest = self.right_of_way.give
+                    self._journal_writer.attach(running, self._pumps[name])
+            scheduler = TurnScheduler([*self._running.values()], self._protocol)
+            self.right_of_way = UiPriority()  # lets a UI pause the nodes briefly
+            self._observers.watch.yield_cpu = self.right_of_way.wait
             self._loops = loops_for(
-                order,
+                scheduler,
                 self._clock,
                 self.right_of_way,
                 shared=not self.config.has_thread_each,
                 on_disk=self.config.data_dir is not None,
             )
-            self._life = Life(self._begin, self._end, self._loops, self._histories)
+            self._lifecycle = Lifecycle(
+                self._start_all, self._stop_all, self._loops, self._histories
+            )
             undo.pop_all()
 
     # --- lifecycle -----------------------------------------------------------------------
@@ -132,7 +137,7 @@ class Cluster:
             RuntimeError: it was stopped before, or this process is a fork of the one that made it.
             StateMachineError: the machine failed on the stored snapshot or on a stored command.
         """
-        self._life.start()
+        self._lifecycle.start()
         return self
 
     def stop(self) -> None:
@@ -142,12 +147,12 @@ class Cluster:
         In a callback this returns at once, and the cluster stops after the callback; elsewhere it
         returns once everything has stopped. After Ctrl-C, stopping continues in the background.
         """
-        self._life.stop()
+        self._lifecycle.stop()
 
     def __del__(self) -> None:
         # A cluster that was never started still holds its sockets and its data directory.
-        if hasattr(self, "_life"):
-            self._life.stop()
+        if hasattr(self, "_lifecycle"):
+            self._lifecycle.stop()
 
     def __enter__(self) -> Cluster:
         return self.start()
@@ -171,7 +176,7 @@ class Cluster:
             TypeError: it is neither text nor bytes.
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
-        self._life.refuse_fork()
+        self._lifecycle.refuse_fork()
         return self._submissions.submit(value)
 
     def submit_then(
@@ -188,7 +193,7 @@ class Cluster:
             TypeError: it is neither text nor bytes.
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
-        self._life.refuse_fork()
+        self._lifecycle.refuse_fork()
         self._submissions.submit_then(value, told)
 
     @property
@@ -207,7 +212,7 @@ class Cluster:
         Raises:
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
-        self._life.refuse_fork()
+        self._lifecycle.refuse_fork()
         return self._histories.subscribe(from_instance, callback)
 
     def history(self, leader: str) -> list[tuple[int, str | bytes | None]]:
@@ -256,7 +261,7 @@ class Cluster:
         is_down = self.status(node) in ("crashed", "broken")
         self._node(node).crash(kind)
         wiped = kind == "wipe" and node in self.leaders and not is_down
-        if wiped and self._write_offs.left_without(node):
+        if wiped and self._write_offs.remaining_without(node):
             self._write_offs.add(node, f"{node} was wiped")
 
     def write_off(self, leader: str) -> None:
@@ -273,7 +278,7 @@ class Cluster:
     def may_write_off(self, leader: str) -> None:
         """Raise ValueError, with the reason in one line, if `leader` cannot be written off."""
         up = leader in self.leaders and self.status(leader) == "up"
-        self._write_offs.may_add(leader, up)
+        self._write_offs.check_add(leader, up)
 
     @property
     def written_off(self) -> tuple[str, ...]:
@@ -317,7 +322,7 @@ class Cluster:
 
     def fill_gaps(self) -> None:
         """Fill all gaps now: the primary by phase 1, the other leaders from their peers."""
-        self._ask_leaders(FILL_GAPS)
+        self._call_leaders(FILL_GAPS)
 
     def give_up(self) -> None:
         """Stop waiting for every unanswered command: they end with `OutcomeUnknown`."""
@@ -361,7 +366,9 @@ class Cluster:
         recorder = self._observers.recorder
         if recorder is None:
             return ""
-        return recorder.error or (self._memory.error if self._memory is not None else "")
+        return recorder.error or (
+            self._journal_writer.error if self._journal_writer is not None else ""
+        )
 
     @property
     def failures(self) -> tuple[str, ...]:
@@ -369,7 +376,10 @@ class Cluster:
 
         Failed disks count only once too few nodes are left; see `why_down` and `recording_error`.
         """
-        threads = self._observers.watch.error, self._memory.error if self._memory else ""
+        threads = (
+            self._observers.watch.error,
+            self._journal_writer.error if self._journal_writer else "",
+        )
         return (*self._failures.messages, *filter(None, threads))
 
     @property
@@ -387,7 +397,7 @@ class Cluster:
     @property
     def past(self) -> Past | None:
         """The journal, which can replay any earlier moment; None if `past_bytes` is 0."""
-        return self._memory.past if self._memory is not None else None
+        return self._journal_writer.past if self._journal_writer is not None else None
 
     @property
     def now(self) -> float:
@@ -407,11 +417,11 @@ class Cluster:
 
     # --- inside --------------------------------------------------------------------------
 
-    def _begin(self) -> None:
+    def _start_all(self) -> None:
         self._write_offs.begin()
         self._observers.start()
-        if self._memory is not None:
-            self._memory.start()
+        if self._journal_writer is not None:
+            self._journal_writer.start()
         try:
             for loop in self._loops:
                 loop.start()
@@ -419,13 +429,13 @@ class Cluster:
             self._failures.report("the cluster could not start", error)
             raise
 
-    def _end(self) -> None:
+    def _stop_all(self) -> None:
         steps: list[Callable[[], None]] = [loop.stop for loop in self._loops]
         steps += [*(loop.join for loop in self._loops), self._disks.close]
-        if self._memory is None:
+        if self._journal_writer is None:
             steps += [self._observers.stop]
         else:  # the recording needs the last inputs, and the past needs the last events
-            steps += [self._memory.stop, self._observers.stop, self._memory.end]
+            steps += [self._journal_writer.stop, self._observers.stop, self._journal_writer.flush]
         # Subscribers come last: they may be slow, or wait for the answer to a command.
         for step in (*steps, self._end_submissions, self._histories.close):
             try:
@@ -437,7 +447,7 @@ class Cluster:
         make_error: Callable[[], OutcomeUnknown] | None = self._failures.fatal
         if make_error is None and self.failures:
             make_error = partial(OutcomeUnknown, f"the cluster has stopped ({self.failures[0]})")
-        self._submissions.end(make_error)
+        self._submissions.close(make_error)
 
     def _fail_waiters(self) -> None:
         """End all commands and subscriptions, because too few nodes are left to answer."""
@@ -471,8 +481,8 @@ class Cluster:
         assert isinstance(role, PaxosClient)
         return role
 
-    def _ask(self, now: float) -> Effects:
-        return self._submissions.ask(
+    def _flush_submissions(self, now: float) -> Effects:
+        return self._submissions.flush(
             self._client.last_sequence, self._running[CLIENT].node.call, now
         )
 
@@ -480,10 +490,10 @@ class Cluster:
         self._submissions.give_up()
         return self._running[CLIENT].node.call(GIVE_UP, now)
 
-    def _tell_written_off(self, leaders: tuple[str, ...]) -> None:
-        self._ask_leaders(Call("write off", leaders))
+    def _broadcast_write_offs(self, leaders: tuple[str, ...]) -> None:
+        self._call_leaders(Call("write off", leaders))
 
-    def _ask_leaders(self, call: Call) -> None:
+    def _call_leaders(self, call: Call) -> None:
         """Post `call` to every leader, to run in that leader's next turn."""
         for name in self.leaders:
             running = self._running[name]
@@ -502,15 +512,15 @@ class Cluster:
             sync_after=lambda: self.faults.disk_delay_of(name),
             note=self._disks.note(name),
             allow_empty=self.config.allow_empty_disk,
-            tells_messages=self._observers.tells_messages,
+            traces_messages=self._observers.traces_messages,
         )
         running.on_break = self._failures.node_broke
         return running
 
     def _factory(self, name: str) -> Callable[[], Role]:
         """Return the factory for a node's role, called at the start and after each crash."""
-        lives = itertools.count(1)
-        return lambda: self._shape.make(name, next(lives), self._write_offs.names)
+        incarnations = itertools.count(1)
+        return lambda: self._protocol.make(name, next(incarnations), self._write_offs.names)
 
     def _log(self, leader: str) -> ReplicatedLog:
         return self._histories.log(leader)
@@ -528,10 +538,10 @@ class Cluster:
         self.trace.publish(node, *events)
         for event in events:
             if isinstance(event, Answered):
-                self._submissions.answered(event)
+                self._submissions.on_answered(event)
 
     def _admits(self) -> bool:
-        keeps_up = self._observers.keep_up
+        keeps_up = self._observers.keeping_up
         if not keeps_up:
-            self._submissions.hold("what is recorded and checked is far behind")
+            self._submissions.report_blocked("what is recorded and checked is far behind")
         return keeps_up

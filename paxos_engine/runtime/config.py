@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.faults.profiles import PROFILES
-from paxos_engine.roles.assembly import Rules, Shape
+from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import MAX_BATCH
 from paxos_engine.trace.level import TraceLevel
-from paxos_engine.wire.codec import COALESCE_BYTES, MOST_COALESCED
+from paxos_engine.wire.codec import COALESCE_BYTES, MAX_COALESCE_BYTES
 
 MAX_NODES: Final = 99
 """Each node is a socket, and may be a thread; beyond this, one process is the wrong tool."""
@@ -38,7 +38,7 @@ class ClusterConfig:
         mode: "multi" (phase 1 once for each primary) or "classic" (both phases for each command).
         base_port: the first UDP port on 127.0.0.1, the others follow; None for any free ports.
         seed: for the random numbers of the fault plan and of the nodes' timers.
-        election: "number" (the higher proposal number leads) or "port" (the seed's rule).
+        election: "number" (the higher proposal number leads) or "port" (the higher port leads).
         profile: the network profile at the start: calm, jittery, lossy or hostile.
         gap_fill_after: age in seconds at which a primary fills a gap.
         heartbeat_every: seconds between two heartbeats of a primary.
@@ -104,24 +104,24 @@ class ClusterConfig:
     past_bytes: int = 0
 
     def __post_init__(self) -> None:
-        _within("leaders", self.leaders, 1, MAX_NODES)
-        _within("acceptors", self.acceptors, 1, MAX_NODES)
-        _within("pipeline", self.pipeline, 1, 10_000)
-        _within("batch", self.batch, 1, MAX_BATCH)
-        _within("coalesce_bytes", self.coalesce_bytes, 0, MOST_COALESCED)
-        _within("snapshot_every", self.snapshot_every, 1, 1_000_000)
-        _within("retain", self.retain, self.snapshot_every, 100_000_000)
-        _within("past_bytes", self.past_bytes, 0, 1 << 40)
+        _check_range("leaders", self.leaders, 1, MAX_NODES)
+        _check_range("acceptors", self.acceptors, 1, MAX_NODES)
+        _check_range("pipeline", self.pipeline, 1, 10_000)
+        _check_range("batch", self.batch, 1, MAX_BATCH)
+        _check_range("coalesce_bytes", self.coalesce_bytes, 0, MAX_COALESCE_BYTES)
+        _check_range("snapshot_every", self.snapshot_every, 1, 1_000_000)
+        _check_range("retain", self.retain, self.snapshot_every, 100_000_000)
+        _check_range("past_bytes", self.past_bytes, 0, 1 << 40)
         for name in ("record", "data_dir"):
             object.__setattr__(self, name, _path(name, getattr(self, name)))
         for name in self.written_off:
-            _one_of("written_off", name, self.shape.leader_names)
+            _check_choice("written_off", name, self.shape.leader_names)
         if len(set(self.written_off)) >= self.leaders:
             raise ConfigError("written_off names every leader: leave out one that has the history")
-        _one_of("mode", self.mode, MODES)
-        _one_of("election", self.election, ELECTIONS)
-        _one_of("threads", self.threads, THREADS)
-        _one_of("profile", self.profile, tuple(PROFILES))
+        _check_choice("mode", self.mode, MODES)
+        _check_choice("election", self.election, ELECTIONS)
+        _check_choice("threads", self.threads, THREADS)
+        _check_choice("profile", self.profile, tuple(PROFILES))
         if self.record is not None and self.trace_level is TraceLevel.COUNTERS:
             raise ConfigError(
                 f"there is nothing to record at trace level counters: leave out {self.record},"
@@ -145,9 +145,9 @@ class ClusterConfig:
                 )
 
     @property
-    def shape(self) -> Shape:
+    def shape(self) -> ProtocolConfig:
         """The protocol parameters of this configuration."""
-        return Shape(
+        return ProtocolConfig(
             leaders=self.leaders,
             acceptors=self.acceptors,
             mode=self.mode,
@@ -175,15 +175,15 @@ class ClusterConfig:
     def explain(self) -> str:
         """Return in one line how many of the acceptors may fail; advise against an even number."""
         count, quorum = self.acceptors, majority(self.acceptors)
-        bears = f"{count} acceptors: {quorum} make a quorum, {count - quorum} may fail"
+        summary = f"{count} acceptors: {quorum} make a quorum, {count - quorum} may fail"
         if count % 2 == 0 and count > 1:
-            return f"{bears}, no more than with {count - 1}; choose an odd number"
-        return bears
+            return f"{summary}, no more than with {count - 1}; choose an odd number"
+        return summary
 
 
-def _within(name: str, value: int, least: int, most: int) -> None:
-    if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
-        raise ConfigError(f"{name} is {value!r}: give a whole number from {least} to {most}")
+def _check_range(name: str, value: int, minimum: int, maximum: int) -> None:
+    if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= maximum:
+        raise ConfigError(f"{name} is {value!r}: give a whole number from {minimum} to {maximum}")
 
 
 def _path(name: str, value: Path | str | None) -> Path | None:
@@ -193,6 +193,6 @@ def _path(name: str, value: Path | str | None) -> Path | None:
         raise ConfigError(f"{name} is {value!r}: give a path") from None
 
 
-def _one_of(name: str, value: str, choices: tuple[str, ...]) -> None:
+def _check_choice(name: str, value: str, choices: tuple[str, ...]) -> None:
     if value not in choices:
         raise ConfigError(f"{name} is {value!r}: choose one of {', '.join(choices)}")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.storage.datadir import DataDir
 from paxos_engine.storage.disk import Disk, StorageError
@@ -20,9 +20,9 @@ class Disks:
         StorageError: the data directory cannot be used.
     """
 
-    def __init__(self, config: ClusterConfig, shape: Shape) -> None:
-        leaders, acceptors = shape.leader_names, shape.acceptor_names
-        nodes = (*leaders, *acceptors, *shape.client_names)
+    def __init__(self, config: ClusterConfig, protocol: ProtocolConfig) -> None:
+        leaders, acceptors = protocol.leader_names, protocol.acceptor_names
+        nodes = (*leaders, *acceptors, *protocol.client_names)
         self._disks: dict[str, Disk] = {name: MemoryDisk() for name in nodes}
         self._data: DataDir | None = None
         if config.data_dir is not None:
@@ -32,7 +32,7 @@ class Disks:
                 acceptors,
                 allow_empty=config.allow_empty_disk,
                 accept_damaged_tail=config.accept_damaged_tail,
-                quorum=max(shape.quorums.phase1, shape.quorums.phase2),
+                quorum=max(protocol.quorums.phase1, protocol.quorums.phase2),
             )
             self._disks.update(self._data.disks)
         for name in config.written_off:

@@ -7,7 +7,7 @@ import threading
 from collections.abc import Callable
 
 from paxos_engine.node import Node
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.machine import error_text
 from paxos_engine.storage.disk import StorageError
 
@@ -37,7 +37,7 @@ class Failures:
         on_fatal: called after each breakdown that leaves too few nodes, once `fatal` is set.
     """
 
-    def __init__(self, shape: Shape, on_fatal: Callable[[], None]) -> None:
+    def __init__(self, shape: ProtocolConfig, on_fatal: Callable[[], None]) -> None:
         self.messages: tuple[str, ...] = ()
         self.fatal: Callable[[], ClusterFailed] | None = None  # makes the waiters' exception
         self._shape = shape

@@ -17,27 +17,27 @@ from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
 from paxos_engine.runtime.node import RunningNode
-from paxos_engine.runtime.turns import TurnOrder
-from paxos_engine.runtime.way import RightOfWay
+from paxos_engine.runtime.scheduler import TurnScheduler
+from paxos_engine.runtime.ui_priority import UiPriority
 
-SLEEP_AT_MOST: Final = 1.0
+MAX_SLEEP: Final = 1.0
 """The longest selector wait, in seconds; it bounds the delay after a missed wake-up."""
 
-BLOCKED: Final = 0.25
+TURN_LOCK_TIMEOUT: Final = 0.25
 """Seconds after which other loops stop waiting for the turn lock.
 
 A user's callback or state machine may block. The timeout is longer than a turn that includes a
 pause for the UI.
 """
 
-REST: Final = 0.0001
+IDLE_SLEEP: Final = 0.0001
 """Seconds for which a loop releases the GIL when the scheduler picks no node."""
 
-FirstOf: TypeAlias = Callable[[list[RunningNode], float], list[RunningNode]]
+PickNodes: TypeAlias = Callable[[list[RunningNode], float], list[RunningNode]]
 """Given the runnable nodes and the time in seconds, returns the nodes that get a turn now."""
 
 
-class OneByOne:
+class TurnLock:
     """Serializes the turns of several loops, each of which has its own thread.
 
     Otherwise all these threads compete with the UI thread for the GIL.
@@ -48,20 +48,20 @@ class OneByOne:
         self._turn = 0  # the number of the current turn
         self._blocked = -1  # the last turn that exceeded the timeout
 
-    def begin(self) -> bool:
+    def acquire(self) -> bool:
         """Acquire the lock; return False, without it, if its holder has exceeded the timeout."""
         while not self._lock.acquire(blocking=False):
             turn = self._turn
             if turn == self._blocked:
                 return False
-            if self._lock.acquire(timeout=BLOCKED):
+            if self._lock.acquire(timeout=TURN_LOCK_TIMEOUT):
                 break
             if turn == self._turn:
                 self._blocked = turn
         self._turn += 1
         return True
 
-    def end(self) -> None:
+    def release(self) -> None:
         """Release the lock at the end of a turn."""
         self._lock.release()
 
@@ -82,15 +82,15 @@ class NodeLoop:
         self,
         name: str,
         nodes: Sequence[RunningNode],
-        first_of: FirstOf,
+        pick: PickNodes,
         clock: Callable[[], float],
-        way: RightOfWay,
-        turns: OneByOne | None = None,
+        ui_priority: UiPriority,
+        turn_lock: TurnLock | None = None,
     ) -> None:
-        self._way = way
-        self._turns = turns or OneByOne()
+        self._ui_priority = ui_priority
+        self._turn_lock = turn_lock or TurnLock()
         self._nodes = tuple(nodes)
-        self._first_of = first_of
+        self._pick = pick
         self._clock = clock
         self._stopping = False
         self._woken = False  # a wake-up byte was sent and not yet read
@@ -100,7 +100,7 @@ class NodeLoop:
         self._thread = threading.Thread(target=self._run, name=f"paxos-{name}", daemon=True)
         for node in self._nodes:
             node.on_post = self._wake
-            node.rest = way.give
+            node.yield_to_ui = ui_priority.wait
 
     @property
     def is_current(self) -> bool:
@@ -135,7 +135,7 @@ class NodeLoop:
         with contextlib.suppress(BlockingIOError, OSError):
             self._wake_out.send(b"\0")
 
-    def _take_wake_up(self) -> None:
+    def _drain_wake_up(self) -> None:
         """Drain the wake-up socket, so that the next post wakes the thread again."""
         with contextlib.suppress(BlockingIOError):
             self._wake_in.recv(4096)
@@ -161,35 +161,35 @@ class NodeLoop:
             while not self._stopping:
                 ready = {key.data for key, _ in selector.select(self._timeout(due))}
                 if None in ready:
-                    self._take_wake_up()
+                    self._drain_wake_up()
                 now = self._clock()
-                called = [
+                runnable = [
                     node
                     for node, at in due.items()
                     if node in ready or node.posted or (at is not None and at <= now)
                 ]
-                turns = self._first_of(called, now)
-                if called and not turns:
-                    time.sleep(REST)
-                for node in turns:
-                    self._way.give()
-                    self._give_turn(node, selector)
+                turn_lock = self._pick(runnable, now)
+                if runnable and not turn_lock:
+                    time.sleep(IDLE_SLEEP)
+                for node in turn_lock:
+                    self._ui_priority.wait()
+                    self._run_turn(node, selector)
                     due[node] = node.next_turn(self._clock())
 
     def _timeout(self, due: dict[RunningNode, float | None]) -> float:
         if any(node.posted for node in self._nodes):
             return 0.0
         first = min([at for at in due.values() if at is not None], default=math.inf)
-        return min(max(0.0, first - self._clock()), SLEEP_AT_MOST)
+        return min(max(0.0, first - self._clock()), MAX_SLEEP)
 
-    def _give_turn(self, node: RunningNode, selector: selectors.BaseSelector) -> None:
+    def _run_turn(self, node: RunningNode, selector: selectors.BaseSelector) -> None:
         listened = node.listens
-        is_alone = self._turns.begin()
+        locked = self._turn_lock.acquire()
         try:
             node.turn()
         finally:
-            if is_alone:
-                self._turns.end()
+            if locked:
+                self._turn_lock.release()
         if node.listens == listened:
             return
         if listened:
@@ -199,7 +199,12 @@ class NodeLoop:
 
 
 def loops_for(
-    order: TurnOrder, clock: Callable[[], float], way: RightOfWay, *, shared: bool, on_disk: bool
+    scheduler: TurnScheduler,
+    clock: Callable[[], float],
+    ui_priority: UiPriority,
+    *,
+    shared: bool,
+    on_disk: bool,
 ) -> list[NodeLoop]:
     """Create one loop for all nodes if `shared`, otherwise one loop per node.
 
@@ -207,11 +212,14 @@ def loops_for(
     serialized.
     """
     if shared:
-        return [NodeLoop("nodes", order.nodes, order.first_of, clock, way)]
-    turns = None if on_disk else OneByOne()
-    return [NodeLoop(node.node.name, [node], everybody, clock, way, turns) for node in order.nodes]
+        return [NodeLoop("nodes", scheduler.nodes, scheduler.pick, clock, ui_priority)]
+    turn_lock = None if on_disk else TurnLock()
+    return [
+        NodeLoop(node.node.name, [node], pick_all, clock, ui_priority, turn_lock)
+        for node in scheduler.nodes
+    ]
 
 
-def everybody(called: list[RunningNode], now: float) -> list[RunningNode]:
+def pick_all(runnable: list[RunningNode], now: float) -> list[RunningNode]:
     """Give every runnable node a turn."""
-    return called
+    return runnable

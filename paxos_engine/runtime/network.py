@@ -6,11 +6,16 @@ import secrets
 from collections.abc import Sequence
 
 from paxos_engine.wire.codec import Codec
-from paxos_engine.wire.pump import AdversarialMessagePump, Plan, bind_ports, room_of
-from paxos_engine.wire.sender import Tell
+from paxos_engine.wire.pump import (
+    AdversarialMessagePump,
+    FaultPlanLike,
+    bind_ports,
+    receive_capacity,
+)
+from paxos_engine.wire.sender import PublishEvent
 
 
-class Network:
+class UdpNetwork:
     """The sockets of all nodes, until their pumps own them.
 
     Args:
@@ -24,10 +29,10 @@ class Network:
     def __init__(self, nodes: Sequence[str], base_port: int | None) -> None:
         self._sockets = dict(zip(nodes, bind_ports(len(nodes), base_port), strict=True))
         self.ports: dict[str, int] = {n: s.getsockname()[1] for n, s in self._sockets.items()}
-        self.room = room_of(self._sockets.values())
+        self.capacity = receive_capacity(self._sockets.values())
 
     def pumps(
-        self, coalesce_bytes: int, publish: Tell | None, plan: Plan
+        self, coalesce_bytes: int, publish: PublishEvent | None, plan: FaultPlanLike
     ) -> dict[str, AdversarialMessagePump]:
         """Create a pump for each node, with a fresh shared cluster id and MAC key.
 
@@ -36,10 +41,10 @@ class Network:
             publish: see `MessagePump`.
             plan: the fault plan that the pumps obey.
         """
-        of_codec = (secrets.token_hex(4), secrets.token_bytes(32), coalesce_bytes)
+        codec_args = (secrets.token_hex(4), secrets.token_bytes(32), coalesce_bytes)
         peers = {name: ("127.0.0.1", port) for name, port in self.ports.items()}
         return {
-            name: AdversarialMessagePump(name, sock, Codec(*of_codec), peers, publish, plan)
+            name: AdversarialMessagePump(name, sock, Codec(*codec_args), peers, publish, plan)
             for name, sock in self._sockets.items()
         }
 

@@ -18,16 +18,16 @@ from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk
 
-TAKE_AT_MOST: Final = 512
+MAX_PER_TURN: Final = 512
 """The maximum number of messages, or submissions, handled in one turn."""
 
-TURN_AT_MOST: Final = 0.02
+MAX_TURN_SECONDS: Final = 0.02
 """Seconds after which a turn handles no more messages.
 
 A long queue thus cannot starve the timers, and heartbeats are sent on time under any load.
 """
 
-LOOK_AGAIN: Final = 0.02
+ADMISSION_POLL_INTERVAL: Final = 0.02
 """Seconds between two checks whether back-pressure on posted actions has ended."""
 
 
@@ -80,7 +80,7 @@ class RunningNode:
 
     def __init__(
         self,
-        make: Callable[[], Role],
+        make_role: Callable[[], Role],
         disk: Disk,
         pump: Pump,
         publish: Publish,
@@ -91,10 +91,10 @@ class RunningNode:
         sync_after: Callable[[], float] = lambda: 0.0,
         note: str = "",
         allow_empty: bool = False,
-        tells_messages: bool = True,
+        traces_messages: bool = True,
     ) -> None:
         self.status: Status = "up"
-        self.node = Node(make, disk, pump, publish, sync_after, allow_empty, tells_messages)
+        self.node = Node(make_role, disk, pump, publish, sync_after, allow_empty, traces_messages)
         self._note = note
         self._pump = pump
         self._clock = clock
@@ -102,13 +102,13 @@ class RunningNode:
         self._after_turn = after_turn
         self._inbox: deque[Envelope] = deque()
         self._actions: deque[Action] = deque()
-        self._orders: deque[Callable[[], None]] = deque()
+        self._status_changes: deque[Callable[[], None]] = deque()
         self.after_each: Callable[[RunningNode], None] | None = None  # called after each turn
         self.posted = False  # something was posted since the last turn took its actions
         self.on_post: Callable[[], None] = lambda: None  # wakes the loop
         self.on_break: Callable[[Node], None] = lambda node: None  # called once
         self._break_reported = False
-        self.rest: Callable[[], object] = bool  # called between messages
+        self.yield_to_ui: Callable[[], object] = bool  # called between messages
 
     @property
     def role(self) -> Role:
@@ -125,42 +125,46 @@ class RunningNode:
     def post(self, action: Action) -> None:
         """Queue `action` for the node's loop, which runs it and applies its effects."""
         self._actions.append(action)
-        self._say_posted()
+        self._notify_posted()
 
     def fail(self) -> None:
         """Stop the node from sending and receiving; it keeps its memory."""
-        self._order("failed", self.node.fail, when=("up",))
+        self._request_status("failed", self.node.fail, when=("up",))
 
     def pause(self) -> None:
         """Stop the node from running; messages to it wait in its socket."""
-        self._order("paused", self.node.pause, when=("up",))
+        self._request_status("paused", self.node.pause, when=("up",))
 
     def crash(self, kind: str) -> None:
         """Make the node lose its memory (`crash`), unsynced records too, or its disk as well."""
-        self._order("crashed", partial(self._obey_crash, kind), when=("up", "failed", "paused"))
+        self._request_status(
+            "crashed", partial(self._apply_crash, kind), when=("up", "failed", "paused")
+        )
 
     def recover(self) -> None:
         """Bring the node back: a failed or paused one as it was, a crashed one from its disk."""
         if self.status in ("failed", "paused", "crashed"):
-            self._order("up", self.node.recover, when=("failed", "paused", "crashed"))
+            self._request_status("up", self.node.recover, when=("failed", "paused", "crashed"))
 
     def forgets(self, kind: str) -> str:
         """Describe in one line the state that a crash of this kind would lose now."""
         return self.node.forgets(kind)
 
-    def _order(self, status: Status, order: Callable[[], None], when: tuple[Status, ...]) -> None:
+    def _request_status(
+        self, status: Status, change: Callable[[], None], when: tuple[Status, ...]
+    ) -> None:
         if self.status in when:
             self.status = status
-            self._orders.append(order)
-            self._say_posted()
+            self._status_changes.append(change)
+            self._notify_posted()
 
-    def _say_posted(self) -> None:
+    def _notify_posted(self) -> None:
         # Queue, set the flag, then wake: a loop that sees the flag also sees the work.
         self.posted = True
         self.on_post()
 
     @property
-    def outside(self) -> tuple[int, list[Envelope]]:
+    def transport_state(self) -> tuple[int, list[Envelope]]:
         """The state that a checkpoint needs besides `node`: the next message id and the inbox."""
         return self._pump.next_id, [*self._inbox]
 
@@ -170,8 +174,8 @@ class RunningNode:
         """Restore the node from its disk; before the first turn."""
         if self.disk.mark or self.disk.refusal or self._note:
             self.node.restore(self._note, is_first=True)
-            if not self._orders:  # otherwise a change requested before the start is pending
-                self.status = self.node.standing
+            if not self._status_changes:  # otherwise a change requested before the start is pending
+                self.status = self.node.status
             self._report_break()
 
     def fileno(self) -> int:
@@ -186,7 +190,7 @@ class RunningNode:
     @property
     def listens(self) -> bool:
         """Whether the loop should watch the socket; a paused node's datagrams wait there."""
-        return self.node.standing != "paused"
+        return self.node.status != "paused"
 
     def turn(self) -> None:
         """Handle what has arrived. An exception breaks only this node."""
@@ -200,7 +204,7 @@ class RunningNode:
 
     def break_down(self, error: BaseException) -> None:
         """Stop the node for good because of `error`. A broken node keeps its first reason."""
-        if self.node.standing != "broken":
+        if self.node.status != "broken":
             self.node.error = error
             self.node.break_down(error_text(error))
         self._report_break()
@@ -208,12 +212,12 @@ class RunningNode:
     def next_turn(self, now: float) -> float | None:
         """Return when the next turn is due if no input arrives first, or None."""
         if not self.listens:
-            return now if self._orders else None
-        up = self.node.standing == "up"
-        if self._orders or self._inbox or (self._actions and up and self._admits()):
+            return now if self._status_changes else None
+        up = self.node.status == "up"
+        if self._status_changes or self._inbox or (self._actions and up and self._admits()):
             return now
-        looks = now + LOOK_AGAIN if self._actions and up else None
-        due = [at for at in (self._pump.deadline, self.node.deadline, looks) if at is not None]
+        poll_at = now + ADMISSION_POLL_INTERVAL if self._actions and up else None
+        due = [at for at in (self._pump.deadline, self.node.deadline, poll_at) if at is not None]
         return min(due, default=None)
 
     def close(self) -> None:
@@ -224,24 +228,24 @@ class RunningNode:
     # --- inside --------------------------------------------------------------------------
 
     def _report_break(self) -> None:
-        if self.node.standing == "broken":
+        if self.node.status == "broken":
             self.status = "broken"
             if not self._break_reported:
                 self._break_reported = True
                 self.on_break(self.node)
 
     def _turn(self) -> None:
-        while self._orders:
-            self._orders.popleft()()
-        if self.node.standing == "paused":
+        while self._status_changes:
+            self._status_changes.popleft()()
+        if self.node.status == "paused":
             if self.after_each is not None:
                 self.after_each(self)
             return
         now = self._clock()
-        self._inbox += self._pump.receive_all(TAKE_AT_MOST - len(self._inbox))
-        end = now + TURN_AT_MOST
+        self._inbox += self._pump.receive_all(MAX_PER_TURN - len(self._inbox))
+        end = now + MAX_TURN_SECONDS
         self.node.turn(self._due_messages(end), self._due_actions(end), now)
-        if self.node.standing == "up":
+        if self.node.status == "up":
             self._after_turn()
         self._pump.tick(now)
         if self.after_each is not None:
@@ -250,7 +254,7 @@ class RunningNode:
     def _due_messages(self, end: float) -> Iterator[Envelope]:
         while self._inbox:
             yield self._inbox.popleft()
-            self.rest()
+            self.yield_to_ui()
             if self._inbox and self._clock() >= end:
                 return
 
@@ -258,14 +262,14 @@ class RunningNode:
         # Clear again: reply callbacks in this turn may have posted actions, which run now. Status
         # changes do not, but `next_turn` checks for them.
         self.posted = False
-        for _ in range(min(len(self._actions), TAKE_AT_MOST)):
+        for _ in range(min(len(self._actions), MAX_PER_TURN)):
             if not self._admits():
                 return
             yield self._actions.popleft()
             if self._clock() >= end:
                 return
 
-    def _obey_crash(self, kind: str) -> None:
+    def _apply_crash(self, kind: str) -> None:
         # Clear first: actions posted while the new role is created are meant for that role.
         self._actions.clear()
         self.node.crash(kind)

@@ -9,13 +9,13 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.checks.watch import SafetyWatch
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.runtime.config import ClusterConfig
-from paxos_engine.trace.archive import Archive
 from paxos_engine.trace.files import compressor
 from paxos_engine.trace.hub import CountingTrace, Trace
+from paxos_engine.trace.instance_index import InstanceIndex
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recorder import Recorder
 
-BACKLOG_AT_MOST: Final = 200_000
+MAX_BACKLOG: Final = 200_000
 """The backlog of the checker or recorder, in entries, at which new commands have to wait."""
 
 
@@ -45,16 +45,16 @@ class Observers:
         self.trace = CountingTrace(header, clock) if counting else Trace(header, clock)
         self.checker = SafetyChecker(config.shape.quorums, self.level)
         self.violation: Violation | None = None
-        self.archive: Archive | None = None
+        self.archive: InstanceIndex | None = None
         self.recorder: Recorder | None = None
         self.watch = SafetyWatch(self.trace.reader(), self.checker, self._violated)
         if config.record is not None:
             if compressor(config.record) is None:  # a compressed file is not seekable
-                self.archive = Archive(config.record, self.trace.header)
-            self.recorder = Recorder(config.record, self.trace.reader(), archive=self.archive)
+                self.archive = InstanceIndex(config.record, self.trace.header)
+            self.recorder = Recorder(config.record, self.trace.reader(), index=self.archive)
 
     @property
-    def tells_messages(self) -> bool:
+    def traces_messages(self) -> bool:
         """Whether the trace includes message events."""
         return self.level is TraceLevel.EVERYTHING
 
@@ -66,12 +66,12 @@ class Observers:
         return {node: dict(counts) for node, counts in list(self.trace.counts.items())}
 
     @property
-    def keep_up(self) -> bool:
+    def keeping_up(self) -> bool:
         """Whether the backlogs are small enough to admit new commands."""
-        behind = self.watch.backlog
+        backlog = self.watch.backlog
         if self.recorder is not None:
-            behind = max(behind, self.recorder.backlog)
-        return behind < BACKLOG_AT_MOST
+            backlog = max(backlog, self.recorder.backlog)
+        return backlog < MAX_BACKLOG
 
     def start(self) -> None:
         """Start the checker and recorder threads."""
@@ -93,11 +93,11 @@ class Observers:
 
 def _header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any]) -> Header:
     """Build the header, the first entry of the trace."""
-    shape = config.shape
+    protocol = config.shape
     return Header(
-        acceptors=shape.acceptor_names,
-        leaders=shape.leader_names,
-        quorum=(shape.quorums.phase1, shape.quorums.phase2),
+        acceptors=protocol.acceptor_names,
+        leaders=protocol.leader_names,
+        quorum=(protocol.quorums.phase1, protocol.quorums.phase2),
         mode=config.mode,
         seed=config.seed,
         faults=faults,

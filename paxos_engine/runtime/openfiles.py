@@ -9,25 +9,27 @@ from typing import Final
 
 from paxos_engine.runtime.config import ClusterConfig
 
-OF_NODE: Final = 1
+FILES_PER_NODE: Final = 1
 """The socket of a node."""
 
-OF_DISK: Final = 3
+FILES_PER_DISK: Final = 3
 """A node's WAL, its lock file, and sometimes its directory."""
 
-OF_THREAD: Final = 3
+FILES_PER_THREAD: Final = 3
 """A selector and the socket pair that wakes it."""
 
-OF_REST: Final = 24
+SPARE_FILES: Final = 24
 """The recording, the journal, and files that are open only briefly."""
 
 
-def files_of(config: ClusterConfig) -> int:
+def files_needed(config: ClusterConfig) -> int:
     """Return the maximum number of file descriptors that a cluster uses."""
     nodes = config.leaders + config.acceptors + 1  # the client
     threads = nodes if config.has_thread_each else 1
     disks = nodes if config.data_dir is not None else 0
-    return nodes * OF_NODE + threads * OF_THREAD + disks * OF_DISK + OF_REST
+    return (
+        nodes * FILES_PER_NODE + threads * FILES_PER_THREAD + disks * FILES_PER_DISK + SPARE_FILES
+    )
 
 
 def allow_open_files(more: int) -> None:
@@ -36,12 +38,12 @@ def allow_open_files(more: int) -> None:
     Raises:
         OSError: the limit cannot be raised that far.
     """
-    limit, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     needed = len(os.listdir("/dev/fd")) + more
     if limit == resource.RLIM_INFINITY or needed <= limit:
         return
     try:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (needed, most))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (needed, hard_limit))
     except (OSError, ValueError) as error:
         raise OSError(
             errno.EMFILE,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import gc
 from typing import Final
 
-COLLECT_AFTER: Final = (50_000, 20, 20)
+GC_THRESHOLDS: Final = (50_000, 20, 20)
 """The thresholds for `gc.set_threshold`.
 
 At the default of 700, collections are frequent, and a full collection delays key presses in the
@@ -19,4 +19,4 @@ def relax_collector() -> None:
     Call it at the start of a program that only runs a cluster, simulates one or checks a trace. A
     `Cluster` does not call it, because it may share the process with other code.
     """
-    gc.set_threshold(*COLLECT_AFTER)
+    gc.set_threshold(*GC_THRESHOLDS)

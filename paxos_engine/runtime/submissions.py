@@ -19,7 +19,7 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
-from paxos_engine.runtime.node import TAKE_AT_MOST
+from paxos_engine.runtime.node import MAX_PER_TURN
 
 CLIENT: Final = "C1"
 """The client of a running cluster."""
@@ -27,7 +27,7 @@ CLIENT: Final = "C1"
 _log = logging.getLogger(__name__)
 
 
-Told: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
+OutcomeCallback: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
 """Called once per command, with its reply or with `OutcomeUnknown`."""
 
 
@@ -40,20 +40,20 @@ class Submissions:
     """
 
     def __init__(
-        self, wake: Callable[[], None], tell: Callable[[Waiting], None] = lambda event: None
+        self, wake: Callable[[], None], publish: Callable[[Waiting], None] = lambda event: None
     ) -> None:
         self._wake = wake
-        self._tell = tell
-        self._told = False  # the last `Waiting` event had a nonzero count
-        self._asked: deque[tuple[str | bytes, Told]] = deque()  # not yet flushed
-        self._waiting: dict[int, Told] = {}  # by sequence number
+        self._publish = publish
+        self._waiting_reported = False  # the last `Waiting` event had a nonzero count
+        self._queued: deque[tuple[str | bytes, OutcomeCallback]] = deque()  # not yet flushed
+        self._callbacks: dict[int, OutcomeCallback] = {}  # by sequence number
         self._lock = threading.Lock()
         self._refusal: Callable[[], OutcomeUnknown] | None = None  # set by `end`
 
     @property
     def unanswered(self) -> int:
         """How many commands have no outcome yet."""
-        return len(self._asked) + len(self._waiting)
+        return len(self._queued) + len(self._callbacks)
 
     def submit(self, value: str | bytes) -> Future[Reply]:
         """Queue a value as `submit_then` does, and return a future of its outcome."""
@@ -61,7 +61,7 @@ class Submissions:
         self.submit_then(value, partial(_settle, future))
         return future
 
-    def submit_then(self, value: str | bytes, told: Told) -> None:
+    def submit_then(self, value: str | bytes, callback: OutcomeCallback) -> None:
         """Queue a value; `callback` is called once, when the value is applied or given up.
 
         Raises:
@@ -72,14 +72,14 @@ class Submissions:
         with self._lock:
             refusal = self._refusal
             if refusal is None:
-                self._asked.append((value, told))
-            is_first = len(self._asked) == 1
+                self._queued.append((value, callback))
+            is_first = len(self._queued) == 1
         if refusal is not None:
-            _tell(told, refusal())
+            _notify(callback, refusal())
         elif is_first:
             self._wake()
 
-    def ask(self, last: int, call: Callable[[Call, float], Effects], now: float) -> Effects:
+    def flush(self, last: int, call: Callable[[Call, float], Effects], now: float) -> Effects:
         """Pass a batch of queued values to the client role; only its loop may call this.
 
         Args:
@@ -88,24 +88,24 @@ class Submissions:
             now: the time of this turn.
         """
         with self._lock:
-            count = min(len(self._asked), TAKE_AT_MOST)
-            asked = [self._asked.popleft() for _ in range(count)]
-            more = len(self._asked)
-        if more or self._told:
-            self._say(more, "a turn takes so many")
-        self._waiting.update(enumerate([told for _, told in asked], last + 1))
+            count = min(len(self._queued), MAX_PER_TURN)
+            batch = [self._queued.popleft() for _ in range(count)]
+            more = len(self._queued)
+        if more or self._waiting_reported:
+            self._report_waiting(more, "a turn takes so many")
+        self._callbacks.update(enumerate([callback for _, callback in batch], last + 1))
         if more:
             self._wake()
-        return call(Call("submit", tuple([value for value, _ in asked])), now)
+        return call(Call("submit", tuple([value for value, _ in batch])), now)
 
-    def hold(self, reason: str) -> None:
+    def report_blocked(self, reason: str) -> None:
         """Report, once, that back-pressure is holding up queued commands."""
-        if self._asked and not self._told:
-            self._say(len(self._asked), reason)
+        if self._queued and not self._waiting_reported:
+            self._report_waiting(len(self._queued), reason)
 
-    def _say(self, count: int, reason: str) -> None:
-        self._told = count > 0
-        self._tell(Waiting(CLIENT, count, reason if count else ""))
+    def _report_waiting(self, count: int, reason: str) -> None:
+        self._waiting_reported = count > 0
+        self._publish(Waiting(CLIENT, count, reason if count else ""))
 
     def give_up(self) -> None:
         """Complete every queued command with `OutcomeUnknown`.
@@ -113,43 +113,43 @@ class Submissions:
         Only the client's loop may call this. The caller must also make the client role give up the
         commands already passed to it.
         """
-        for told in self._not_asked():
-            _tell(told, OutcomeUnknown("given up before it was asked for"))
+        for callback in self._drain_queued():
+            _notify(callback, OutcomeUnknown("given up before it was asked for"))
 
-    def answered(self, event: Answered) -> None:
+    def on_answered(self, event: Answered) -> None:
         """Deliver a command's outcome to its callback."""
-        told = self._waiting.pop(event.sequence, None)
-        if told is None:
+        callback = self._callbacks.pop(event.sequence, None)
+        if callback is None:
             return
         if event.outcome == "chosen":
-            _tell(told, Reply(event.client, event.sequence, event.instance, event.result))
+            _notify(callback, Reply(event.client, event.sequence, event.instance, event.result))
         else:
-            _tell(told, OutcomeUnknown(f"outcome unknown: {event.result}"))
+            _notify(callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
 
-    def end(self, make_error: Callable[[], OutcomeUnknown] | None = None) -> None:
+    def close(self, make_error: Callable[[], OutcomeUnknown] | None = None) -> None:
         """End all unanswered and all later commands; `make_error` replaces the usual exception.
 
         Call this on the client's loop, or once the client takes no more turns.
         """
         with self._lock:
             self._refusal = make_error or partial(OutcomeUnknown, "the cluster has stopped")
-            waiting, self._waiting = self._waiting, {}  # so that no callback runs twice
+            waiting, self._callbacks = self._callbacks, {}  # so that no callback runs twice
         make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
-        for told in [*waiting.values(), *self._not_asked()]:
-            _tell(told, make_error())
+        for callback in [*waiting.values(), *self._drain_queued()]:
+            _notify(callback, make_error())
 
-    def _not_asked(self) -> list[Told]:
+    def _drain_queued(self) -> list[OutcomeCallback]:
         """Empty the queue, and return the callbacks of the removed commands."""
         with self._lock:
-            waiting = [told for _, told in self._asked]
-            self._asked.clear()
+            waiting = [callback for _, callback in self._queued]
+            self._queued.clear()
         return waiting
 
 
-def _tell(told: Told, outcome: Reply | OutcomeUnknown) -> None:
+def _notify(callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) -> None:
     """Call `callback`, and log its exceptions so that they cannot break the shared client."""
     try:
-        told(outcome)
+        callback(outcome)
     except BaseException as error:  # sys.exit() would end only this thread
         on_main_thread = threading.current_thread() is threading.main_thread()
         if on_main_thread and isinstance(error, KeyboardInterrupt):

@@ -53,7 +53,7 @@ class Subscription:
             raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
         self._logs = logs
         self._next = (from_instance, 0)  # instance, and index within its batch
-        self._news = threading.Condition()
+        self._changed = threading.Condition()
         self._closed = False
         self._finished = False  # the history will not grow any more
         self._make_error: Callable[[], ClusterFailed] | None = None
@@ -61,7 +61,7 @@ class Subscription:
         self._thread: threading.Thread | None = None
         if callback is not None:
             self._thread = threading.Thread(
-                target=self._tell, args=(callback,), name="paxos-subscription", daemon=True
+                target=self._run_callback, args=(callback,), name="paxos-subscription", daemon=True
             )
             self._thread.start()
 
@@ -72,7 +72,7 @@ class Subscription:
             ClusterFailed: all commands have been read, and the cluster is too broken to continue.
         """
         end = None if timeout is None else time.monotonic() + timeout
-        with self._news:
+        with self._changed:
             while not self._closed:
                 found = self._advance()
                 if found is not None:
@@ -82,8 +82,8 @@ class Subscription:
                 if self._finished:
                     return None
                 # A wake-up without a new command must not restart the timeout.
-                left = None if end is None else end - time.monotonic()
-                if (left is not None and left <= 0) or not self._news.wait(left):
+                remaining = None if end is None else end - time.monotonic()
+                if (remaining is not None and remaining <= 0) or not self._changed.wait(remaining):
                     return None
         return None
 
@@ -98,23 +98,23 @@ class Subscription:
 
     def notify(self) -> None:
         """Wake the waiting readers, because a log may have grown."""
-        with self._news:
+        with self._changed:
             if not self._closed:
                 self._follow_longest()
-                self._news.notify_all()
+                self._changed.notify_all()
 
     def close(self) -> None:
         """End the subscription and drop the unread commands; waiting readers return."""
-        with self._news:
+        with self._changed:
             self._closed = True
-            self._news.notify_all()
+            self._changed.notify_all()
         self._join()
 
     def _finish(self, make_error: Callable[[], ClusterFailed] | None) -> None:
-        """End after the last command, with an error if one is given; called by `Histories`."""
-        with self._news:
+        """End after the last command, with an error if one is given; called by `LeaderLogs`."""
+        with self._changed:
             self._finished, self._make_error = True, make_error
-            self._news.notify_all()
+            self._changed.notify_all()
 
     def _join(self) -> None:
         if self._thread is not None and not self.is_calling:
@@ -128,19 +128,19 @@ class Subscription:
     def _advance(self) -> ChosenCommand | StateReached | None:
         log = self._follow_longest()
         while self._next[0] <= log.applied_up_to:
-            base, rows, silent = log.tail
-            instance, place = at = self._next
+            base, rows, skipped = log.tail
+            instance, index = position = self._next
             if instance <= base and log.snapshot is not None:
                 snapshot = log.snapshot
                 self._next = (snapshot.applied + 1, 0)
                 return StateReached(snapshot.applied, snapshot.machine)
             commands = commands_of(rows[instance - base - 1].value)
-            self._next = (instance, place + 1) if place + 1 < len(commands) else (instance + 1, 0)
-            if commands and at not in silent:
-                return ChosenCommand(instance, commands[place].value)
+            self._next = (instance, index + 1) if index + 1 < len(commands) else (instance + 1, 0)
+            if commands and position not in skipped:
+                return ChosenCommand(instance, commands[index].value)
         return None
 
-    def _tell(self, callback: Callable[[ChosenCommand | StateReached], None]) -> None:
+    def _run_callback(self, callback: Callable[[ChosenCommand | StateReached], None]) -> None:
         try:
             for command in self:
                 try:

@@ -20,30 +20,30 @@ class WriteOffs:
     def __init__(
         self,
         leaders: Iterable[str],
-        gone: Iterable[str],
+        initial: Iterable[str],
         publish: Callable[[WrittenOff], None],
-        tell: Callable[[tuple[str, ...]], None],
+        notify_leaders: Callable[[tuple[str, ...]], None],
     ) -> None:
-        self.names = tuple(sorted({*gone}))
+        self.names = tuple(sorted({*initial}))
         self._leaders = tuple(leaders)
         self._publish = publish
-        self._tell = tell
+        self._notify_leaders = notify_leaders
 
     def begin(self) -> None:
         """Publish the initial set to the trace, unless it is empty."""
         if self.names:
             self._publish(WrittenOff(self.names, "from the start"))
 
-    def may_add(self, leader: str, is_up: bool) -> None:
+    def check_add(self, leader: str, is_up: bool) -> None:
         """Raise ValueError, in one line, if that leader cannot be written off."""
         if leader not in self._leaders:
             raise ValueError(f"{leader} is not a leader: choose from {', '.join(self._leaders)}")
         if is_up:
             raise ValueError(f"{leader} is up, so it need not be written off")
-        if not self.left_without(leader):
+        if not self.remaining_without(leader):
             raise ValueError(f"{leader} is the last leader that may have the history")
 
-    def left_without(self, leader: str) -> list[str]:
+    def remaining_without(self, leader: str) -> list[str]:
         """Return the leaders whose snapshots still count if that one is written off."""
         return [name for name in self._leaders if name not in {*self.names, leader}]
 
@@ -60,4 +60,4 @@ class WriteOffs:
         self.names = tuple(sorted(names))
         # Publish first, so that any compaction that this allows comes later in the trace.
         self._publish(WrittenOff(self.names, reason))
-        self._tell(self.names)
+        self._notify_leaders(self.names)

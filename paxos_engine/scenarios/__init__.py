@@ -4,12 +4,12 @@ The public API: parsing and playing scenarios, and the table of deliberately wro
 """
 
 from paxos_engine.scenarios.expectations import Check
-from paxos_engine.scenarios.fitting import BEYOND, NEED_A_CRASH
-from paxos_engine.scenarios.form import Scenario
-from paxos_engine.scenarios.performance import Performance, Told, perform
-from paxos_engine.scenarios.reading import ScenarioError, parse_scenario, read_scenario
+from paxos_engine.scenarios.model import Scenario
+from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_scenario
+from paxos_engine.scenarios.runner import Performance, Told, perform
 from paxos_engine.scenarios.shipped import shipped_scenario, shipped_scenarios
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
+from paxos_engine.scenarios.wrong_rules.search_limits import BEYOND, NEED_A_CRASH
 
 __all__ = [
     "BEYOND",

@@ -21,7 +21,7 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import NOOP, Value, commands_of
-from paxos_engine.scenarios.form import Expected
+from paxos_engine.scenarios.model import Expectations
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,8 +42,8 @@ class Check:
         return self.text if self.met else f"{self.text}, but {self.found}"
 
 
-def check(
-    expected: Expected,
+def check_expectations(
+    expected: Expectations,
     entries: Sequence[Entry],
     played: Sequence[Entry],
     messages: Mapping[str, Message],
@@ -60,26 +60,26 @@ def check(
         agreement: an agreement checker that has observed the complete trace.
         violations: all violations in the trace.
     """
-    yield _safety(expected, violations)
+    yield _check_safety(expected, violations)
     if expected.history is not None:
-        yield _history(expected.history, entries)
+        yield _check_history(expected.history, entries)
     for instance, value in expected.chosen.items():
         found = agreement.chosen(instance)
         text = "nothing" if found is None else value_text(found)
-        what = f"{value} is chosen in instance {instance}"
-        yield _equal(what, value, text, f"it is {text}")
+        description = f"{value} is chosen in instance {instance}"
+        yield _expect_equal(description, value, text, f"it is {text}")
     answered = _answered(entries)
     for value in expected.answered:
-        yield _true(f"{value} is answered", value in answered, "it is not")
+        yield _expect(f"{value} is answered", value in answered, "it is not")
     for value in expected.unanswered:
-        yield _true(f"{value} is not answered", value not in answered, "it is")
+        yield _expect(f"{value} is not answered", value not in answered, "it is")
     for pattern in expected.see:
         seen = any(pattern.matches(entry, messages) for entry in played)
-        yield _true(f"seen: {pattern.text}", seen, "it never happened")
+        yield _expect(f"seen: {pattern.text}", seen, "it never happened")
     for pattern in expected.never:
         when = next((entry.t for entry in played if pattern.matches(entry, messages)), None)
         happened = "" if when is None else f"it happened at {when:.3f} s"
-        yield _true(f"never seen: {pattern.text}", when is None, happened)
+        yield _expect(f"never seen: {pattern.text}", when is None, happened)
 
 
 def value_text(value: Value | None) -> str:
@@ -88,24 +88,24 @@ def value_text(value: Value | None) -> str:
     return " + ".join(values) or "no-op"
 
 
-def _true(text: str, met: bool, otherwise: str) -> Check:
+def _expect(text: str, met: bool, otherwise: str) -> Check:
     return Check(text, met, "" if met else otherwise)
 
 
-def _equal(text: str, wanted: str, found: str, otherwise: str) -> Check:
-    return _true(text, wanted == found, otherwise)
+def _expect_equal(text: str, wanted: str, found: str, otherwise: str) -> Check:
+    return _expect(text, wanted == found, otherwise)
 
 
-def _safety(expected: Expected, violations: Sequence[Violation]) -> Check:
+def _check_safety(expected: Expectations, violations: Sequence[Violation]) -> Check:
     broken = [violation.rule for violation in violations]
     if expected.violates:
         found = ", ".join(f'"{rule}"' for rule in dict.fromkeys(broken))
         others = f"only {found}" if broken else "no violation"
         text = f'the invariant "{expected.violates}" is violated'
-        return _true(text, expected.violates in broken, others)
+        return _expect(text, expected.violates in broken, others)
     first = next(iter(violations), None)
     text = "safe: no invariant is violated"
-    return _true(text, first is None, f"{first.rule}: {first.text}" if first else "")
+    return _expect(text, first is None, f"{first.rule}: {first.text}" if first else "")
 
 
 def _answered(entries: Sequence[Entry]) -> set[str]:
@@ -121,12 +121,12 @@ def _answered(entries: Sequence[Entry]) -> set[str]:
     return answered
 
 
-def _history(wanted: tuple[str, ...], entries: Sequence[Entry]) -> Check:
+def _check_history(wanted: tuple[str, ...], entries: Sequence[Entry]) -> Check:
     """Compare each live leader's log with `wanted`; after a snapshot, only the suffix."""
     text = f"history: {', '.join(wanted) or 'nothing'}"
-    for leader, rows, is_whole in _histories(entries):
-        ours = wanted if is_whole else wanted[max(0, len(wanted) - len(rows)) :]
-        if rows != ours:
+    for leader, rows, is_complete in _histories(entries):
+        comparable = wanted if is_complete else wanted[max(0, len(wanted) - len(rows)) :]
+        if rows != comparable:
             return Check(text, False, f"{leader} has applied {', '.join(rows) or 'nothing'}")
     return Check(text, True)
 
@@ -136,17 +136,17 @@ def _histories(entries: Sequence[Entry]) -> Iterator[tuple[str, tuple[str, ...],
     header = entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
     rows: dict[str, dict[int, list[str]]] = {name: {} for name in header.leaders}
-    begun: dict[str, list[str]] = {name: [] for name in header.leaders}
-    jumped, down = set(), set()
+    partial: dict[str, list[str]] = {name: [] for name in header.leaders}
+    from_snapshot, down = set(), set()
     for entry in entries:
         match entry.event:
             case Applied(instance=instance) as applied:
                 if applied.command is None or not applied.command.opens_session:
-                    begun[entry.node].append(_row(applied))
+                    partial[entry.node].append(_format_applied(applied))
                 if not applied.more:
-                    rows[entry.node][instance], begun[entry.node] = begun[entry.node], []
+                    rows[entry.node][instance], partial[entry.node] = partial[entry.node], []
             case SnapshotMade(kind="installed"):
-                jumped.add(entry.node)
+                from_snapshot.add(entry.node)
             case Failed() | Crashed():
                 down.add(entry.node)
             case Recovered() | Restarted():
@@ -154,10 +154,10 @@ def _histories(entries: Sequence[Entry]) -> Iterator[tuple[str, tuple[str, ...],
     for name, applied_rows in rows.items():
         if name not in down:
             ordered = (row for instance in sorted(applied_rows) for row in applied_rows[instance])
-            yield name, tuple(ordered), name not in jumped
+            yield name, tuple(ordered), name not in from_snapshot
 
 
-def _row(applied: Applied) -> str:
+def _format_applied(applied: Applied) -> str:
     text = value_text(applied.command)
     if applied.duplicate_of is not None:
         return f"{text} again"

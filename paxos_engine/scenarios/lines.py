@@ -6,12 +6,12 @@ import re
 from collections import Counter
 from typing import Final, TypeAlias
 
-Path: TypeAlias = tuple[str | int, ...]
+KeyPath: TypeAlias = tuple[str | int, ...]
 """Keys from the outermost on; a number is the position in an array of tables, from 0."""
 
 _HEADER: Final = re.compile(r"\s*(\[\[?)\s*([\w.-]+)\s*\]\]?")
 _KEY: Final = re.compile(r"""\s*(?:([\w-]+)|"([^"]*)")\s*=""")
-_LONG: Final = ('"' * 3, "'" * 3)
+_TRIPLE_QUOTES: Final = ('"' * 3, "'" * 3)
 
 
 class LineIndex:
@@ -25,16 +25,16 @@ class LineIndex:
     """
 
     def __init__(self, text: str) -> None:
-        self._lines: dict[Path, int] = {(): 1}
+        self._lines: dict[KeyPath, int] = {(): 1}
         self._text = text.splitlines()
         counts: Counter[str] = Counter()
-        table: Path = ()
-        ends = ""  # delimiter of the current multi-line string, if any
+        table: KeyPath = ()
+        open_quote = ""  # delimiter of the current multi-line string, if any
         for number, line in enumerate(self._text, 1):
-            if ends:
-                ends = "" if ends in line else ends
+            if open_quote:
+                open_quote = "" if open_quote in line else open_quote
                 continue
-            ends = next((mark for mark in _LONG if line.count(mark) % 2), "")
+            open_quote = next((quote for quote in _TRIPLE_QUOTES if line.count(quote) % 2), "")
             if header := _HEADER.match(line):
                 table = tuple(header[2].split("."))
                 for length in range(1, len(table) + 1):
@@ -46,7 +46,7 @@ class LineIndex:
             elif key := _KEY.match(line):
                 self._lines.setdefault((*table, key[1] or key[2]), number)
 
-    def line(self, path: Path, word: str = "") -> int:
+    def line(self, path: KeyPath, fragment: str = "") -> int:
         """Return the line number of a key, or of its innermost known enclosing table.
 
         Args:
@@ -56,9 +56,9 @@ class LineIndex:
         while path not in self._lines:
             path = path[:-1]
         line = self._lines[path]
-        if word:
+        if fragment:
             end = min((n for n in self._lines.values() if n > line), default=len(self._text) + 1)
             for number in range(line, end):
-                if word in self._text[number - 1]:
+                if fragment in self._text[number - 1]:
                     return number
         return line

@@ -36,7 +36,7 @@ NODE: Final = re.compile(r"[ALC][1-9]\d?")
 
 LINK: Final = re.compile(r"(?P<senders>[^\s>-]+)->(?P<receivers>[^\s>-]+)")
 
-Wanted: TypeAlias = tuple[tuple[str, str], ...]
+FieldFilters: TypeAlias = tuple[tuple[str, str], ...]
 """Fields and the values that they must have, as text."""
 
 NODE_FIELDS: Final = frozenset(
@@ -52,7 +52,7 @@ _JOINERS: Final = (",", "->", "→")
 
 _EVENTS: Final = {kind.name: kind for kind in ev.ALL_EVENTS if kind is not ev.Header}
 _MESSAGES: Final = {word: kind for kind, word in KINDS.items()}
-_OF_MESSAGES: Final = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
+_MESSAGE_EVENTS: Final = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
 
 
 class PatternError(ValueError):
@@ -75,7 +75,7 @@ class MessagePattern:
     kinds: frozenset[type[Any]]
     senders: frozenset[str]
     receivers: frozenset[str]
-    wanted: Wanted
+    filters: FieldFilters
 
     def matches(self, envelope: Envelope) -> bool:
         """Return whether `envelope` matches this pattern."""
@@ -83,7 +83,7 @@ class MessagePattern:
             (not self.kinds or type(envelope.message) in self.kinds)
             and (not self.senders or envelope.sender in self.senders)
             and (not self.receivers or envelope.to in self.receivers)
-            and all(_has(envelope.message, name, text) for name, text in self.wanted)
+            and all(_field_matches(envelope.message, name, text) for name, text in self.filters)
         )
 
 
@@ -103,7 +103,7 @@ class EventPattern:
     nodes: frozenset[str]
     event: type[ev.Event]
     message: type[Any] | None
-    wanted: Wanted
+    filters: FieldFilters
 
     def matches(self, entry: ev.Entry, messages: Mapping[str, Message]) -> bool:
         """Return whether `entry` matches this pattern.
@@ -117,7 +117,9 @@ class EventPattern:
         body = _message_of(entry.event, messages)
         if self.message is not None and type(body) is not self.message:
             return False
-        return all(_entry_has(entry.event, body, name, text) for name, text in self.wanted)
+        return all(
+            _event_field_matches(entry.event, body, name, text) for name, text in self.filters
+        )
 
 
 def event_pattern(text: str) -> EventPattern:
@@ -131,16 +133,16 @@ def event_pattern(text: str) -> EventPattern:
         raise PatternError(f'{text!r} is not an event: write for example "A1 accepted instance 3"')
     event = _EVENTS.get(words[0].lower())
     if event is None:
-        raise PatternError(f"there is no event {words[0]!r}{nearest(words[0], _EVENTS)}")
+        raise PatternError(f"there is no event {words[0]!r}{suggestion(words[0], _EVENTS)}")
     rest, message = words[1:], None
     names = {name.rstrip("_") for name in event.__struct_fields__} - {"body"}
-    if event in _OF_MESSAGES:
+    if event in _MESSAGE_EVENTS:
         if rest and rest[0].lower() in _MESSAGES:
             message, rest = _MESSAGES[rest[0].lower()], rest[1:]
         kinds = [message] if message is not None else list(_MESSAGES.values())
-        names |= {name for kind in kinds for name in _names_of(kind)}
-    wanted = _pairs(rest, names, f"an event {event.name!r}")
-    return EventPattern(text, _nodes(nodes), event, message, wanted)
+        names |= {name for kind in kinds for name in _field_names(kind)}
+    filters = _parse_filters(rest, names, f"an event {event.name!r}")
+    return EventPattern(text, _nodes(nodes), event, message, filters)
 
 
 def message_pattern(text: str) -> MessagePattern:
@@ -158,12 +160,12 @@ def message_pattern(text: str) -> MessagePattern:
     if kind_list != "*":
         for word in kind_list.lower().split(","):
             if word not in _MESSAGES:
-                raise PatternError(f"there is no message {word!r}{nearest(word, _MESSAGES)}")
+                raise PatternError(f"there is no message {word!r}{suggestion(word, _MESSAGES)}")
             kinds.append(_MESSAGES[word])
-    names = {name for kind in kinds or _MESSAGES.values() for name in _names_of(kind)}
-    wanted = _pairs(words, names, f"a message {kind_list!r}")
+    names = {name for kind in kinds or _MESSAGES.values() for name in _field_names(kind)}
+    filters = _parse_filters(words, names, f"a message {kind_list!r}")
     senders, receivers = _nodes(link["senders"]), _nodes(link["receivers"])
-    return MessagePattern(text, frozenset(kinds), senders, receivers, wanted)
+    return MessagePattern(text, frozenset(kinds), senders, receivers, filters)
 
 
 def split(text: str) -> list[str]:
@@ -189,14 +191,14 @@ def _take_list(words: list[str]) -> tuple[str, list[str]]:
     return "".join(words[:end]).replace("→", "->"), words[end:]
 
 
-def nearest(word: str, words: Iterable[str]) -> str:
+def suggestion(word: str, words: Iterable[str]) -> str:
     """Return a "did you mean" suffix for an error, or else a list of all `words`."""
     known = sorted(words)
     close = difflib.get_close_matches(word, known, 1, 0.6)
     return f": did you mean {close[0]!r}?" if close else f": choose from {', '.join(known)}"
 
 
-def nodes_named(text: str) -> list[str]:
+def parse_nodes(text: str) -> list[str]:
     """Return the nodes that a list such as `A1,A2` or `a1, a2 and a3` names.
 
     Raises:
@@ -210,18 +212,18 @@ def nodes_named(text: str) -> list[str]:
 
 
 def _nodes(text: str) -> frozenset[str]:
-    return frozenset() if text == "*" else frozenset(nodes_named(text))
+    return frozenset() if text == "*" else frozenset(parse_nodes(text))
 
 
-def _pairs(words: list[str], names: set[str], of: str) -> Wanted:
+def _parse_filters(words: list[str], names: set[str], subject: str) -> FieldFilters:
     pairs: list[tuple[str, str]] = []
     while words:
         name = words[0].lower()
         if name not in names:
-            hint = nearest(name, names)
+            hint = suggestion(name, names)
             if pairs and pairs[-1][0] in _TEXT_FIELDS:
                 hint += " (a value with spaces needs quotes: 'set x 1')"
-            raise PatternError(f"{of} has no field {words[0]!r}{hint}")
+            raise PatternError(f"{subject} has no field {words[0]!r}{hint}")
         if len(words) == 1:
             raise PatternError(f"the field {name!r} has no value")
         value, words = _take_list(words[1:]) if name in NODE_FIELDS else (words[1], words[2:])
@@ -243,32 +245,32 @@ def _field_value(name: str, text: str) -> str:
 # --- matching fields ------------------------------------------------------------------
 
 
-_IN_RANGE: Final = (Prepare, Promise, CatchUpRequest, Accepted, Accepts, Decision)
+_RANGE_MESSAGES: Final = (Prepare, Promise, CatchUpRequest, Accepted, Accepts, Decision)
 """Messages about instance ranges; an `instance` filter matches if a range contains it."""
 
 
-def _names_of(kind: type[Any]) -> set[str]:
+def _field_names(kind: type[Any]) -> set[str]:
     names = {*kind.__struct_fields__}
-    return names | {"instance"} if kind in _IN_RANGE else names
+    return names | {"instance"} if kind in _RANGE_MESSAGES else names
 
 
 def _message_of(event: ev.Event, messages: Mapping[str, Message]) -> Message | None:
     if isinstance(event, ev.Sent):
         return event.body
-    return messages.get(event.message) if isinstance(event, _OF_MESSAGES) else None
+    return messages.get(event.message) if isinstance(event, _MESSAGE_EVENTS) else None
 
 
-def _entry_has(event: ev.Event, body: Message | None, name: str, text: str) -> bool:
+def _event_field_matches(event: ev.Event, body: Message | None, name: str, text: str) -> bool:
     for field in event.__struct_fields__:
         if field.rstrip("_") == name and name != "body":
-            return _is(getattr(event, field), text)
-    return body is not None and _has(body, name, text)
+            return _value_matches(getattr(event, field), text)
+    return body is not None and _field_matches(body, name, text)
 
 
-def _has(message: Message, name: str, text: str) -> bool:
-    if name == "instance" and isinstance(message, _IN_RANGE):
+def _field_matches(message: Message, name: str, text: str) -> bool:
+    if name == "instance" and isinstance(message, _RANGE_MESSAGES):
         return text.isdecimal() and _covers(message, int(text))
-    return hasattr(message, name) and _is(getattr(message, name), text)
+    return hasattr(message, name) and _value_matches(getattr(message, name), text)
 
 
 def _covers(
@@ -283,7 +285,7 @@ def _covers(
             return first <= instance <= last
 
 
-def _is(actual: object, text: str) -> bool:
+def _value_matches(actual: object, text: str) -> bool:
     """Return whether a field value matches `text`; a tuple matches if any member does."""
     match actual:
         case Command(value=value):
@@ -291,13 +293,13 @@ def _is(actual: object, text: str) -> bool:
         case Batch(commands):
             return any(command.value == text for command in commands)
         case AcceptedReport(value=value):
-            return _is(value, text)
+            return _value_matches(value, text)
         case bool() | None:
             return text == {True: "yes", False: "no", None: "nobody"}[actual]
         case tuple() if type(actual) is tuple:
             if not actual:
                 return text == "nothing"
             names = ",".join(str(item) for item in actual)
-            return names == text or any(_is(item, text) for item in actual)
+            return names == text or any(_value_matches(item, text) for item in actual)
         case _:
             return str(actual) == text

@@ -5,8 +5,8 @@ from __future__ import annotations
 from importlib import resources
 from typing import Final
 
-from paxos_engine.scenarios.form import Scenario
-from paxos_engine.scenarios.reading import parse_scenario
+from paxos_engine.scenarios.model import Scenario
+from paxos_engine.scenarios.parser import parse_scenario
 
 SUFFIX: Final = ".toml"
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from paxos_engine.scenarios.lines import LineIndex, Path
-from paxos_engine.scenarios.patterns import nearest
+from paxos_engine.scenarios.lines import KeyPath, LineIndex
+from paxos_engine.scenarios.patterns import suggestion
 
 
-class Table:
+class TomlTable:
     """A parsed TOML table that knows its location in the file.
 
     Args:
@@ -23,7 +23,7 @@ class Table:
     def __init__(
         self,
         raw: Mapping[str, Any],
-        path: Path,
+        path: KeyPath,
         lines: LineIndex,
         file: str,
         error: type[ValueError],
@@ -47,7 +47,7 @@ class Table:
         """Return the line number of the table's header."""
         return self._lines.line(self._path)
 
-    def error(self, key: str, text: str, word: str = "") -> ValueError:
+    def error(self, key: str, text: str, fragment: str = "") -> ValueError:
         """Build an exception whose message starts with the file and line.
 
         Args:
@@ -55,20 +55,20 @@ class Table:
             text: the error message.
             fragment: the invalid part of the value, used to find the exact line.
         """
-        line = self._lines.line((*self._path, key) if key else self._path, word)
+        line = self._lines.line((*self._path, key) if key else self._path, fragment)
         where = f"{key}: " if key else ""
         return self._error(f"{self.file}:{line}: {where}{text}")
 
-    def only(self, *keys: str) -> None:
+    def allow_only(self, *keys: str) -> None:
         """Raise an error if the table has a key that is not in `keys`."""
         for key in self._raw:
             if key not in keys:
-                raise self.error(key, f"{self.name} has no such key{nearest(key, keys)}")
+                raise self.error(key, f"{self.name} has no such key{suggestion(key, keys)}")
 
-    def text(self, key: str, *, needed: bool = False) -> str:
+    def text(self, key: str, *, required: bool = False) -> str:
         """Return a string with normalised whitespace, or "" if an optional key is absent."""
         if key not in self._raw:
-            if needed:
+            if required:
                 raise self.error("", f'{self.name} needs {key} = "..."')
             return ""
         value = self._raw[key]
@@ -85,20 +85,20 @@ class Table:
                 raise self.error(key, f"write a text or a list of texts, not {value!r}")
         return items
 
-    def number(self, key: str, default: int, least: int, most: int) -> int:
+    def number(self, key: str, default: int, minimum: int, maximum: int) -> int:
         """Return an integer between `minimum` and `maximum`, inclusive."""
         if key not in self._raw:
             return default
         value = self._raw[key]
-        if type(value) is not int or not least <= value <= most:
-            raise self.error(key, f"write a number from {least} to {most}, not {value!r}")
+        if type(value) is not int or not minimum <= value <= maximum:
+            raise self.error(key, f"write a number from {minimum} to {maximum}, not {value!r}")
         return value
 
-    def seconds(self, key: str, default: float, most: float) -> float:
+    def seconds(self, key: str, default: float, maximum: float) -> float:
         """Return a positive number of seconds, at most `maximum`."""
         value = self._raw.get(key, default)
-        if type(value) not in (int, float) or not 0 < value <= most:
-            raise self.error(key, f"write seconds above 0 and up to {most:g}, not {value!r}")
+        if type(value) not in (int, float) or not 0 < value <= maximum:
+            raise self.error(key, f"write seconds above 0 and up to {maximum:g}, not {value!r}")
         return float(value)
 
     def flag(self, key: str) -> bool:
@@ -125,19 +125,19 @@ class Table:
                 raise self.error(key, f"write {expected}, not {value!r}")
         return {int(instance): text for instance, text in rows.items()}
 
-    def table(self, key: str) -> Table:
+    def table(self, key: str) -> TomlTable:
         """Return a nested table, which is empty if the key is absent."""
         value = self._raw.get(key, {})
         if not isinstance(value, dict):
             raise self.error(key, f"write a table [{key}], not {value!r}")
-        return self._inside(value, key)
+        return self._child(value, key)
 
-    def tables(self, key: str) -> list[Table]:
+    def tables(self, key: str) -> list[TomlTable]:
         """Return an array of tables, which is empty if the key is absent."""
         value = self._raw.get(key, [])
         if not isinstance(value, list) or not all(isinstance(item, dict) for item in value):
             raise self.error(key, f"write tables: [[{key}]]")
-        return [self._inside(item, key, position) for position, item in enumerate(value)]
+        return [self._child(item, key, position) for position, item in enumerate(value)]
 
-    def _inside(self, raw: Mapping[str, Any], *keys: str | int) -> Table:
-        return Table(raw, (*self._path, *keys), self._lines, self.file, self._error)
+    def _child(self, raw: Mapping[str, Any], *keys: str | int) -> TomlTable:
+        return TomlTable(raw, (*self._path, *keys), self._lines, self.file, self._error)

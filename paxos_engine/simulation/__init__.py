@@ -13,17 +13,7 @@ from paxos_engine.simulation.campaign import (
     play_seeds,
 )
 from paxos_engine.simulation.coverage import Coverage
-from paxos_engine.simulation.exhaustive import Search, Searched
-from paxos_engine.simulation.failing import (
-    record_run,
-    record_small,
-    record_stuck,
-    shrunken_plan,
-    smallest_of,
-)
-from paxos_engine.simulation.moves import Bounds
-from paxos_engine.simulation.patterns import PATTERNS
-from paxos_engine.simulation.players import (
+from paxos_engine.simulation.executors import (
     Players,
     SchedulerError,
     dask_players,
@@ -31,11 +21,20 @@ from paxos_engine.simulation.players import (
     player_here,
     processors,
 )
-from paxos_engine.simulation.playing import play_path
-from paxos_engine.simulation.shrink import Shrunk
-from paxos_engine.simulation.situation import PHASES
-from paxos_engine.simulation.story import tell_path
-from paxos_engine.simulation.stuck import Stuck
+from paxos_engine.simulation.exhaustive.counterexample import play_path, tell_path
+from paxos_engine.simulation.exhaustive.moves import Bounds
+from paxos_engine.simulation.exhaustive.search import Search, Searched
+from paxos_engine.simulation.patterns import PATTERNS
+from paxos_engine.simulation.phases import PHASES
+from paxos_engine.simulation.record_failures import (
+    record_run,
+    record_small,
+    record_stuck,
+    shrunken_plan,
+    smallest_of,
+)
+from paxos_engine.simulation.shrink.liveness import Stuck
+from paxos_engine.simulation.shrink.safety import Shrunk
 
 __all__ = [
     "BREAKS_OFF",

@@ -21,12 +21,12 @@ from concurrent.futures import (
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from paxos_engine.roles.assembly import RIGHT, Rules
+from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.simulation.coverage import Coverage
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import Outcome, play
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import RunResult, run_plan
 
-PORTION: Final = 8
+SEEDS_PER_TASK: Final = 8
 """Maximum seeds per executor task: under a second of work, so a campaign can stop promptly."""
 
 SEEDS_KEPT: Final = 10
@@ -35,7 +35,7 @@ SEEDS_KEPT: Final = 10
 SHORTEST_KEPT: Final = 4
 """Number of shortest runs kept per kind of failure."""
 
-LOOK_AFTER: Final = 0.1
+POLL_SECONDS: Final = 0.1
 """Maximum time between calls of `stop`, even if no task has finished."""
 
 LIVENESS: Final = "every command ends chosen, applied and answered"
@@ -96,7 +96,7 @@ class Tally:
         """The number of failed runs."""
         return sum(failures.count for failures in self.failures.values())
 
-    def take(self, outcome: Outcome) -> None:
+    def take(self, outcome: RunResult) -> None:
         """Add the result of one run."""
         self.runs += 1
         self.events += outcome.entries
@@ -104,15 +104,15 @@ class Tally:
         self.coverage.add(outcome.coverage)
         steps = len(outcome.steps)
         if outcome.violation is not None:
-            self._fail(outcome.violation.rule, outcome.seed, outcome.violation.text, steps)
+            self._add_failure(outcome.violation.rule, outcome.seed, outcome.violation.text, steps)
         elif outcome.stuck:
             broken = BREAKS_OFF if outcome.broke else LIVENESS
-            self._fail(broken, outcome.seed, outcome.stuck, steps)
+            self._add_failure(broken, outcome.seed, outcome.stuck, steps)
 
     def broke(self, seed: int, error: Exception) -> None:
         """Add a run that was aborted by an exception."""
         self.runs += 1
-        self._fail(BREAKS_OFF, seed, told(error), 0)
+        self._add_failure(BREAKS_OFF, seed, format_error(error), 0)
 
     def add(self, other: Tally) -> None:
         """Add the results of other runs."""
@@ -141,9 +141,9 @@ class Tally:
             "coverage": self.coverage.as_data(),
         }
 
-    def _fail(self, broken: str, seed: int, text: str, steps: int) -> None:
-        one = Failures(1, [seed], " ".join(text.split()), [(steps, seed)])
-        self.failures.setdefault(broken, Failures()).add(one)
+    def _add_failure(self, broken: str, seed: int, text: str, steps: int) -> None:
+        failure = Failures(1, [seed], " ".join(text.split()), [(steps, seed)])
+        self.failures.setdefault(broken, Failures()).add(failure)
 
 
 class CampaignBroken(Exception):
@@ -154,7 +154,7 @@ class CampaignBroken(Exception):
         self.tally = tally
 
 
-def told(error: BaseException) -> str:
+def format_error(error: BaseException) -> str:
     """Return an exception as one line."""
     return f"{type(error).__name__}: {' '.join(str(error).split()) or 'without a word'}"
 
@@ -171,7 +171,7 @@ def play_seeds(seeds: range, rules: Rules = RIGHT) -> Tally:
         if stopping.is_set():
             break
         try:
-            outcome = play(draw(seed, rules))
+            outcome = run_plan(generate_plan(seed, rules))
         except Exception as error:  # a bug in the simulator is a finding too
             tally.broke(seed, error)
         else:
@@ -202,36 +202,36 @@ def play_campaign(
         CampaignBroken: the executor failed.
     """
     tally = Tally()
-    waiting = portions(seeds)
-    under_way: set[Future[Tally]] = set()
+    batches = seed_batches(seeds)
+    in_flight: set[Future[Tally]] = set()
     try:
         while not stop():
-            room = 2 * workers - len(under_way)
-            for portion in itertools.islice(waiting, room):
-                under_way.add(executor.submit(play_seeds, portion, rules))
-            if not under_way:
+            capacity = 2 * workers - len(in_flight)
+            for batch in itertools.islice(batches, capacity):
+                in_flight.add(executor.submit(play_seeds, batch, rules))
+            if not in_flight:
                 break
-            done, under_way = wait(under_way, timeout=LOOK_AFTER, return_when=FIRST_COMPLETED)
+            done, in_flight = wait(in_flight, timeout=POLL_SECONDS, return_when=FIRST_COMPLETED)
             # Add the successful batches before a failed one raises.
-            for future in sorted(done, key=_went_wrong):
+            for future in sorted(done, key=_has_failed):
                 tally.add(future.result())
             watch(tally)
     except (BrokenExecutor, CancelledError) as error:
         raise CampaignBroken("what plays the runs is gone", tally) from error
     except Exception as error:  # an executor error: failed runs do not raise
-        raise CampaignBroken(told(error), tally) from error
-    for future in under_way:
+        raise CampaignBroken(format_error(error), tally) from error
+    for future in in_flight:
         future.cancel()
     return tally
 
 
-def _went_wrong(future: Future[Tally]) -> bool:
+def _has_failed(future: Future[Tally]) -> bool:
     return future.cancelled() or future.exception() is not None
 
 
-def portions(seeds: range) -> Iterator[range]:
+def seed_batches(seeds: range) -> Iterator[range]:
     """Split `seeds` into batches that shrink towards the end, to avoid stragglers."""
     while seeds:
-        size = max(1, min(PORTION, len(seeds) // PORTION))
+        size = max(1, min(SEEDS_PER_TASK, len(seeds) // SEEDS_PER_TASK))
         yield seeds[:size]
         seeds = seeds[size:]

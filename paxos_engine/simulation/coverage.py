@@ -12,29 +12,29 @@ from typing import Any, Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import KINDS
-from paxos_engine.simulation.patterns import PATTERNS, Patterns, kind_of
-from paxos_engine.simulation.plan import Act
-from paxos_engine.simulation.situation import PHASES, Situation
+from paxos_engine.simulation.patterns import PATTERNS, PatternDetector, kind_of
+from paxos_engine.simulation.phases import PHASES, PhaseTracker
+from paxos_engine.simulation.plan import PlannedFault
 from paxos_engine.simulation.swarm import KINDS as FAULTS
 
-_NEVER: Final = (
+_NOT_EXPECTED: Final = (
     *(ev.Refused, ev.Skipped, ev.Violation),
     *(ev.Overflowed, ev.Waiting, ev.TurnsTaken),  # of sockets, threads and recordings
 )
 
-EVENTS: Final = tuple(event.name for event in ev.ALL_EVENTS if event not in _NEVER)
+EVENTS: Final = tuple(event.name for event in ev.ALL_EVENTS if event not in _NOT_EXPECTED)
 """The events of a correct simulated run, which has no malformed messages or skipped entries."""
 
 FATES: Final = ("lost", "duplicated", "delayed")
 """The network faults that can affect a message."""
 
-TOGETHER: Final = {"requests": "request", "replies": "reply", "accepts": "accept"}
+SINGULAR_KINDS: Final = {"requests": "request", "replies": "reply", "accepts": "accept"}
 """Coalesced message kinds, and the single kind that each is counted as."""
 
-MESSAGES: Final = tuple(kind for kind in KINDS.values() if kind not in TOGETHER)
+MESSAGES: Final = tuple(kind for kind in KINDS.values() if kind not in SINGULAR_KINDS)
 """The message kinds for which network faults are counted."""
 
-_FATED: Final = (ev.Lost, ev.Duplicated, ev.Delayed)
+_FATE_EVENTS: Final = (ev.Lost, ev.Duplicated, ev.Delayed)
 
 
 class Coverage:
@@ -75,38 +75,38 @@ class Coverage:
         }
 
 
-class Lookout:
+class CoverageCollector:
     """Collects the coverage of one run from its trace."""
 
     def __init__(self) -> None:
         self.coverage = Coverage()
-        self._situation = Situation()
-        self._patterns = Patterns(self._situation)
+        self._tracker = PhaseTracker()
+        self._patterns = PatternDetector(self._tracker)
 
     def observe(self, entry: ev.Entry) -> None:
         """Count one trace entry."""
         event = entry.event
         self.coverage.events[event.name] += 1
-        self._situation.observe(entry)
+        self._tracker.observe(entry)
         for pattern in self._patterns.observe(entry):
             self.coverage.patterns[pattern] += 1
-        if isinstance(event, _FATED):
-            kind = kind_of(self._situation, event.message)
-            self.coverage.messages[event.name, TOGETHER.get(kind, kind)] += 1
+        if isinstance(event, _FATE_EVENTS):
+            kind = kind_of(self._tracker, event.message)
+            self.coverage.messages[event.name, SINGULAR_KINDS.get(kind, kind)] += 1
 
-    def meet(self, act: Act) -> Callable[[], None]:
+    def before_fault(self, fault: PlannedFault) -> Callable[[], None]:
         """Capture the current phase; return a callback that counts `fault` once injected."""
-        return partial(self._count, act, self._situation.phase)
+        return partial(self._count, fault, self._tracker.phase)
 
-    def _count(self, act: Act, phase: str) -> None:
-        if act.kind in FAULTS and not _is_end(act):
-            self.coverage.pairs[act.kind, phase] += 1
-            self._patterns.befell(act.kind, act.nodes)
+    def _count(self, fault: PlannedFault, phase: str) -> None:
+        if fault.kind in FAULTS and not _ends_fault(fault):
+            self.coverage.pairs[fault.kind, phase] += 1
+            self._patterns.on_fault(fault.kind, fault.nodes)
 
 
-def _is_end(act: Act) -> bool:
+def _ends_fault(fault: PlannedFault) -> bool:
     """Return whether `fault` only restores a normal clock rate or disk speed."""
-    return (act.kind, act.amount) in (("clock", 1.0), ("slow disks", 0.0))
+    return (fault.kind, fault.amount) in (("clock", 1.0), ("slow disks", 0.0))
 
 
 def _all(known: Iterable[str], seen: Iterable[str]) -> list[str]:

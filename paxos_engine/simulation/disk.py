@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from paxos_engine.roles.effects import Record
-from paxos_engine.roles.recall import Recall
+from paxos_engine.roles.recovery import RecoveryCheck
 from paxos_engine.storage.disk import DamagedLog, DiskFailure
-from paxos_engine.storage.logfile import FileHeader, pack_batch, read_log
-from paxos_engine.storage.reached import too_old
-from paxos_engine.storage.recordform import pack, unpack
+from paxos_engine.storage.high_water import stale_log_message
+from paxos_engine.storage.record_codec import pack, unpack
+from paxos_engine.storage.wal_format import FileHeader, pack_batch, read_log
 
 
 class SimulatedDisk:
@@ -26,17 +26,17 @@ class SimulatedDisk:
 
     kind = "simulated"
 
-    def __init__(self, node: str, recall: Recall | None = None) -> None:
+    def __init__(self, node: str, recovery: RecoveryCheck | None = None) -> None:
         self.mark = 0
-        self._recall = recall or Recall()
-        self._had = 0  # highest mark ever synced; survives a rollback
+        self._recovery = recovery or RecoveryCheck()
+        self._high_water = 0  # highest mark ever synced; survives a rollback
         self.wiped = False
         self.refusal = ""
         self._node = node
         self._checkpoint: list[Record] = []
         self._batches: list[list[Record]] = []
         self._pending: list[Record] = []
-        self._damaged: bytes | None = None  # the log file as a restart will find it
+        self._corrupt_image: bytes | None = None  # the log file as a restart will find it
         self._torn = False
 
     @property
@@ -57,8 +57,8 @@ class SimulatedDisk:
     @property
     def is_damaged(self) -> bool:
         """Whether the log is stale, or has corruption other than a torn tail."""
-        is_rotten = self._damaged is not None and not self._torn
-        return is_rotten or not self._recall.is_whole(self.mark, self._had)
+        is_corrupt = self._corrupt_image is not None and not self._torn
+        return is_corrupt or not self._recovery.is_whole(self.mark, self._high_water)
 
     def append(self, records: Sequence[Record]) -> None:
         """Append records, which are not durable until `sync`."""
@@ -76,7 +76,7 @@ class SimulatedDisk:
         if count:
             self._batches.append(self._pending)
             self.mark += count
-            self._had = max(self._had, self.mark)
+            self._high_water = max(self._high_water, self.mark)
             self._pending = []
         return count
 
@@ -92,12 +92,12 @@ class SimulatedDisk:
             DamagedLog: the log is damaged, and its loss not provably harmless; or it is an older
                 copy.
         """
-        if not self._recall.is_whole(self.mark, self._had):
-            raise DamagedLog(too_old("the disk", self._node, self.mark, self._had))
-        if self._damaged is None:
+        if not self._recovery.is_whole(self.mark, self._high_water):
+            raise DamagedLog(stale_log_message("the disk", self._node, self.mark, self._high_water))
+        if self._corrupt_image is None:
             return self.durable
-        contents = read_log(self._damaged, f"log of {self._node}")
-        self._damaged = None  # a torn tail is cut off when the log is opened
+        contents = read_log(self._corrupt_image, f"log of {self._node}")
+        self._corrupt_image = None  # a torn tail is cut off when the log is opened
         return [unpack(body) for body in contents.bodies]
 
     def power_cut(self) -> None:
@@ -107,7 +107,7 @@ class SimulatedDisk:
     def wipe(self) -> None:
         """Erase the disk, and make it unusable until `renew`."""
         self._checkpoint, self._batches, self._pending = [], [], []
-        self._had = 0
+        self._high_water = 0
         self.wiped = True
         self.refusal = f"the disk of {self._node} was wiped"
 
@@ -120,27 +120,27 @@ class SimulatedDisk:
 
     # --- fault injection -----------------------------------------------------------------
 
-    def tear(self, part: float) -> None:
+    def tear(self, fraction: float) -> None:
         """Write only `fraction` (0 to 1) of the pending batch; a power cut must follow.
 
         The last byte is never written, so the write is always torn.
         """
         batch = pack_batch([pack(r) for r in self._pending], *self._position())
-        self._damaged = self._image() + batch[: int(part * max(0, len(batch) - 1))]
+        self._corrupt_image = self._image() + batch[: int(fraction * max(0, len(batch) - 1))]
         self._torn = True
 
-    def flip(self, part: float, bit: int) -> None:
+    def flip_bit(self, fraction: float, bit: int) -> None:
         """Flip one bit of the durable log, at `fraction` (0 to 1) of its length."""
         image = bytearray(self._image())
-        image[min(len(image) - 1, int(part * len(image)))] ^= 1 << bit
-        self._damaged, self._torn = bytes(image), False
+        image[min(len(image) - 1, int(fraction * len(image)))] ^= 1 << bit
+        self._corrupt_image, self._torn = bytes(image), False
 
-    def put_back(self, part: float) -> None:
+    def roll_back(self, fraction: float) -> None:
         """Restore a stale copy of the log, keeping `fraction` (0 to 1) of the batches.
 
         The log cannot be rolled back past the last checkpoint.
         """
-        kept = int(part * len(self._batches))
+        kept = int(fraction * len(self._batches))
         self.mark -= sum(len(batch) for batch in self._batches[kept:])
         del self._batches[kept:]
 

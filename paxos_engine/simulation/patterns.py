@@ -22,7 +22,7 @@ from paxos_engine.roles.messages import (
     Promise,
 )
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.simulation.situation import Situation
+from paxos_engine.simulation.phases import PhaseTracker
 
 PATTERNS: Final[dict[str, str]] = {
     "a primary takes over": "S01",
@@ -63,34 +63,34 @@ PATTERNS: Final[dict[str, str]] = {
 }
 """Maps each pattern to the id of its scenario, if any, in scenario order."""
 
-DUEL: Final = 3
+DUEL_PREPARES: Final = 3
 """Number of prepares, from at least two leaders and with nothing chosen, that make a duel."""
 
 
-class Patterns:
+class PatternDetector:
     """Detects the `PATTERNS` in one run.
 
     Args:
         tracker: the run's phase tracker, which must observe each entry first.
     """
 
-    def __init__(self, situation: Situation) -> None:
-        self._now = situation
+    def __init__(self, tracker: PhaseTracker) -> None:
+        self._tracker = tracker
         self._prepares: list[str] = []  # leaders that prepared since the last decision
         self._promised: dict[ProposalNumber, set[str]] = {}
         self._refused: dict[ProposalNumber, set[str]] = {}
-        self._reborn: set[str] = set()  # leaders that restarted and have not prepared since
+        self._just_restarted: set[str] = set()  # leaders that restarted and have not prepared since
         self._torn: set[str] = set()
         self._highest: dict[str, tuple[int, int, str]] = {}  # client: sequence, instance, leader
-        self._side: tuple[str, ...] = ()
+        self._partition_side: tuple[str, ...] = ()
         self._slow = False
         self._lost_quorum = False
-        self._find: dict[type[ev.Event], Callable[[str, Any], Iterable[str]]] = {
+        self._handlers: dict[type[ev.Event], Callable[[str, Any], Iterable[str]]] = {
             ev.Sent: self._sent,
             ev.Lost: self._lost,
             ev.Duplicated: self._duplicated,
             ev.Prepared: self._prepared,
-            ev.Promised: self._promised_now,
+            ev.Promised: self._on_promised,
             ev.Rejected: self._rejected,
             ev.Proposed: self._proposed,
             ev.AcceptedValue: self._accepted,
@@ -102,10 +102,10 @@ class Patterns:
             ev.Dropped: self._dropped,
             ev.Retried: self._retried,
             ev.BecamePrimary: self._primary,
-            ev.Failed: self._fell,
-            ev.Paused: self._fell,
+            ev.Failed: self._went_down,
+            ev.Paused: self._went_down,
             ev.Crashed: self._crashed,
-            ev.Recovered: self._rose,
+            ev.Recovered: self._came_up,
             ev.Restarted: self._restarted,
             ev.Resumed: self._resumed,
             ev.FaultsChanged: self._faults,
@@ -113,10 +113,10 @@ class Patterns:
 
     def observe(self, entry: Entry) -> Iterable[str]:
         """Return the patterns that an entry completes."""
-        find = self._find.get(type(entry.event))
-        return find(entry.node, entry.event) if find is not None else ()
+        handler = self._handlers.get(type(entry.event))
+        return handler(entry.node, entry.event) if handler is not None else ()
 
-    def befell(self, kind: str, nodes: tuple[str, ...]) -> None:
+    def on_fault(self, kind: str, nodes: tuple[str, ...]) -> None:
         """Record an injected fault that no trace event reveals."""
         if kind == "torn write":
             self._torn.add(nodes[0])
@@ -132,11 +132,11 @@ class Patterns:
         return ()
 
     def _lost(self, _: str, event: ev.Lost) -> Iterator[str]:
-        if self._now.unknown and self._now.kinds.get(event.message) is Accepted:
+        if self._tracker.unlearned and self._tracker.kinds.get(event.message) is Accepted:
             yield "a chosen value's vote is lost, nobody knows"
 
     def _duplicated(self, _: str, event: ev.Duplicated) -> Iterator[str]:
-        kind = self._now.kinds.get(event.message)
+        kind = self._tracker.kinds.get(event.message)
         if kind is Accepted:
             yield "a vote arrives twice"
         elif kind in (Accept, Accepts):
@@ -148,70 +148,81 @@ class Patterns:
     # --- phase 1 -------------------------------------------------------------------------
 
     def _prepared(self, node: str, event: ev.Prepared) -> Iterator[str]:
-        if node in self._reborn:
-            self._reborn.discard(node)
+        if node in self._just_restarted:
+            self._just_restarted.discard(node)
             yield "a restarted leader takes a new number"
         self._prepares.append(node)
-        if len(self._prepares) >= DUEL and len(set(self._prepares)) > 1:
+        if len(self._prepares) >= DUEL_PREPARES and len(set(self._prepares)) > 1:
             self._prepares.clear()
             yield "leaders duel: three prepares, nothing chosen"
 
-    def _promised_now(self, node: str, event: ev.Promised) -> Iterator[str]:
+    def _on_promised(self, node: str, event: ev.Promised) -> Iterator[str]:
         self._promised.setdefault(event.number, set()).add(node)
-        yield from self._split(event.number)
+        yield from self._split_vote(event.number)
 
     def _rejected(self, node: str, event: ev.Rejected) -> Iterator[str]:
-        if self._now.hands.get(node) in (Accept, Accepts):
+        if self._tracker.last_received.get(node) in (Accept, Accepts):
             yield "a late accept is refused"
-        elif self._now.hands.get(node) is Prepare:
+        elif self._tracker.last_received.get(node) is Prepare:
             self._refused.setdefault(event.number, set()).add(node)
-            yield from self._split(event.number)
+            yield from self._split_vote(event.number)
 
-    def _split(self, number: ProposalNumber) -> Iterator[str]:
+    def _split_vote(self, number: ProposalNumber) -> Iterator[str]:
         """Detect that all live acceptors responded, with no quorum of promises or of nacks."""
         promised = self._promised.get(number, set())
         refused = self._refused.get(number, set())
-        size = self._now.quorum[0]
+        size = self._tracker.quorum[0]
         if not refused or max(len(promised), len(refused)) >= size:
             return
-        if all(a in self._now.down or a in promised or a in refused for a in self._now.acceptors):
+        if all(
+            a in self._tracker.down or a in promised or a in refused
+            for a in self._tracker.acceptors
+        ):
             yield "neither promises nor refusals make a quorum"
 
     def _primary(self, node: str, _: ev.BecamePrimary) -> Iterator[str]:
         yield "a primary takes over"
-        if len(self._now.primaries) > 1:
+        if len(self._tracker.primaries) > 1:
             yield "two take themselves for the primary"
         yield from self._minority(node)
 
     def _minority(self, leader: str) -> Iterator[str]:
         """Detect a partition that leaves a primary without a phase 2 quorum."""
-        if not self._side:
+        if not self._partition_side:
             return
-        here = [a for a in self._now.acceptors if (a in self._side) == (leader in self._side)]
-        if len(here) < self._now.quorum[1]:
+        reachable = [
+            a
+            for a in self._tracker.acceptors
+            if (a in self._partition_side) == (leader in self._partition_side)
+        ]
+        if len(reachable) < self._tracker.quorum[1]:
             yield "a primary leads a minority"
 
     # --- phase 2 -------------------------------------------------------------------------
 
     def _proposed(self, _: str, event: ev.Proposed) -> Iterator[str]:
-        heard = [self._now.promises[m] for m in event.promises if m in self._now.promises]
-        found = [_report_of(promise, event.instance) for promise in heard]
-        told = [report for report in found if report is not None]
-        if len(told) == 1 and len(found) > 1:
+        promises = [
+            self._tracker.promises[m] for m in event.promises if m in self._tracker.promises
+        ]
+        found = [_report_of(promise, event.instance) for promise in promises]
+        reports = [report for report in found if report is not None]
+        if len(reports) == 1 and len(found) > 1:
             yield "a value is reported by one acceptor alone"
-        if any(report.value != told[0].value for report in told):
+        if any(report.value != reports[0].value for report in reports):
             yield "promises report different values"
-        if told and found[-1] is None:
+        if reports and found[-1] is None:
             yield "the last promise reports nothing"
 
     def _accepted(self, node: str, event: ev.AcceptedValue) -> Iterator[str]:
         if node not in self._promised.get(event.number, ()):
             yield "an acceptor accepts what it never promised"
-        if self._now.news == "chosen":
+        if self._tracker.last_change == "chosen":
             self._prepares.clear()
-            if any(value != event.value for _, value in self._now.votes[event.instance].values()):
+            if any(
+                value != event.value for _, value in self._tracker.votes[event.instance].values()
+            ):
                 yield "a vote is left behind by another choice"
-            if self._now.unknown[event.instance] in self._now.down:
+            if self._tracker.unlearned[event.instance] in self._tracker.down:
                 yield "chosen, and its leader falls not knowing it"
 
     def _synced(self, _: str, event: ev.Synced) -> Iterator[str]:
@@ -239,11 +250,11 @@ class Patterns:
         if event.duplicate_of is not None:
             yield "a duplicate is suppressed"
         elif isinstance(event.command, Command):
-            last, where, who = self._highest.get(event.command.client, (0, 0, ""))
+            last, instance, first_leader = self._highest.get(event.command.client, (0, 0, ""))
             # Follow only the first leader that applies the instance, through its whole batch.
-            if event.instance > where or (event.instance == where and node == who):
-                here = (event.command.sequence, event.instance, node)
-                self._highest[event.command.client] = here
+            if event.instance > instance or (event.instance == instance and node == first_leader):
+                latest = (event.command.sequence, event.instance, node)
+                self._highest[event.command.client] = latest
                 if event.command.sequence < last:
                     yield "a client's commands change order"
 
@@ -255,44 +266,44 @@ class Patterns:
 
     # --- failures ------------------------------------------------------------------------
 
-    def _fell(self, node: str, _: ev.Event) -> Iterator[str]:
-        if self._now.news == "lost":
+    def _went_down(self, node: str, _: ev.Event) -> Iterator[str]:
+        if self._tracker.last_change == "lost":
             self._lost_quorum = True
-        if node in self._now.unknown.values():
+        if node in self._tracker.unlearned.values():
             yield "chosen, and its leader falls not knowing it"
 
     def _crashed(self, node: str, event: ev.Crashed) -> Iterator[str]:
-        yield from self._fell(node, event)
+        yield from self._went_down(node, event)
         forgets = event.kind == "power cut" and "not yet on disk" in event.forgotten
-        if forgets and node in self._now.acceptors:
+        if forgets and node in self._tracker.acceptors:
             yield "a power cut forgets what was not synced"
         if event.kind.startswith("disk"):
             yield "a disk is rotten or gone: its node stays out"
 
-    def _rose(self, _: str, __: ev.Event) -> Iterator[str]:
-        if self._now.news == "back" and self._lost_quorum:
+    def _came_up(self, _: str, __: ev.Event) -> Iterator[str]:
+        if self._tracker.last_change == "back" and self._lost_quorum:
             self._lost_quorum = False
             yield "a quorum is lost and comes back"
 
     def _restarted(self, node: str, event: ev.Restarted) -> Iterator[str]:
-        yield from self._rose(node, event)
-        self._reborn.add(node)
+        yield from self._came_up(node, event)
+        self._just_restarted.add(node)
         if node in self._torn:
             self._torn.discard(node)
             yield "a torn tail is dropped by a restart"
 
     def _resumed(self, node: str, event: ev.Resumed) -> Iterator[str]:
-        yield from self._rose(node, event)
-        primaries = self._now.primaries
+        yield from self._came_up(node, event)
+        primaries = self._tracker.primaries
         if node in primaries and len(primaries) > 1:
             yield "a paused primary wakes beside another"
 
     def _faults(self, _: str, event: ev.FaultsChanged) -> Iterator[str]:
         groups = event.plan.get("groups") or []
-        self._side = tuple(groups[0]) if groups else ()
+        self._partition_side = tuple(groups[0]) if groups else ()
         self._slow = event.plan.get("disk_delay", 0.0) > 0
         if event.reason.startswith("partition"):
-            for leader in self._now.primaries:
+            for leader in self._tracker.primaries:
                 yield from self._minority(leader)
 
 
@@ -300,7 +311,7 @@ def _report_of(promise: Promise, instance: int) -> AcceptedReport | None:
     return next((report for report in promise.reported if report.instance == instance), None)
 
 
-def kind_of(situation: Situation, message: str) -> str:
+def kind_of(tracker: PhaseTracker, message: str) -> str:
     """Return the kind of the message with this id, or "message" if the id is unknown."""
-    kind = situation.kinds.get(message)
+    kind = tracker.kinds.get(message)
     return KINDS[kind] if kind is not None else "message"

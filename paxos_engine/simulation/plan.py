@@ -10,13 +10,13 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 
 LATENCY: Final = (0.0002, 0.001)
 """The range of one-way LAN latency in seconds; random latency reorders datagrams."""
 
 
-class Act(NamedTuple):
+class PlannedFault(NamedTuple):
     """A scheduled fault, or the repair of one.
 
     Args:
@@ -37,7 +37,7 @@ class Act(NamedTuple):
     after: str = ""
 
 
-class Ask(NamedTuple):
+class PlannedCommand(NamedTuple):
     """A value that `client` submits at the time `t`."""
 
     t: float
@@ -46,7 +46,7 @@ class Ask(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class SimulationPlan:
     """The complete input of one simulated run.
 
     Args:
@@ -61,10 +61,10 @@ class Plan:
     """
 
     seed: int
-    shape: Shape
+    shape: ProtocolConfig
     faults: LinkFaults = PERFECT
-    acts: tuple[Act, ...] = ()
-    asks: tuple[Ask, ...] = ()
+    acts: tuple[PlannedFault, ...] = ()
+    asks: tuple[PlannedCommand, ...] = ()
     storm: float = 4.0
     calm: float = 60.0
     latency: tuple[float, float] = LATENCY
@@ -72,8 +72,8 @@ class Plan:
     @property
     def size(self) -> str:
         """A short description of the plan's size."""
-        shape = self.shape
-        parts = [so_many(shape.leaders, "leader"), so_many(shape.acceptors, "acceptor")]
+        config = self.shape
+        parts = [so_many(config.leaders, "leader"), so_many(config.acceptors, "acceptor")]
         parts += [so_many(len(self.asks), "command"), so_many(len(self.acts), "act")]
         network = "a perfect network" if self.faults == PERFECT else "a network with faults"
         return ", ".join([*parts, network])

@@ -15,11 +15,11 @@ from msgspec.structs import astuple
 from paxos_engine.inputs import Input
 from paxos_engine.roles.events import Delivered, Entry, Event, Suspected
 from paxos_engine.roles.messages import Envelope, Message
-from paxos_engine.simulation.cast import Cast
-from paxos_engine.simulation.plan import Act, Plan
+from paxos_engine.simulation.nodes import SimulatedNodes
+from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 
 
-class Step(NamedTuple):
+class ScheduleStep(NamedTuple):
     """One step of a schedule.
 
     Args:
@@ -37,7 +37,7 @@ class Step(NamedTuple):
     what: tuple[Any, ...] = ()
 
 
-class Rehearsal:
+class ScheduleReplayer:
     """Replays a schedule, delivering only the messages that its steps list.
 
     Any sent message may be delivered at any later step, repeatedly, as on a real network. Removing
@@ -53,7 +53,7 @@ class Rehearsal:
 
     def __init__(
         self,
-        plan: Plan,
+        plan: SimulationPlan,
         sinks: Iterable[Callable[[Entry], None]],
         command: str = "",
         write: Callable[[str, Input], None] | None = None,
@@ -62,59 +62,59 @@ class Rehearsal:
         self._count = 0
         self._now = 0.0
         self._sent: dict[tuple[str, str, type[Message]], list[Envelope]] = {}
-        self.delivered = self.of_clients = 0
-        self.taken: list[Step] = []
-        self._suspects = False
+        self.delivered = self.client_deliveries = 0
+        self.executed: list[ScheduleStep] = []
+        self._timed_out = False
         self._clients = plan.shape.client_names
-        self.cast = Cast(plan.shape, self._publish, self._carry, write)
-        self._emit(self.cast.header(plan.seed, {}, command))
+        self.cluster = SimulatedNodes(plan.shape, self._publish, self._carry, write)
+        self._emit(self.cluster.header(plan.seed, {}, command))
 
-    def take(self, steps: Iterable[Step], stop: Callable[[], bool]) -> bool:
+    def run(self, steps: Iterable[ScheduleStep], stop: Callable[[], bool]) -> bool:
         """Run `steps` until `stop` returns True; return whether it did.
 
         `executed` logs the steps with the messages actually delivered. Each election timeout
         becomes an explicit "suspect" step, so that the log does not depend on timing.
         """
         for step in steps:
-            self._suspects = False
-            taken = self._take(step)
-            if self._suspects and self.taken[-1:] != [_suspicion(step)]:
-                self.taken.append(_suspicion(step))
-            self.taken.append(taken)
+            self._timed_out = False
+            executed = self._run_step(step)
+            if self._timed_out and self.executed[-1:] != [_suspicion(step)]:
+                self.executed.append(_suspicion(step))
+            self.executed.append(executed)
             if stop():
                 return True
         return False
 
-    def _take(self, step: Step) -> Step:
+    def _run_step(self, step: ScheduleStep) -> ScheduleStep:
         self._now = step.t
         match step.kind:
             case "ask":
-                self.cast.submit(step.node, step.what[0], step.local)
+                self.cluster.submit(step.node, step.what[0], step.local)
             case "disks":
-                self.cast.disk_delay = step.what[0]
+                self.cluster.disk_delay = step.what[0]
             case "act":
                 kind, amount = step.what
-                self.cast.befall(Act(step.t, kind, (step.node,), amount), step.t)
+                self.cluster.inject(PlannedFault(step.t, kind, (step.node,), amount), step.t)
             case _:
-                found = [self._most_like(step.node, envelope) for envelope in step.what]
+                found = [self._best_match(step.node, envelope) for envelope in step.what]
                 envelopes = [envelope for envelope in found if envelope is not None]
                 step = step._replace(what=tuple(envelopes))
-                if self.cast.nodes[step.node].standing != "paused":
-                    self.cast.turn(step.node, envelopes, [], step.local)
+                if self.cluster.nodes[step.node].status != "paused":
+                    self.cluster.turn(step.node, envelopes, [], step.local)
         return step
 
     def _carry(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
         for envelope in envelopes:
             self._sent.setdefault((sender, to, type(envelope.message)), []).append(envelope)
 
-    def _most_like(self, to: str, wanted: Envelope) -> Envelope | None:
+    def _best_match(self, to: str, wanted: Envelope) -> Envelope | None:
         """Return the sent message most similar to `wanted`, preferring the latest, or None."""
         sent = self._sent.get((wanted.sender, to, type(wanted.message)), [])
         best, score = None, (-1, False)
         for envelope in reversed(sent):
-            alike = (_alike(envelope.message, wanted.message), envelope.id == wanted.id)
-            if alike > score:
-                best, score = envelope, alike
+            similarity = (_similarity(envelope.message, wanted.message), envelope.id == wanted.id)
+            if similarity > score:
+                best, score = envelope, similarity
         return best
 
     def _publish(self, node: str, *events: Event) -> None:
@@ -122,8 +122,8 @@ class Rehearsal:
             self._count += 1
             if isinstance(event, Delivered):
                 self.delivered += 1
-                self.of_clients += not {node, event.from_}.isdisjoint(self._clients)
-            self._suspects = self._suspects or isinstance(event, Suspected)
+                self.client_deliveries += not {node, event.from_}.isdisjoint(self._clients)
+            self._timed_out = self._timed_out or isinstance(event, Suspected)
             self._emit(Entry(self._count, self._now, node, event))
 
     def _emit(self, entry: Entry) -> None:
@@ -131,10 +131,10 @@ class Rehearsal:
             sink(entry)
 
 
-def _suspicion(step: Step) -> Step:
-    return Step("act", step.t, 0.0, step.node, ("suspect", 0.0))
+def _suspicion(step: ScheduleStep) -> ScheduleStep:
+    return ScheduleStep("act", step.t, 0.0, step.node, ("suspect", 0.0))
 
 
-def _alike(one: Message, other: Message) -> int:
+def _similarity(one: Message, other: Message) -> int:
     """Count the equal fields of two messages of the same type."""
     return sum(map(eq, astuple(one), astuple(other)))

@@ -11,90 +11,93 @@ from dataclasses import replace
 from typing import Final
 
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.roles.assembly import RIGHT, Rules, Shape
+from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.election import Timing
-from paxos_engine.simulation.plan import LATENCY, Act, Ask, Plan
+from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 
-MIXED: Final = (
+MIXED_FAULTS: Final = (
     *("fail", "pause", "crash", "power cut", "torn write", "bit flip", "wipe", "disk failure"),
     *("partition", "cut", "slow link", "slow disks", "clock", "suspect", "fill gaps"),
 )
 """The fault kinds from which each run draws its subset."""
 
-KINDS: Final = (*MIXED, "clock jump", "deafen", "old copy")
+KINDS: Final = (*MIXED_FAULTS, "clock jump", "deafen", "old copy")
 """Every kind of fault."""
 
-JUMPS: Final = (-30.0, -1.0, -0.1, 0.1, 1.0, 30.0)
+CLOCK_JUMPS: Final = (-30.0, -1.0, -0.1, 0.1, 1.0, 30.0)
 """Clock steps in seconds: below, near and above the election timeout."""
 
-DEAF: Final = 0.3
+DEAF_PROBABILITY: Final = 0.3
 """Fraction of untargeted runs in which a leader's inbound links are cut permanently."""
 
-OLD: Final = 0.3
+STALE_LOG_PROBABILITY: Final = 0.3
 """Fraction of untargeted runs in which a log is replaced by a stale copy."""
 
-RIVAL: Final = 0.1
+RIVAL_PROBABILITY: Final = 0.1
 """Fraction of untargeted runs in which a second primary goes deaf or gets a stale log.
 
 By chance alone, this happens in fewer than one run in 10,000.
 """
 
-JUMPY: Final = 0.5
+CLOCK_JUMP_PROBABILITY: Final = 0.5
 """Fraction of untargeted runs with clock jumps."""
 
-AIMS: Final = ("duel", "overlap in one", "around a sync", "late accepts", "takeover at once")
+TARGETS: Final = ("duel", "overlap in one", "around a sync", "late accepts", "takeover at once")
 """The situations that a run may target; one run in six has no target."""
 
-FAR: Final = (0.2, 0.3)
+SLOW_LATENCY: Final = (0.2, 0.3)
 """Latency range of a slow network, in seconds: a takeover lasts about one election timeout."""
 
-FROM_BEHIND: Final = 0.3
+LAGGING_TAKEOVER_PROBABILITY: Final = 0.3
 """Fraction of takeovers by a leader that lacks instances that the others have compacted."""
 
-SLOW_DUELS: Final = 0.3
+SLOW_DUEL_PROBABILITY: Final = 0.3
 """Fraction of duels that run with `SLOW_LATENCY`."""
 
-DISTINGUISHED: Final = 0.2
+DISTINGUISHED_PROBABILITY: Final = 0.2
 """Fraction of runs in which the proposer is the distinguished learner."""
 
 VALUES: Final = ("set {k} {n}", "get {k}", "del {k}", "incr {k}", "cas {k} {n} {m}", "value {n}")
 
 
-def draw(seed: int, rules: Rules = RIGHT) -> Plan:
+def generate_plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     """Generate the plan for `seed`, deterministically."""
     rng = random.Random(f"{seed}/swarm")
-    aim = rng.choice((*AIMS, ""))
-    if aim == "takeover at once" and random.Random(f"{seed}/behind").random() < FROM_BEHIND:
-        aim = "takeover from behind"
-    shape = _shape(rng, seed, rules, aim)
-    storm = rng.uniform(2.0, 6.0)
-    acts = _acts(rng, shape, storm, aim)
-    if not aim:  # these faults would disturb a targeted situation
-        acts += _jumps(seed, shape, storm) + _deafened(seed, shape, storm)
-        acts += _put_back(seed, shape, storm) + _to_a_rival(seed, shape, storm)
-    return Plan(
+    target = rng.choice((*TARGETS, ""))
+    if (
+        target == "takeover at once"
+        and random.Random(f"{seed}/behind").random() < LAGGING_TAKEOVER_PROBABILITY
+    ):
+        target = "takeover from behind"
+    config = _config(rng, seed, rules, target)
+    duration = rng.uniform(2.0, 6.0)
+    faults = _fault_schedule(rng, config, duration, target)
+    if not target:  # these faults would disturb a targeted situation
+        faults += _clock_jumps(seed, config, duration) + _deaf_leader(seed, config, duration)
+        faults += _stale_log(seed, config, duration) + _fault_on_rival(seed, config, duration)
+    return SimulationPlan(
         seed=seed,
-        shape=shape,
-        faults=_faults(rng),
-        acts=tuple(sorted(acts)),
-        asks=tuple(_asks(rng, shape, storm)),
-        storm=storm,
-        latency=_latency(seed, aim),
+        shape=config,
+        faults=_link_faults(rng),
+        acts=tuple(sorted(faults)),
+        asks=tuple(_commands(rng, config, duration)),
+        storm=duration,
+        latency=_latency(seed, target),
     )
 
 
-def _latency(seed: int, aim: str) -> tuple[float, float]:
+def _latency(seed: int, target: str) -> tuple[float, float]:
     """Choose the latency range; some duels get an RTT close to the election timeout.
 
     Competing prepares then overlap in flight, and only randomised backoff ends the duel.
     """
-    slow = aim == "duel" and random.Random(f"{seed}/latency").random() < SLOW_DUELS
-    return FAR if slow else LATENCY
+    slow = target == "duel" and random.Random(f"{seed}/latency").random() < SLOW_DUEL_PROBABILITY
+    return SLOW_LATENCY if slow else LATENCY
 
 
-def _shape(rng: random.Random, seed: int, rules: Rules, aim: str) -> Shape:
-    few = aim != ""  # targeted situations need only a small cluster
-    shape = Shape(
+def _config(rng: random.Random, seed: int, rules: Rules, target: str) -> ProtocolConfig:
+    few = target != ""  # targeted situations need only a small cluster
+    config = ProtocolConfig(
         leaders=rng.choice((2, 3)) if few else rng.choice((1, 2, 2, 3, 4)),
         acceptors=rng.choice((3, 3, 5)) if few else rng.choice((1, 2, 3, 3, 4, 5, 5, 6, 7)),
         clients=rng.choice((1, 1, 2, 3)),
@@ -108,15 +111,17 @@ def _shape(rng: random.Random, seed: int, rules: Rules, aim: str) -> Shape:
         ),
         pipeline=rng.choice((1, 4, 64)),
         batch=random.Random(f"{seed}/batch").choice((1, 1, 2, 8)),
-        distinguished=random.Random(f"{seed}/learner").random() < DISTINGUISHED,
+        distinguished=random.Random(f"{seed}/learner").random() < DISTINGUISHED_PROBABILITY,
         snapshot_every=rng.choice((2, 5, 10_000, 10_000)),
         rules=rules,
     )
     # Three leaders: a majority whose snapshots allow compaction, and one that lags.
-    return replace(shape, leaders=3, snapshot_every=1) if aim == "takeover from behind" else shape
+    return (
+        replace(config, leaders=3, snapshot_every=1) if target == "takeover from behind" else config
+    )
 
 
-def _faults(rng: random.Random) -> LinkFaults:
+def _link_faults(rng: random.Random) -> LinkFaults:
     return LinkFaults(
         delay=rng.choice((0.0, 0.0, 0.01, 0.1)),
         distribution=rng.choice(("uniform", "exponential", "pareto")),
@@ -128,196 +133,225 @@ def _faults(rng: random.Random) -> LinkFaults:
     )
 
 
-def _asks(rng: random.Random, shape: Shape, storm: float) -> list[Ask]:
-    asks = []
+def _commands(rng: random.Random, config: ProtocolConfig, duration: float) -> list[PlannedCommand]:
+    commands = []
     for number in range(rng.choice((1, 3, 6, 12))):
         value = rng.choice(VALUES).format(k=rng.choice("ab"), n=number, m=number + 1)
-        client = rng.choice(shape.client_names)
-        asks.append(Ask(rng.uniform(0.0, storm), client, value))
-    return sorted(asks)
+        client = rng.choice(config.client_names)
+        commands.append(PlannedCommand(rng.uniform(0.0, duration), client, value))
+    return sorted(commands)
 
 
-def _acts(rng: random.Random, shape: Shape, storm: float, aim: str) -> list[Act]:
-    kinds = [kind for kind in MIXED if rng.random() < 0.3]
-    acts: list[Act] = []
+def _fault_schedule(
+    rng: random.Random, config: ProtocolConfig, duration: float, target: str
+) -> list[PlannedFault]:
+    kinds = [kind for kind in MIXED_FAULTS if rng.random() < 0.3]
+    faults: list[PlannedFault] = []
     for _ in range(rng.choice((2, 5, 10)) if kinds else 0):
-        acts += _act(rng, shape, rng.choice(kinds), rng.uniform(0.1, storm))
-    return acts + _aimed(rng, shape, storm, aim)
+        faults += _fault_and_repair(rng, config, rng.choice(kinds), rng.uniform(0.1, duration))
+    return faults + _targeted_faults(rng, config, duration, target)
 
 
-def _act(rng: random.Random, shape: Shape, kind: str, t: float) -> list[Act]:
+def _fault_and_repair(
+    rng: random.Random, config: ProtocolConfig, kind: str, t: float
+) -> list[PlannedFault]:
     """Return a fault of `kind` at the time `t`, followed by its repair if it has one."""
-    servers = (*shape.leader_names, *shape.acceptor_names)
+    servers = (*config.leader_names, *config.acceptor_names)
     name = rng.choice(servers)
     end = t + rng.choice((0.05, 0.5, 2.0))
     match kind:
         case "partition":
             side = tuple(sorted(rng.sample(servers, rng.randint(1, len(servers)))))
-            return [Act(t, kind, side), Act(end, "heal")]
+            return [PlannedFault(t, kind, side), PlannedFault(end, "heal")]
         case "cut":
-            return [Act(t, kind, tuple(rng.sample(servers, 2))), Act(end, "heal")]
+            return [PlannedFault(t, kind, tuple(rng.sample(servers, 2))), PlannedFault(end, "heal")]
         case "slow link":
-            return [Act(t, kind, (name,), rng.uniform(0.2, 2.0)), Act(end, "links as before")]
+            return [
+                PlannedFault(t, kind, (name,), rng.uniform(0.2, 2.0)),
+                PlannedFault(end, "links as before"),
+            ]
         case "slow disks":
-            return [Act(t, kind, (), rng.uniform(0.01, 0.5)), Act(end, kind)]
+            return [PlannedFault(t, kind, (), rng.uniform(0.01, 0.5)), PlannedFault(end, kind)]
         case "clock":
-            return [Act(t, kind, (name,), rng.choice((0.5, 0.9, 1.1, 2.0)))]
+            return [PlannedFault(t, kind, (name,), rng.choice((0.5, 0.9, 1.1, 2.0)))]
         case "suspect" | "fill gaps":
-            return [Act(t, kind, (rng.choice(shape.leader_names),))]
+            return [PlannedFault(t, kind, (rng.choice(config.leader_names),))]
         case _:
-            return [Act(t, kind, (name,), rng.random()), Act(end, "recover", (name,))]
+            return [
+                PlannedFault(t, kind, (name,), rng.random()),
+                PlannedFault(end, "recover", (name,)),
+            ]
 
 
-def _jumps(seed: int, shape: Shape, storm: float) -> list[Act]:
+def _clock_jumps(seed: int, config: ProtocolConfig, duration: float) -> list[PlannedFault]:
     """Add clock jumps to some runs, using a generator independent of the fault subset."""
     rng = random.Random(f"{seed}/jumps")
-    if rng.random() >= JUMPY:
+    if rng.random() >= CLOCK_JUMP_PROBABILITY:
         return []
-    servers = (*shape.leader_names, *shape.acceptor_names)
+    servers = (*config.leader_names, *config.acceptor_names)
     return [
-        Act(rng.uniform(0.1, storm), "clock jump", (rng.choice(servers),), rng.choice(JUMPS))
+        PlannedFault(
+            rng.uniform(0.1, duration),
+            "clock jump",
+            (rng.choice(servers),),
+            rng.choice(CLOCK_JUMPS),
+        )
         for _ in range(rng.choice((1, 2, 5)))
     ]
 
 
-def _deafened(seed: int, shape: Shape, storm: float) -> list[Act]:
+def _deaf_leader(seed: int, config: ProtocolConfig, duration: float) -> list[PlannedFault]:
     """Cut one leader's inbound links for good, in some runs with several leaders.
 
     The leader can still send, so the others take over only if it stops its heartbeats (S15).
     """
     rng = random.Random(f"{seed}/hearing")
-    if shape.leaders < 2 or rng.random() >= DEAF:
+    if config.leaders < 2 or rng.random() >= DEAF_PROBABILITY:
         return []
-    return [Act(rng.uniform(0.3, storm), "deafen", (rng.choice(shape.leader_names),))]
+    return [PlannedFault(rng.uniform(0.3, duration), "deafen", (rng.choice(config.leader_names),))]
 
 
-def _put_back(seed: int, shape: Shape, storm: float) -> list[Act]:
+def _stale_log(seed: int, config: ProtocolConfig, duration: float) -> list[PlannedFault]:
     """Restart a node from a stale copy of its log, in some runs."""
     rng = random.Random(f"{seed}/copies")
-    if rng.random() >= OLD:
+    if rng.random() >= STALE_LOG_PROBABILITY:
         return []
-    name, t = rng.choice((*shape.leader_names, *shape.acceptor_names)), rng.uniform(0.5, storm)
+    name, t = rng.choice((*config.leader_names, *config.acceptor_names)), rng.uniform(0.5, duration)
     return [
-        Act(t, "old copy", (name,), rng.random()),
-        Act(t + rng.uniform(0.05, 0.5), "recover", (name,)),
+        PlannedFault(t, "old copy", (name,), rng.random()),
+        PlannedFault(t + rng.uniform(0.05, 0.5), "recover", (name,)),
     ]
 
 
-def _to_a_rival(seed: int, shape: Shape, storm: float) -> list[Act]:
+def _fault_on_rival(seed: int, config: ProtocolConfig, duration: float) -> list[PlannedFault]:
     """Partition off a leader with the acceptors, and inject a fault once it is primary."""
     rng = random.Random(f"{seed}/rival")
-    if shape.leaders < 2 or rng.random() >= RIVAL:
+    if config.leaders < 2 or rng.random() >= RIVAL_PROBABILITY:
         return []
-    rival, t = rng.choice(shape.leader_names), rng.uniform(0.5, storm)
+    rival, t = rng.choice(config.leader_names), rng.uniform(0.5, duration)
     return [
-        Act(t, "partition", (rival, *shape.acceptor_names)),
-        Act(t, rng.choice(("deafen", "old copy")), (rival,), rng.random(), "primary"),
-        Act(t + 0.001, "suspect", (rival,)),
-        Act(t + rng.uniform(0.1, 1.0), "heal"),
-        Act(storm, "recover", (rival,)),
+        PlannedFault(t, "partition", (rival, *config.acceptor_names)),
+        PlannedFault(t, rng.choice(("deafen", "old copy")), (rival,), rng.random(), "primary"),
+        PlannedFault(t + 0.001, "suspect", (rival,)),
+        PlannedFault(t + rng.uniform(0.1, 1.0), "heal"),
+        PlannedFault(duration, "recover", (rival,)),
     ]
 
 
 # --- targeted situations --------------------------------------------------------------
 
 
-def _aimed(rng: random.Random, shape: Shape, storm: float, aim: str) -> list[Act]:
-    match aim:
+def _targeted_faults(
+    rng: random.Random, config: ProtocolConfig, duration: float, target: str
+) -> list[PlannedFault]:
+    match target:
         case "duel":
-            return _duel(rng, shape, storm)
+            return _duel(rng, config, duration)
         case "overlap in one":
-            return _overlap(rng, shape, storm)
+            return _overlap(rng, config, duration)
         case "around a sync":
-            return _around_a_sync(rng, shape, storm)
+            return _around_a_sync(rng, config, duration)
         case "late accepts":
-            return _late_accepts(rng, shape, storm)
+            return _late_accepts(rng, config, duration)
         case "takeover at once":
-            return _takeover_at_once(rng, shape, storm)
+            return _takeover_at_once(rng, config, duration)
         case "takeover from behind":
-            return _takeover_from_behind(rng, shape, storm)
+            return _takeover_from_behind(rng, config, duration)
     return []
 
 
-def _duel(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
+def _duel(rng: random.Random, config: ProtocolConfig, duration: float) -> list[PlannedFault]:
     """Make random leaders start phase 1 in quick succession."""
-    t, acts = rng.uniform(0.2, 1.0), []
-    while t < storm:
-        acts.append(Act(t, "suspect", (rng.choice(shape.leader_names),)))
+    t, faults = rng.uniform(0.2, 1.0), []
+    while t < duration:
+        faults.append(PlannedFault(t, "suspect", (rng.choice(config.leader_names),)))
         t += rng.choice((0.001, 0.002, 0.01, 0.3))
-        if len(acts) > 40:
+        if len(faults) > 40:
             break
-    return acts
+    return faults
 
 
-def _overlap(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
+def _overlap(rng: random.Random, config: ProtocolConfig, duration: float) -> list[PlannedFault]:
     """Give successive leaders minimal quorums that overlap in a single acceptor."""
-    names = list(shape.acceptor_names)
+    names = list(config.acceptor_names)
     rng.shuffle(names)
-    size, acts = shape.quorums.phase1, []
-    for turn, t in enumerate(_times(rng, storm, 4)):
+    size, faults = config.quorums.phase1, []
+    for turn, t in enumerate(_times(rng, duration, 4)):
         quorum = names[:size] if turn % 2 == 0 else names[-size:]
-        leader = rng.choice(shape.leader_names)
-        acts += [
-            Act(t, "heal"),
-            Act(t, "partition", (leader, *sorted(quorum))),
-            Act(t + 0.001, "suspect", (leader,)),
+        leader = rng.choice(config.leader_names)
+        faults += [
+            PlannedFault(t, "heal"),
+            PlannedFault(t, "partition", (leader, *sorted(quorum))),
+            PlannedFault(t + 0.001, "suspect", (leader,)),
         ]
-    return acts
+    return faults
 
 
-def _around_a_sync(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
+def _around_a_sync(
+    rng: random.Random, config: ProtocolConfig, duration: float
+) -> list[PlannedFault]:
     """Cut the power of acceptors right before a sync, or right after one."""
-    acts = [Act(0.2, "slow disks", (), rng.choice((0.002, 0.02)))] if rng.random() < 0.6 else []
-    for t in _times(rng, storm, 5):
-        name = rng.choice(shape.acceptor_names)
+    faults = (
+        [PlannedFault(0.2, "slow disks", (), rng.choice((0.002, 0.02)))]
+        if rng.random() < 0.6
+        else []
+    )
+    for t in _times(rng, duration, 5):
+        name = rng.choice(config.acceptor_names)
         after = rng.choice(("accepted", "promised", "synced"))
         kind = rng.choice(("power cut", "power cut", "torn write", "crash"))
-        acts += [
-            Act(t, kind, (name,), rng.random(), after),
-            Act(t + rng.uniform(0.05, 0.5), "recover", (name,)),
-            Act(t + rng.uniform(0.0, 0.3), "suspect", (rng.choice(shape.leader_names),)),
+        faults += [
+            PlannedFault(t, kind, (name,), rng.random(), after),
+            PlannedFault(t + rng.uniform(0.05, 0.5), "recover", (name,)),
+            PlannedFault(t + rng.uniform(0.0, 0.3), "suspect", (rng.choice(config.leader_names),)),
         ]
-    return acts
+    return faults
 
 
-def _late_accepts(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
+def _late_accepts(
+    rng: random.Random, config: ProtocolConfig, duration: float
+) -> list[PlannedFault]:
     """Delay a primary's messages until after another leader's phase 1."""
-    acts = []
-    for t in _times(rng, storm, 3):
-        slow, fast = rng.sample(shape.leader_names, 2)
-        acts += [
-            Act(t, "slow link", (slow,), rng.uniform(0.1, 0.6)),
-            Act(t + 0.05, "links as before"),
-            Act(t + 0.05 + rng.uniform(0.0, 0.05), "suspect", (fast,)),
+    faults = []
+    for t in _times(rng, duration, 3):
+        slow, fast = rng.sample(config.leader_names, 2)
+        faults += [
+            PlannedFault(t, "slow link", (slow,), rng.uniform(0.1, 0.6)),
+            PlannedFault(t + 0.05, "links as before"),
+            PlannedFault(t + 0.05 + rng.uniform(0.0, 0.05), "suspect", (fast,)),
         ]
-    return acts
+    return faults
 
 
-def _takeover_at_once(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
+def _takeover_at_once(
+    rng: random.Random, config: ProtocolConfig, duration: float
+) -> list[PlannedFault]:
     """Stop a leader just after it is elected, proposes or learns, and elect another."""
-    acts = []
-    for t in _times(rng, storm, 3):
-        old, new = rng.sample(shape.leader_names, 2)
+    faults = []
+    for t in _times(rng, duration, 3):
+        old, new = rng.sample(config.leader_names, 2)
         kind = rng.choice(("fail", "crash", "power cut", "pause"))
-        acts += [
-            Act(t, kind, (old,), 0.0, rng.choice(("proposed", "learned", "primary"))),
-            Act(t + rng.uniform(0.0, 0.3), "suspect", (new,)),
-            Act(t + rng.uniform(0.3, 1.5), "recover", (old,)),
+        faults += [
+            PlannedFault(t, kind, (old,), 0.0, rng.choice(("proposed", "learned", "primary"))),
+            PlannedFault(t + rng.uniform(0.0, 0.3), "suspect", (new,)),
+            PlannedFault(t + rng.uniform(0.3, 1.5), "recover", (old,)),
         ]
-    return acts
+    return faults
 
 
-def _takeover_from_behind(rng: random.Random, shape: Shape, storm: float) -> list[Act]:
+def _takeover_from_behind(
+    rng: random.Random, config: ProtocolConfig, duration: float
+) -> list[PlannedFault]:
     """Elect a leader that was partitioned while the others compacted their logs (S24)."""
-    behind = rng.choice(shape.leader_names)
-    t = rng.uniform(storm / 2, storm)
+    lagging = rng.choice(config.leader_names)
+    t = rng.uniform(duration / 2, duration)
     return [
-        Act(0.0, "partition", (behind,)),
-        Act(t, "heal"),
-        Act(t, "partition", (behind, *shape.acceptor_names)),
-        Act(t + 0.001, "suspect", (behind,)),
+        PlannedFault(0.0, "partition", (lagging,)),
+        PlannedFault(t, "heal"),
+        PlannedFault(t, "partition", (lagging, *config.acceptor_names)),
+        PlannedFault(t + 0.001, "suspect", (lagging,)),
     ]
 
 
-def _times(rng: random.Random, storm: float, most: int) -> list[float]:
-    return sorted(rng.uniform(0.3, storm) for _ in range(rng.randint(1, most)))
+def _times(rng: random.Random, duration: float, max_count: int) -> list[float]:
+    return sorted(rng.uniform(0.3, duration) for _ in range(rng.randint(1, max_count)))

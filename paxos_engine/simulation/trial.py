@@ -9,20 +9,20 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from paxos_engine.checks.linear import ClientHistory
+from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.inputs import Input
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.events import Entry, Header, Violation
 from paxos_engine.roles.leader import PaxosLeader
-from paxos_engine.simulation.coverage import Coverage, Lookout
-from paxos_engine.simulation.plan import Plan
-from paxos_engine.simulation.schedule import Step
+from paxos_engine.simulation.coverage import Coverage, CoverageCollector
+from paxos_engine.simulation.plan import SimulationPlan
+from paxos_engine.simulation.schedule import ScheduleStep
 from paxos_engine.simulation.world import Sink, World
 
 
 @dataclass(slots=True)
-class Outcome:
+class RunResult:
     """The result of one simulated run.
 
     `stuck` describes the work left unfinished at the end, and is empty if the run completed.
@@ -35,7 +35,7 @@ class Outcome:
     violation: Violation | None
     stuck: str
     coverage: Coverage
-    steps: list[Step] = field(default_factory=list)
+    steps: list[ScheduleStep] = field(default_factory=list)
     broke: bool = False
 
     @property
@@ -51,12 +51,12 @@ class Outcome:
         return self.stuck or "good"
 
 
-def play(
-    plan: Plan,
+def run_plan(
+    plan: SimulationPlan,
     sinks: Iterable[Sink] = (),
     command: str = "",
     write: Callable[[str, Input], None] | None = None,
-) -> Outcome:
+) -> RunResult:
     """Simulate a plan to its end, and check safety and liveness.
 
     Args:
@@ -65,36 +65,36 @@ def play(
         command: the command line for the header.
         write: a callback for each input to a node.
     """
-    referee = Referee()
-    lookout = Lookout()
-    watching = (referee.observe, lookout.observe, *sinks)
-    world = World(plan, watching, command, lookout.meet, write)
-    unsafe = world.run(plan.storm, lambda: referee.violation is not None)
-    stuck = defect(world)
+    checker = RunChecker()
+    collector = CoverageCollector()
+    all_sinks = (checker.observe, collector.observe, *sinks)
+    world = World(plan, all_sinks, command, collector.before_fault, write)
+    unsafe = world.run(plan.storm, lambda: checker.violation is not None)
+    stuck = describe_defects(world)
     if not (unsafe or stuck):
         world.heal()
-        end = plan.storm + plan.calm + set_back(plan)
+        end = plan.storm + plan.calm + backward_jump_seconds(plan)
 
         def over() -> bool:
-            return referee.violation is not None or not unfinished(world)
+            return checker.violation is not None or not describe_unfinished(world)
 
         world.run(end, over)
-        if referee.violation is None:
-            stuck = defect(world) or unfinished(world)
-    referee.conclude()
-    return Outcome(
+        if checker.violation is None:
+            stuck = describe_defects(world) or describe_unfinished(world)
+    checker.finish()
+    return RunResult(
         plan.seed,
         world.count,
         world.now,
-        referee.violation,
+        checker.violation,
         stuck,
-        lookout.coverage,
+        collector.coverage,
         world.steps,
-        broke=bool(defect(world)),
+        broke=bool(describe_defects(world)),
     )
 
 
-class Referee:
+class RunChecker:
     """Checks all safety invariants during a run, and linearizability at its end."""
 
     def __init__(self) -> None:
@@ -111,38 +111,38 @@ class Referee:
             self._clients.observe(entry)
             self.violation = self._checker.observe(entry)
 
-    def conclude(self) -> None:
+    def finish(self) -> None:
         """Check the client history for linearizability, at the end of the run."""
         if self.violation is None:
-            self.violation = self._clients.judge()
+            self.violation = self._clients.check()
 
 
-def set_back(plan: Plan) -> float:
+def backward_jump_seconds(plan: SimulationPlan) -> float:
     """Return the sum of all backward clock jumps, by which timers may fire late."""
-    jumps = [act.amount for act in plan.acts if act.kind == "clock jump"]
+    jumps = [fault.amount for fault in plan.acts if fault.kind == "clock jump"]
     return -sum(amount for amount in jumps if amount < 0)
 
 
-def defect(world: World) -> str:
+def describe_defects(world: World) -> str:
     """Describe the nodes whose roles raised an exception; return "" if there are none."""
-    return "; ".join(f"{name} broke: {why}" for name, why in world.cast.defects.items())
+    return "; ".join(f"{name} broke: {why}" for name, why in world.cluster.defects.items())
 
 
-def unfinished(world: World) -> str:
+def describe_unfinished(world: World) -> str:
     """Describe why the run is not complete yet; return "" if it is."""
     for name in world.plan.shape.client_names:
         client = world.node(name).role
         assert isinstance(client, PaxosClient)
         if client.unanswered:
             return f"{client.unanswered} commands of {name} have no answer"
-    asked = sum(ask.t <= world.now for ask in world.plan.asks)
-    if asked < len(world.plan.asks):
+    submitted = sum(ask.t <= world.now for ask in world.plan.asks)
+    if submitted < len(world.plan.asks):
         return "not everything has been asked yet"
     reached = {
         node.role.log.applied_up_to
         for node in (world.node(name) for name in world.plan.shape.leader_names)
-        if node.standing == "up"
+        if node.status == "up"
         and isinstance(node.role, PaxosLeader)
-        and node.name not in world.cast.deaf  # it cannot learn; the others must answer
+        and node.name not in world.cluster.deaf  # it cannot learn; the others must answer
     }
     return "" if len(reached) == 1 else f"the leaders have applied up to {sorted(reached)}"

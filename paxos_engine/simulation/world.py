@@ -24,19 +24,19 @@ from paxos_engine.roles.events import (
     Lost,
 )
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.simulation.cast import Cast
-from paxos_engine.simulation.plan import Act, Plan
-from paxos_engine.simulation.schedule import Step
+from paxos_engine.simulation.nodes import SimulatedNodes
+from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
+from paxos_engine.simulation.schedule import ScheduleStep
 
 Sink = Callable[[Entry], None]
 
-Meet = Callable[[Act], Callable[[], None]]
+FaultHook = Callable[[PlannedFault], Callable[[], None]]
 """A hook that is called just before a fault, while the prior state is visible.
 
 It returns a callback that runs only if the fault could be injected.
 """
 
-TURNS_AT_ONE_TIME: Final = 10_000
+MAX_WAKEUPS_PER_INSTANT: Final = 10_000
 """Number of wake-ups without time advancing that is treated as a livelock bug."""
 
 
@@ -53,38 +53,38 @@ class World:
 
     def __init__(
         self,
-        plan: Plan,
+        plan: SimulationPlan,
         sinks: Iterable[Sink],
         command: str = "",
-        meet: Meet = lambda act: lambda: None,
+        before_fault: FaultHook = lambda act: lambda: None,
         write: Callable[[str, Input], None] | None = None,
     ) -> None:
         self.plan = plan
-        self._meet = meet
+        self._before_fault = before_fault
         self.now = 0.0
         self.count = 0
-        self.steps: list[Step] = []
+        self.steps: list[ScheduleStep] = []
         self._sinks = tuple(sinks)
         self._events: list[tuple[float, int, str, Any]] = []
-        self._ticket = 0
-        self._network = random.Random(f"{plan.seed}/network")
-        self._triggers: list[Act] = []
-        self._due: list[Act] = []
-        self._waiting: dict[str, list[Envelope]] = {}  # delivered on resume
+        self._tiebreaker = 0
+        self._latency_rng = random.Random(f"{plan.seed}/network")
+        self._triggers: list[PlannedFault] = []
+        self._due: list[PlannedFault] = []
+        self._paused_inboxes: dict[str, list[Envelope]] = {}  # delivered on resume
         self._wakes: dict[str, tuple[float, float]] = {}  # node -> (true time, its own time)
-        self._stuck = (0.0, 0)
-        self._usual = plan.faults  # restored when a slow link ends
+        self._wakeups_at = (0.0, 0)
+        self._base_faults = plan.faults  # restored when a slow link ends
         self.faults = FaultPlan(plan.seed)
-        self.cast = Cast(plan.shape, self._publish, self._carry, write)
-        self._emit(self.cast.header(plan.seed, self.faults.to_dict(), command))
+        self.cluster = SimulatedNodes(plan.shape, self._publish, self._transmit, write)
+        self._emit(self.cluster.header(plan.seed, self.faults.to_dict(), command))
         self.faults.on_change = self._faults_changed
         if plan.faults != PERFECT:
             self.faults.set_everywhere(plan.faults)
-        for act in plan.acts:
-            self._at(act.t, "act", act)
+        for fault in plan.acts:
+            self._schedule(fault.t, "act", fault)
         for ask in plan.asks:
-            self._at(ask.t, "ask", ask)
-        for name in self.cast.nodes:
+            self._schedule(ask.t, "ask", ask)
+        for name in self.cluster.nodes:
             self._turn(name, [], 0.0)
 
     # --- the event loop ------------------------------------------------------------------
@@ -97,19 +97,19 @@ class World:
             stop: evaluated after each event; ends the loop early.
         """
         while self._events and self._events[0][0] <= until:
-            t, _, kind, what = heapq.heappop(self._events)
+            t, _, kind, payload = heapq.heappop(self._events)
             self.now = t
             match kind:
                 case "wake":
-                    self._wake(what, t)
+                    self._wake(payload, t)
                 case "arrive":
-                    self._arrive(*what)
+                    self._arrive(*payload)
                 case "ask":
-                    self.ask(what.client, what.value)
+                    self.submit(payload.client, payload.value)
                 case _:
-                    self._act(what)
+                    self._inject_or_arm(payload)
             while self._due:
-                self.perform(self._due.pop(0))
+                self.inject(self._due.pop(0))
             if stop():
                 return True
         self.now = max(self.now, until)
@@ -118,120 +118,120 @@ class World:
     def heal(self) -> None:
         """End all faults and recover all nodes that can; deaf leaders stay cut off."""
         self._triggers.clear()
-        self._usual = PERFECT  # or a pending link repair would restore the faults
+        self._base_faults = PERFECT  # or a pending link repair would restore the faults
         self.faults.clear()
-        self._cut_the_deaf()
+        self._cut_deaf_links()
         self._slow_disks(0.0)
-        for name in self.cast.servers:
-            self.perform(Act(self.now, "recover", (name,)))
-            self.perform(Act(self.now, "clock", (name,), 1.0))
+        for name in self.cluster.servers:
+            self.inject(PlannedFault(self.now, "recover", (name,)))
+            self.inject(PlannedFault(self.now, "clock", (name,), 1.0))
 
     # --- commands, faults and turns ------------------------------------------------------
 
-    def ask(self, client: str, value: str) -> None:
+    def submit(self, client: str, value: str) -> None:
         """Submit `value` through `client` at the current time."""
-        local = self.cast.clocks[client].local(self.now)
-        self.steps.append(Step("ask", self.now, local, client, (value,)))
-        self.cast.submit(client, value, local)
-        self._look_ahead(client)
+        local = self.cluster.clocks[client].local(self.now)
+        self.steps.append(ScheduleStep("ask", self.now, local, client, (value,)))
+        self.cluster.submit(client, value, local)
+        self._schedule_wakeup(client)
 
-    def _act(self, act: Act) -> None:
-        if act.after:
-            self._triggers.append(act)
+    def _inject_or_arm(self, fault: PlannedFault) -> None:
+        if fault.after:
+            self._triggers.append(fault)
         else:
-            self.perform(act)
+            self.inject(fault)
 
-    def perform(self, act: Act) -> None:
+    def inject(self, fault: PlannedFault) -> None:
         """Inject `fault` now, ignoring its scheduled time."""
-        happened = self._meet(act)
-        if self._carry_out(act):
-            happened()
+        on_injected = self._before_fault(fault)
+        if self._apply_fault(fault):
+            on_injected()
 
-    def _carry_out(self, act: Act) -> bool:
-        match act.kind:
+    def _apply_fault(self, fault: PlannedFault) -> bool:
+        match fault.kind:
             case "partition":
-                self.faults.partition([act.nodes])
+                self.faults.partition([fault.nodes])
             case "heal":
                 self.faults.heal()
-                self._cut_the_deaf()
+                self._cut_deaf_links()
             case "deafen":
-                happened = self._befall(act)
-                self._cut_the_deaf()
+                happened = self._inject_on_node(fault)
+                self._cut_deaf_links()
                 return happened
             case "cut":
-                self.faults.cut(*act.nodes)
+                self.faults.cut(*fault.nodes)
             case "slow link":
-                slow = LinkFaults(delay=act.amount)
-                for other in self.cast.nodes:
-                    if other != act.nodes[0]:
-                        self.faults.set_link(act.nodes[0], other, slow)
+                slow = LinkFaults(delay=fault.amount)
+                for other in self.cluster.nodes:
+                    if other != fault.nodes[0]:
+                        self.faults.set_link(fault.nodes[0], other, slow)
             case "links as before":
-                self.faults.set_everywhere(self._usual)
+                self.faults.set_everywhere(self._base_faults)
                 self.faults.clear_links()
             case "slow disks":
-                self._slow_disks(act.amount)
+                self._slow_disks(fault.amount)
             case _:
-                return self._befall(act)
+                return self._inject_on_node(fault)
         return True
 
-    def _cut_the_deaf(self) -> None:
-        for name in self.cast.deaf:
-            for other in self.cast.nodes:
+    def _cut_deaf_links(self) -> None:
+        for name in self.cluster.deaf:
+            for other in self.cluster.nodes:
                 if other != name:
                     self.faults.cut(other, name)
 
     def _slow_disks(self, seconds: float) -> None:
-        self.steps.append(Step("disks", self.now, 0.0, "", (seconds,)))
-        self.cast.disk_delay = seconds
+        self.steps.append(ScheduleStep("disks", self.now, 0.0, "", (seconds,)))
+        self.cluster.disk_delay = seconds
         self.faults.set_disk_delay(seconds)
 
-    def _befall(self, act: Act) -> bool:
-        name = act.nodes[0]
-        before = self.cast.nodes[name].standing
-        if not self.cast.befall(act, self.now):
+    def _inject_on_node(self, fault: PlannedFault) -> bool:
+        name = fault.nodes[0]
+        before = self.cluster.nodes[name].status
+        if not self.cluster.inject(fault, self.now):
             return False
-        self.steps.append(Step("act", self.now, 0.0, name, (act.kind, act.amount)))
-        if before == "paused" and act.kind != "recover":
-            self._waiting.pop(name, None)
-        waited = self._waiting.pop(name, []) if act.kind == "recover" else []
-        self._turn(name, waited, self.cast.clocks[name].local(self.now))
+        self.steps.append(ScheduleStep("act", self.now, 0.0, name, (fault.kind, fault.amount)))
+        if before == "paused" and fault.kind != "recover":
+            self._paused_inboxes.pop(name, None)
+        buffered = self._paused_inboxes.pop(name, []) if fault.kind == "recover" else []
+        self._turn(name, buffered, self.cluster.clocks[name].local(self.now))
         return True
 
     def _arrive(self, to: str, envelopes: list[Envelope]) -> None:
-        if self.cast.nodes[to].standing == "paused":
-            self._waiting.setdefault(to, []).extend(envelopes)
+        if self.cluster.nodes[to].status == "paused":
+            self._paused_inboxes.setdefault(to, []).extend(envelopes)
         else:
-            self._turn(to, envelopes, self.cast.clocks[to].local(self.now))
+            self._turn(to, envelopes, self.cluster.clocks[to].local(self.now))
 
     def _wake(self, name: str, t: float) -> None:
         planned = self._wakes.get(name)
         if planned is None or planned[0] != t:
             return  # stale: the wake-up was rescheduled
         del self._wakes[name]
-        self._stuck = (t, self._stuck[1] + 1 if self._stuck[0] == t else 0)
-        assert self._stuck[1] < TURNS_AT_ONE_TIME, f"{name} wakes without end at {t}"
+        self._wakeups_at = (t, self._wakeups_at[1] + 1 if self._wakeups_at[0] == t else 0)
+        assert self._wakeups_at[1] < MAX_WAKEUPS_PER_INSTANT, f"{name} wakes without end at {t}"
         # Rounding between true and local time must not wake the node before its deadline.
-        self._turn(name, [], max(planned[1], self.cast.clocks[name].local(t)))
+        self._turn(name, [], max(planned[1], self.cluster.clocks[name].local(t)))
 
     def _turn(self, name: str, envelopes: list[Envelope], local: float) -> None:
-        self.steps.append(Step("turn", self.now, local, name, tuple(envelopes)))
-        self.cast.turn(name, envelopes, [], local)
-        self._look_ahead(name)
+        self.steps.append(ScheduleStep("turn", self.now, local, name, tuple(envelopes)))
+        self.cluster.turn(name, envelopes, [], local)
+        self._schedule_wakeup(name)
 
-    def _look_ahead(self, name: str) -> None:
+    def _schedule_wakeup(self, name: str) -> None:
         """Schedule the node's next wake-up, at its timer deadline."""
-        deadline = self.cast.nodes[name].deadline
+        deadline = self.cluster.nodes[name].deadline
         if deadline is None:
             self._wakes.pop(name, None)
             return
-        t = max(self.now, self.cast.clocks[name].true(deadline))
+        t = max(self.now, self.cluster.clocks[name].true_time(deadline))
         if self._wakes.get(name) != (t, deadline):
             self._wakes[name] = (t, deadline)
-            self._at(t, "wake", name)
+            self._schedule(t, "wake", name)
 
     # --- the network ---------------------------------------------------------------------
 
-    def _carry(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
+    def _transmit(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
         fate = self.faults.fate(sender, to)
         if fate.lost:
             for envelope in envelopes:
@@ -243,8 +243,8 @@ class World:
                     self._publish(to, Duplicated(envelope.id, sender, "duplicate"))
                 if copy.delay:
                     self._publish(to, Delayed(envelope.id, sender, copy.why, copy.delay))
-            latency = self._network.uniform(*self.plan.latency)
-            self._at(self.now + copy.delay + latency, "arrive", (to, envelopes))
+            latency = self._latency_rng.uniform(*self.plan.latency)
+            self._schedule(self.now + copy.delay + latency, "arrive", (to, envelopes))
 
     # --- the trace -----------------------------------------------------------------------
 
@@ -253,10 +253,10 @@ class World:
             self.count += 1
             if self._sinks:
                 self._emit(Entry(self.count, self.now, node, event))
-            for act in self._triggers:
-                if act.after == event.name and act.nodes[0] == node:
-                    self._triggers.remove(act)
-                    self._due.append(act)
+            for fault in self._triggers:
+                if fault.after == event.name and fault.nodes[0] == node:
+                    self._triggers.remove(fault)
+                    self._due.append(fault)
                     break
 
     def _emit(self, entry: Entry) -> None:
@@ -266,10 +266,10 @@ class World:
     def _faults_changed(self, plan: dict[str, Any], reason: str) -> None:
         self._publish("network", FaultsChanged(plan, reason))
 
-    def _at(self, t: float, kind: str, what: Any) -> None:
-        self._ticket += 1
-        heapq.heappush(self._events, (t, self._ticket, kind, what))
+    def _schedule(self, t: float, kind: str, payload: Any) -> None:
+        self._tiebreaker += 1
+        heapq.heappush(self._events, (t, self._tiebreaker, kind, payload))
 
     def node(self, name: str) -> Node:
         """Return the node called `name`."""
-        return self.cast.nodes[name]
+        return self.cluster.nodes[name]

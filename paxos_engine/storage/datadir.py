@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from paxos_engine.roles.quorum import majority
-from paxos_engine.roles.recall import Recall
+from paxos_engine.roles.recovery import RecoveryCheck
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.device import (
     Device,
@@ -20,18 +20,18 @@ from paxos_engine.storage.device import (
     unlock_directory,
 )
 from paxos_engine.storage.disk import EMPTY_NOTE, DamagedLog, Disk, InUse, StorageError
-from paxos_engine.storage.durable import SEAL, DurableDisk, half_made, log_files
-from paxos_engine.storage.logfile import read_log
+from paxos_engine.storage.high_water import NAME as REACHED
+from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
 from paxos_engine.storage.manifest import (
-    ASIDE,
     NAME,
+    TEMP_NAME,
     Manifest,
-    State,
+    ManifestState,
     read_manifest,
     write_manifest,
 )
-from paxos_engine.storage.reached import NAME as REACHED
-from paxos_engine.storage.reached import Reached, too_old
+from paxos_engine.storage.wal import SEAL, DurableDisk, log_files, temp_files
+from paxos_engine.storage.wal_format import read_log
 
 
 class DataDir:
@@ -70,18 +70,18 @@ class DataDir:
         self._notes: dict[str, str] = {}
         self._leaders, self._acceptors = list(leaders), list(acceptors)
         self._quorum = majority(len(self._acceptors)) if quorum is None else quorum
-        self._accept = accept_damaged_tail
+        self._accept_damaged_tail = accept_damaged_tail
         self._device = device or SystemDevice()
-        self._given = device  # if None, each disk has its own and can fail alone
+        self._injected_device = device  # if None, each disk has its own and can fail alone
         self._lock = -1
-        self._reached: Reached | None = None
+        self._high_water: HighWaterMarks | None = None
         try:
             make_directory(path, self._device)
             self._lock = lock_directory(path, "the cluster")
-            known = self._read()
-            self._reached = Reached(path, self._nodes)
-            self.cluster = known.cluster if known else secrets.token_hex(8)
-            if known is None:
+            manifest = self._read_manifest()
+            self._high_water = HighWaterMarks(path, self._nodes)
+            self.cluster = manifest.cluster if manifest else secrets.token_hex(8)
+            if manifest is None:
                 self._create()
             else:
                 self._open(allow_empty)
@@ -100,8 +100,8 @@ class DataDir:
         """Close every disk and unlock the directory; idempotent."""
         with contextlib.ExitStack() as steps:  # one failing close must not skip the others
             steps.callback(self._unlock)
-            if self._reached is not None:
-                steps.callback(self._reached.close)
+            if self._high_water is not None:
+                steps.callback(self._high_water.close)
             for disk in self.disks.values():
                 steps.callback(disk.close)
 
@@ -120,21 +120,21 @@ class DataDir:
         """Create the WALs, removing only the leftovers of an interrupted creation."""
         self._refuse_foreign()
         # No node answers before the state is "ready", so no vote is lost if this stops half-way.
-        self._write("creating")
+        self._write_manifest("creating")
         for node in self._nodes:
             directory = self.path / node
             make_directory(directory, self._device)
-            for left in [*log_files(directory), *half_made(directory)]:
-                self._device.unlink(left)
+            for leftover in [*log_files(directory), *temp_files(directory)]:
+                self._device.unlink(leftover)
             self.disks[node] = self._disk(node, create=True)
-        self._write("ready")
+        self._write_manifest("ready")
 
     def _refuse_foreign(self) -> None:
-        own = {"lock", NAME, ASIDE, REACHED, *self._nodes}
+        own = {"lock", NAME, TEMP_NAME, REACHED, *self._nodes}
         foreign = [path.name for path in self.path.iterdir() if path.name not in own]
         for directory in (self.path / node for node in self._nodes):
             if directory.is_dir():
-                ours = {"lock", *(p.name for p in [*log_files(directory), *half_made(directory)])}
+                ours = {"lock", *(p.name for p in [*log_files(directory), *temp_files(directory)])}
                 foreign += [f"{directory.name}/{n}" for n in os.listdir(directory) if n not in ours]
         if foreign:
             raise StorageError(
@@ -142,13 +142,13 @@ class DataDir:
                 " --data-dir"
             )
 
-    def _write(self, state: State) -> None:
+    def _write_manifest(self, state: ManifestState) -> None:
         manifest = Manifest(self.cluster, state, self._leaders, self._acceptors)
         write_manifest(self.path, manifest, self._device)
 
     # --- an existing cluster -------------------------------------------------------------
 
-    def _read(self) -> Manifest | None:
+    def _read_manifest(self) -> Manifest | None:
         """Return the validated manifest, or None if no cluster was fully created here."""
         path = self.path / NAME
         found = read_manifest(self.path)
@@ -160,7 +160,7 @@ class DataDir:
                 )
             return None
         if found.state == "creating":
-            self._refuse_spoken()
+            self._refuse_if_used()
             return None
         if (found.leaders, found.acceptors) != (self._leaders, self._acceptors):
             leaders, acceptors = len(found.leaders), len(found.acceptors)
@@ -171,7 +171,7 @@ class DataDir:
             )
         return found
 
-    def _refuse_spoken(self) -> None:
+    def _refuse_if_used(self) -> None:
         """Refuse to recreate WALs that contain records: a half-created cluster has none."""
         for directory in self.path.iterdir():
             for file in log_files(directory) if directory.is_dir() else ():
@@ -185,7 +185,7 @@ class DataDir:
     def _open(self, allow_empty: bool) -> None:
         for node in self._nodes:
             try:
-                self.disks[node] = self._known(node, allow_empty)
+                self.disks[node] = self._open_existing(node, allow_empty)
             except InUse:
                 raise
             except (StorageError, OSError) as error:
@@ -203,37 +203,37 @@ class DataDir:
                 + "; ".join(self.broken.values())
             )
 
-    def _known(self, node: str, allow_empty: bool) -> DurableDisk:
+    def _open_existing(self, node: str, allow_empty: bool) -> DurableDisk:
         directory = self.path / node
         if allow_empty and not (directory.is_dir() and log_files(directory)):
             make_directory(directory, self._device)
             disk = self._disk(node, create=True)
             self._notes[node] = EMPTY_NOTE
-            self._take_note(node, 0)
+            self._update_high_water(node, 0)
         else:
             disk = self._disk(node)
             self._notes[node] = disk.notice
-            self._compare(node, disk)
+            self._check_high_water(node, disk)
         return disk
 
-    def _compare(self, node: str, disk: DurableDisk) -> None:
+    def _check_high_water(self, node: str, disk: DurableDisk) -> None:
         """Refuse a WAL that ends below its high-water mark.
 
         Raises:
             DamagedLog: records are missing, and the user has not accepted the loss.
         """
-        assert self._reached is not None
-        had = self._reached.of(node)
-        if not Recall().is_whole(disk.mark, had) and not disk.accepts_loss:
+        assert self._high_water is not None
+        expected = self._high_water.get(node)
+        if not RecoveryCheck().is_whole(disk.mark, expected) and not disk.accepts_loss:
             disk.close()
-            raise DamagedLog(too_old(f"{disk.directory}", node, disk.mark, had or 0))
-        if had is not None and disk.notice and not disk.accepts_loss:
+            raise DamagedLog(stale_log_message(f"{disk.directory}", node, disk.mark, expected or 0))
+        if expected is not None and disk.notice and not disk.accepts_loss:
             self._notes[node] += "; no answer that rests on it had left"
-        self._take_note(node, disk.mark)
+        self._update_high_water(node, disk.mark)
 
-    def _take_note(self, node: str, records: int) -> None:
-        if self._reached is not None:
-            self._reached.note(node, records)
+    def _update_high_water(self, node: str, records: int) -> None:
+        if self._high_water is not None:
+            self._high_water.update(node, records)
 
     def _disk(self, node: str, create: bool = False) -> DurableDisk:
         return DurableDisk(
@@ -241,7 +241,7 @@ class DataDir:
             self.cluster,
             node,
             create=create,
-            accept_damaged_tail=self._accept,
-            device=self._given,
-            reached=partial(self._take_note, node),
+            accept_damaged_tail=self._accept_damaged_tail,
+            device=self._injected_device,
+            on_synced=partial(self._update_high_water, node),
         )

@@ -48,11 +48,11 @@ class SystemDevice:
 
     def write(self, descriptor: int, data: bytes, offset: int) -> None:
         """Write all of `data` at `offset`."""
-        left = memoryview(data)
-        while left:
-            written = os.pwrite(descriptor, left, offset)
+        remaining = memoryview(data)
+        while remaining:
+            written = os.pwrite(descriptor, remaining, offset)
             offset += written
-            left = left[written:]
+            remaining = remaining[written:]
 
     def truncate(self, descriptor: int, size: int) -> None:
         """Truncate a file to `size` bytes."""

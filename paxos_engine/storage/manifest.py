@@ -19,11 +19,11 @@ from paxos_engine.storage.disk import DamagedLog, StorageError
 FORMAT: Final = 1
 
 NAME: Final = "cluster.json"
-ASIDE: Final = "cluster.json.new"
+TEMP_NAME: Final = "cluster.json.new"
 
 MAX_BYTES: Final = 1 << 20
 
-State: TypeAlias = Literal["creating", "ready"]
+ManifestState: TypeAlias = Literal["creating", "ready"]
 """No node sends a message before "ready", so until then the WALs can safely be recreated."""
 
 
@@ -39,7 +39,7 @@ class Manifest:
     """
 
     cluster: str
-    state: State
+    state: ManifestState
     leaders: list[str]
     acceptors: list[str]
 
@@ -88,7 +88,10 @@ def read_manifest(directory: Path) -> Manifest | None:
     if found.get("state") not in ("creating", "ready"):
         raise StorageError(f"{path} has a state that this program does not know: restore it")
     return Manifest(
-        found["cluster"], cast("State", found["state"]), found["leaders"], found["acceptors"]
+        found["cluster"],
+        cast("ManifestState", found["state"]),
+        found["leaders"],
+        found["acceptors"],
     )
 
 
@@ -98,14 +101,14 @@ def write_manifest(directory: Path, manifest: Manifest, device: Device) -> None:
     Raises:
         OSError: a write, fsync or rename failed.
     """
-    aside = directory / ASIDE
-    descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o644)
+    temp = directory / TEMP_NAME
+    descriptor = os.open(temp, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o644)
     try:
         device.write(descriptor, manifest.pack(), 0)
         device.sync(descriptor)
     finally:
         os.close(descriptor)
-    device.rename(aside, directory / NAME)
+    device.rename(temp, directory / NAME)
     device.sync_directory(directory)
 
 

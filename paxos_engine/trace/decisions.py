@@ -21,17 +21,17 @@ from paxos_engine.roles.values import ProposalNumber, Value
 
 Publish: TypeAlias = Callable[..., None]
 
-KEEPS: Final = "crash"
+PROCESS_CRASH: Final = "crash"
 """The crash kind that preserves unsynced writes; every other kind loses them."""
 
-REMEMBERED: Final = 4_096
+MAX_TRACKED_INSTANCES: Final = 4_096
 """Number of decided instances that stay tracked, to detect a second chosen value."""
 
 MAX_UNDECIDED: Final = 65_536
 """Undecided instances that are remembered. One whose votes were missed is never seen decided."""
 
 
-class Vote(NamedTuple):
+class ObservedVote(NamedTuple):
     """A vote that has just become durable.
 
     Args:
@@ -46,41 +46,41 @@ class Vote(NamedTuple):
     number: ProposalNumber
     voters: set[str]
     chooses: bool
-    second: bool
+    conflicts: bool
 
 
-class VoteCount:
+class VoteCounter:
     """Counts votes as they become durable.
 
     Args:
         quorum: how many acceptors have to accept a proposal.
-        remembered: instances whose votes are remembered once a value is chosen.
+        max_instances: instances whose votes are remembered once a value is chosen.
     """
 
-    def __init__(self, quorum: int, remembered: int = REMEMBERED) -> None:
-        self._quorum, self._remembered = quorum, remembered
-        self._written: defaultdict[str, deque[AcceptedValue]] = defaultdict(deque)
+    def __init__(self, quorum: int, max_instances: int = MAX_TRACKED_INSTANCES) -> None:
+        self._quorum, self._max_instances = quorum, max_instances
+        self._unsynced: defaultdict[str, deque[AcceptedValue]] = defaultdict(deque)
         # Keyed by number and value, because a wrong rule may reuse a number.
         self._votes: OrderedDict[int, dict[tuple[ProposalNumber, Value], set[str]]] = OrderedDict()
         self._chosen: OrderedDict[int, Value] = OrderedDict()  # of the instances in `_votes`
-        self._gone: list[int] = []  # sorted bounds of the half-open ranges that were forgotten
+        self._evicted: list[int] = []  # sorted bounds of the half-open ranges that were forgotten
 
-    def copy(self) -> VoteCount:
+    def copy(self) -> VoteCounter:
         """Return an independent copy."""
-        other = VoteCount(self._quorum, self._remembered)
-        other._written |= {node: deque(written) for node, written in self._written.items()}
+        other = VoteCounter(self._quorum, self._max_instances)
+        other._unsynced |= {node: deque(written) for node, written in self._unsynced.items()}
         for instance, votes in self._votes.items():
             other._votes[instance] = {proposal: {*voters} for proposal, voters in votes.items()}
-        other._chosen, other._gone = self._chosen.copy(), self._gone.copy()
+        other._chosen, other._evicted = self._chosen.copy(), self._evicted.copy()
         return other
 
-    def observe(self, node: str, event: Event) -> list[Vote]:
+    def observe(self, node: str, event: Event) -> list[ObservedVote]:
         """Process an acceptor's event, and return the votes that it makes durable."""
         match event:
             case AcceptedValue():
-                self._written[node].append(event)
+                self._unsynced[node].append(event)
             case Synced(mark=mark):
-                written, counted = self._written[node], []
+                written, counted = self._unsynced[node], []
                 while written and written[0].mark <= mark:
                     vote = written.popleft()
                     if not self._is_gone(vote.instance):
@@ -89,31 +89,33 @@ class VoteCount:
             case Restarted(newest=newest):
                 for report in newest:  # votes that predate the trace are not returned
                     self._count(node, *report)
-            case Crashed(kind=kind) if kind != KEEPS:
-                self._written[node].clear()
+            case Crashed(kind=kind) if kind != PROCESS_CRASH:
+                self._unsynced[node].clear()
             case Skipped():  # a missed power cut may have taken these votes back
-                self._written.clear()
+                self._unsynced.clear()
         return []
 
-    def _count(self, node: str, instance: int, number: ProposalNumber, value: Value) -> Vote:
+    def _count(
+        self, node: str, instance: int, number: ProposalNumber, value: Value
+    ) -> ObservedVote:
         voters = self._votes.setdefault(instance, {}).setdefault((number, value), set())
         voters.add(node)
         before = self._chosen.get(instance)
         chooses = len(voters) >= self._quorum and before != value
         if chooses:
             self._chosen[instance] = value
-        self._forget()
-        return Vote(instance, number, voters, chooses, chooses and before is not None)
+        self._evict()
+        return ObservedVote(instance, number, voters, chooses, chooses and before is not None)
 
-    def _forget(self) -> None:
+    def _evict(self) -> None:
         """Drop the oldest decided instances; undecided ones do not hold them back."""
-        while len(self._chosen) > self._remembered:
+        while len(self._chosen) > self._max_instances:
             self._drop(next(iter(self._chosen)))
-        while len(self._votes) > self._remembered + MAX_UNDECIDED:
+        while len(self._votes) > self._max_instances + MAX_UNDECIDED:
             self._drop(next(iter(self._votes)))
 
     def _is_gone(self, instance: int) -> bool:
-        return bisect_right(self._gone, instance) % 2 == 1
+        return bisect_right(self._evicted, instance) % 2 == 1
 
     def _drop(self, instance: int) -> None:
         del self._votes[instance]
@@ -121,14 +123,14 @@ class VoteCount:
         if self._is_gone(instance):
             return
         for bound in (instance, instance + 1):  # a bound shared by two ranges joins them
-            at = bisect_left(self._gone, bound)
-            if self._gone[at : at + 1] == [bound]:
-                del self._gone[at]
+            at = bisect_left(self._evicted, bound)
+            if self._evicted[at : at + 1] == [bound]:
+                del self._evicted[at]
             else:
-                self._gone.insert(at, bound)
+                self._evicted.insert(at, bound)
 
 
-class Decisions:
+class DecisionDetector:
     """Forwards acceptors' events to the trace, adding `ValueChosen` when a quorum completes.
 
     Args:
@@ -138,20 +140,20 @@ class Decisions:
 
     def __init__(self, quorum: int, publish: Publish) -> None:
         self._publish = publish
-        self._votes = VoteCount(quorum)
+        self._votes = VoteCounter(quorum)
         self._lock = threading.Lock()  # acceptors may have threads of their own
 
     def publish(self, node: str, *events: Event) -> None:
         """Publish an acceptor's events, then a `ValueChosen` for each new decision."""
         self._publish(node, *events)
         for event in events:
-            if type(event) in _OF_VOTES:
+            if type(event) in _VOTE_EVENTS:
                 with self._lock:
                     votes = self._votes.observe(node, event)
                 for vote in votes:
-                    if vote.chooses and not vote.second:
+                    if vote.chooses and not vote.conflicts:
                         voters = tuple(sorted(vote.voters))
                         self._publish(node, ValueChosen(vote.instance, vote.number, voters))
 
 
-_OF_VOTES: Final = frozenset({AcceptedValue, Synced, Restarted, Crashed, Skipped})
+_VOTE_EVENTS: Final = frozenset({AcceptedValue, Synced, Restarted, Crashed, Skipped})

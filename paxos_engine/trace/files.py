@@ -14,23 +14,23 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
-from paxos_engine.trace.keptfile import KeptFile
+from paxos_engine.trace.pinned_file import PinnedFile
 from paxos_engine.trace.zstandard import zstd
 
 READ_BYTES: Final = 256 << 10
 """Chunk size for reading and for decompressing."""
 
-HELD_BYTES: Final = 8 << 20
+MAX_UNVERIFIED_BYTES: Final = 8 << 20
 """Maximum bytes of a block that are buffered until its checksum is verified.
 
 Our blocks are smaller; a larger block from another tool is yielded in parts, unverified.
 """
 
-LINE_BYTES: Final = 256 << 20
+MAX_LINE_BYTES: Final = 256 << 20
 """Maximum line length. It is large because a promise may report all votes of an acceptor."""
 
-GZIP: Final = b"\x1f\x8b"
-ZSTD: Final = b"\x28\xb5\x2f\xfd"
+GZIP_MAGIC: Final = b"\x1f\x8b"
+ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
 """The magic bytes at the start of each compressed block."""
 
 Compress: TypeAlias = Callable[[bytes], bytes]
@@ -40,7 +40,7 @@ class DamagedFile(ValueError):
     """The file is truncated or corrupt; the message gives the reason."""
 
 
-class Piece(NamedTuple):
+class FileChunk(NamedTuple):
     """A chunk of a file's decompressed content.
 
     `start` is the file offset to seek to for this chunk, or None in the middle of a compressed
@@ -81,7 +81,7 @@ def compressor(path: Path) -> Compress | None:
     return None
 
 
-def file_lines(file: Path | KeptFile, start: int = 0) -> Iterator[bytes]:
+def file_lines(file: Path | PinnedFile, start: int = 0) -> Iterator[bytes]:
     """Yield the lines of a file, each with its newline; only the last may lack one.
 
     Args:
@@ -95,8 +95,8 @@ def file_lines(file: Path | KeptFile, start: int = 0) -> Iterator[bytes]:
     """
     rest: list[bytes] = []  # fragments of the current, incomplete line
     length = 0
-    for piece in file_pieces(file, start):
-        first, *lines = piece.data.split(b"\n")
+    for chunk in file_chunks(file, start):
+        first, *lines = chunk.data.split(b"\n")
         rest.append(first)
         length += len(first)
         if lines:
@@ -104,27 +104,27 @@ def file_lines(file: Path | KeptFile, start: int = 0) -> Iterator[bytes]:
             for line in lines[:-1]:
                 yield line + b"\n"
             rest, length = lines[-1:], len(lines[-1])
-        if length > LINE_BYTES:
-            raise DamagedFile(f"the next line is longer than {LINE_BYTES >> 20} MiB")
+        if length > MAX_LINE_BYTES:
+            raise DamagedFile(f"the next line is longer than {MAX_LINE_BYTES >> 20} MiB")
     if length:
         yield b"".join(rest)
 
 
-def file_pieces(file: Path | KeptFile, start: int = 0) -> Iterator[Piece]:
+def file_chunks(file: Path | PinnedFile, start: int = 0) -> Iterator[FileChunk]:
     """Yield a file's decompressed content in chunks, from the byte offset `start`.
 
     Raises:
         DamagedFile: after the last readable chunk.
         OSError: the file cannot be read.
     """
-    if isinstance(file, KeptFile):
-        yield from _pieces(_Input(file.reader(start), start), file.path)
+    if isinstance(file, PinnedFile):
+        yield from _chunks(_ByteSource(file.reader(start), start), file.path)
     else:
         with file.open("rb", buffering=0) as raw:
-            yield from _pieces(_Input(raw.read), file)
+            yield from _chunks(_ByteSource(raw.read), file)
 
 
-class _Input:
+class _ByteSource:
     """A sequential byte reader that tracks its file offset.
 
     Args:
@@ -132,27 +132,27 @@ class _Input:
         offset: the file offset of the first byte.
     """
 
-    def __init__(self, read: Callable[[int], bytes], at: int = 0) -> None:
+    def __init__(self, read: Callable[[int], bytes], offset: int = 0) -> None:
         self._read = read
-        self.at = at  # of the next byte to read
+        self.offset = offset  # of the next byte to read
 
     def next(self) -> bytes:
         """Return the next chunk, which is empty at the end of the file."""
         data = self._read(READ_BYTES)
-        self.at += len(data)
+        self.offset += len(data)
         return data
 
 
-def _pieces(source: _Input, path: Path) -> Iterator[Piece]:
+def _chunks(source: _ByteSource, path: Path) -> Iterator[FileChunk]:
     data = source.next()
-    while 0 < len(data) < len(ZSTD) and (more := source.next()):
+    while 0 < len(data) < len(ZSTD_MAGIC) and (more := source.next()):
         data += more
-    new_block = _decompressor(data, path)
-    if new_block is not None:
-        yield from _decompressed(source, data, new_block)
+    new_decompressor = _decompressor(data, path)
+    if new_decompressor is not None:
+        yield from _decompressed(source, data, new_decompressor)
         return
     while data:
-        yield Piece(source.at - len(data), data, is_plain=True)
+        yield FileChunk(source.offset - len(data), data, is_plain=True)
         data = source.next()
 
 
@@ -161,9 +161,9 @@ def _decompressor(head: bytes, path: Path) -> Callable[[], Decompressor] | None:
 
     The magic bytes decide, because a pipe has no suffix. If they are corrupt, the suffix decides.
     """
-    if head.startswith(GZIP):
+    if head.startswith(GZIP_MAGIC):
         kind = ".gz"
-    elif head.startswith(ZSTD):
+    elif head.startswith(ZSTD_MAGIC):
         kind = ".zst"
     else:
         is_text = all(0x20 <= byte < 0x7F or byte in b"\t\n\r" for byte in head[:16])
@@ -177,37 +177,37 @@ def _decompressor(head: bytes, path: Path) -> Callable[[], Decompressor] | None:
 
 
 def _decompressed(
-    source: _Input, data: bytes, new_block: Callable[[], Decompressor]
-) -> Iterator[Piece]:
+    source: _ByteSource, data: bytes, new_decompressor: Callable[[], Decompressor]
+) -> Iterator[FileChunk]:
     """Yield each block's content once verified; `data` is the input already read."""
     while data := _without_padding(source, data):
-        start: int | None = source.at - len(data)
-        block = new_block()
-        held: list[Piece] = []
+        start: int | None = source.offset - len(data)
+        block = new_decompressor()
+        unverified: list[FileChunk] = []
         size = 0
         while not block.eof:
             if block.needs_input and not data:
                 data = source.next()
                 if not data:
-                    yield from held  # the checksum is missing, not wrong
+                    yield from unverified  # the checksum is missing, not wrong
                     raise DamagedFile("the file ends inside a compressed block")
             try:
-                piece = block.decompress(data, READ_BYTES)
+                chunk = block.decompress(data, READ_BYTES)
             except (zlib.error, zstd.ZstdError) as error:
                 raise DamagedFile(f"the next compressed block is damaged ({error})") from None
             data = b""
-            held.append(Piece(start, piece))
+            unverified.append(FileChunk(start, chunk))
             start = None
-            size += len(piece)
-            if size > HELD_BYTES:
-                yield from held
-                held.clear()
+            size += len(chunk)
+            if size > MAX_UNVERIFIED_BYTES:
+                yield from unverified
+                unverified.clear()
                 size = 0
-        yield from held
+        yield from unverified
         data = block.unused_data or source.next()
 
 
-def _without_padding(source: _Input, data: bytes) -> bytes:
+def _without_padding(source: _ByteSource, data: bytes) -> bytes:
     """Skip the zero padding that tapes and block devices add after a block."""
     while data and not (data := data.lstrip(b"\0")):
         data = source.next()
@@ -238,9 +238,9 @@ class _GzipDecompressor:
 
     def decompress(self, data: bytes, max_length: int = -1) -> bytes:
         """Feed in `data`, and return at most `max_length` decompressed bytes."""
-        piece = self._inflate.decompress(self._inflate.unconsumed_tail + data, max_length)
-        self._full = len(piece) == max_length
-        return piece
+        chunk = self._inflate.decompress(self._inflate.unconsumed_tail + data, max_length)
+        self._full = len(chunk) == max_length
+        return chunk
 
 
 def _gzip_block(lines: bytes) -> bytes:

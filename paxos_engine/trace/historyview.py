@@ -19,8 +19,8 @@ class HistoryView:
     """
 
     def __init__(self, older: Callable[[int], Matrix | None], past: str, kept: int | None) -> None:
-        self._older = older
-        self._past = past
+        self._load_older = older
+        self._evicted_text = past
         self.nodes: dict[str, NodeView] = {}
         self.matrix = Matrix(kept)
         self.before_trace = 0  # instances that were applied before this trace began
@@ -106,7 +106,7 @@ class HistoryView:
         The result is 0 for a command whose original instance is no longer known.
         """
         matrix = self._matrix_of(instance)
-        return matrix.again.get(instance, {}) if matrix else {}
+        return matrix.duplicates.get(instance, {}) if matrix else {}
 
     def known_by(self, instance: int) -> int:
         """Return how many leaders have learned `instance`."""
@@ -129,7 +129,7 @@ class HistoryView:
         oldest = self.matrix.oldest
         if oldest <= self.before_trace + 1:
             return ""
-        return f"instances before {oldest:,} {self._past}"
+        return f"instances before {oldest:,} {self._evicted_text}"
 
     def _matrix_of(self, instance: int) -> Matrix | None:
-        return self.matrix if instance >= self.matrix.oldest else self._older(instance)
+        return self.matrix if instance >= self.matrix.oldest else self._load_older(instance)

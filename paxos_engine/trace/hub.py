@@ -14,7 +14,7 @@ from typing import Final
 
 from paxos_engine.roles.events import Entry, Event, Header, Skipped
 
-PATIENCE: Final = 3
+MAX_STALLED_DRAINS: Final = 3
 """Consecutive drains that a bounded reader waits for a missing `seq` before skipping it."""
 
 
@@ -37,14 +37,14 @@ class TraceReader:
         self._ring: deque[Entry] = deque(maxlen=limit)
         self.offer: Callable[[Entry], None] = self._ring.append
         self._header: Entry | None = None
-        self._early: dict[int, Entry] = {}
-        self._next = 1
-        self._waited = 0
+        self._reorder_buffer: dict[int, Entry] = {}
+        self._next_seq = 1
+        self._stalled_drains = 0
 
     @property
     def backlog(self) -> int:
         """How many entries wait to be drained."""
-        return len(self._ring) + len(self._early) + (self._header is not None)
+        return len(self._ring) + len(self._reorder_buffer) + (self._header is not None)
 
     def drain(self, most: int | None = None) -> list[Entry]:
         """Remove and return up to `most` queued entries, in `seq` order."""
@@ -52,14 +52,14 @@ class TraceReader:
         if self._header is not None and most != 0:
             released.append(self._header)
             self._header = None
-        room = None if most is None else most - len(released)
-        overflowed = self._take(room)
+        capacity = None if most is None else most - len(released)
+        overflowed = self._fill_buffer(capacity)
         self._release(released, most)
-        if not self._early or self._next in self._early:
-            self._waited = 0
+        if not self._reorder_buffer or self._next_seq in self._reorder_buffer:
+            self._stalled_drains = 0
             return released
-        self._waited += 1
-        if self._limit is not None and (overflowed or self._waited >= PATIENCE):
+        self._stalled_drains += 1
+        if self._limit is not None and (overflowed or self._stalled_drains >= MAX_STALLED_DRAINS):
             if most is None or len(released) < most:
                 released.append(self._skip())
             self._release(released, most)
@@ -69,50 +69,50 @@ class TraceReader:
         """Detach from the trace and discard all queued entries."""
         self._trace.detach(self)
         self._ring.clear()
-        self._early.clear()
+        self._reorder_buffer.clear()
 
     def begin(self, header: Entry, seq: int) -> None:
         """Start with the header and everything from `seq` on; called once, by the trace."""
         self._header = header
-        self._next = seq
+        self._next_seq = seq
 
-    def _take(self, room: int | None) -> bool:
+    def _fill_buffer(self, capacity: int | None) -> bool:
         """Move entries from the ring to the reorder buffer; return whether the ring was full."""
-        taken = len(self._ring)
-        overflowed = self._limit is not None and taken >= self._limit
-        if room is not None:
+        count = len(self._ring)
+        overflowed = self._limit is not None and count >= self._limit
+        if capacity is not None:
             # Entries that are blocked by a hole do not use up capacity, or the entry that fills the
             # hole might never be reached.
-            ready = len(self._early) if self._next in self._early else 0
-            taken = min(taken, max(0, room - ready))
-        for _ in range(taken):
+            ready = len(self._reorder_buffer) if self._next_seq in self._reorder_buffer else 0
+            count = min(count, max(0, capacity - ready))
+        for _ in range(count):
             try:
                 entry = self._ring.popleft()
             except IndexError:  # dropped by an overflow after we had counted
                 overflowed = True
                 break
             # Ignore late entries that were already skipped or that predate this reader.
-            if entry.seq >= self._next:
-                self._early[entry.seq] = entry
+            if entry.seq >= self._next_seq:
+                self._reorder_buffer[entry.seq] = entry
         return overflowed
 
-    def _release(self, released: list[Entry], most: int | None) -> None:
-        early = self._early
-        while most is None or len(released) < most:
-            entry = early.pop(self._next, None)
+    def _release(self, released: list[Entry], max_entries: int | None) -> None:
+        buffer = self._reorder_buffer
+        while max_entries is None or len(released) < max_entries:
+            entry = buffer.pop(self._next_seq, None)
             if entry is None:
                 return
-            self._next += 1
+            self._next_seq += 1
             released.append(entry)
 
     def _skip(self) -> Entry:
         """Advance past a hole, and return a `Skipped` entry with its length."""
-        first = min(self._early)
-        count = first - self._next
-        hole = Entry(self._next, self._early[first].t, "trace", Skipped(count))
+        first = min(self._reorder_buffer)
+        count = first - self._next_seq
+        hole = Entry(self._next_seq, self._reorder_buffer[first].t, "trace", Skipped(count))
         self.missed += count
-        self._next = first
-        self._waited = 0
+        self._next_seq = first
+        self._stalled_drains = 0
         return hole
 
 
@@ -130,11 +130,11 @@ class Trace:
     def __init__(self, header: Header, clock: Callable[[], float]) -> None:
         self._header = Entry(0, 0.0, "cluster", header)
         self._clock = clock
-        self._numbers = itertools.count(1)
+        self._seq_counter = itertools.count(1)
         self._readers: tuple[TraceReader, ...] = ()
         self._sinks: tuple[Callable[[Entry], None], ...] = ()
-        self._spoken = False
-        self._joining = threading.Lock()  # guards attach and detach, not publish
+        self._has_published = False
+        self._readers_lock = threading.Lock()  # guards attach and detach, not publish
 
     @property
     def header(self) -> Header:
@@ -144,10 +144,10 @@ class Trace:
 
     def publish(self, node: str, *events: Event) -> None:
         """Stamp `events` with number and time, and queue them for every reader."""
-        self._spoken = True
+        self._has_published = True
         for event in events:
             # The number is drawn before the readers are looked up: `reader` relies on that order.
-            entry = Entry(next(self._numbers), self._clock(), node, event)
+            entry = Entry(next(self._seq_counter), self._clock(), node, event)
             for sink in self._sinks:
                 sink(entry)
 
@@ -163,9 +163,9 @@ class Trace:
         if limit is not None and limit < 1:
             raise ValueError("a reader keeps at least 1 entry")
         reader = TraceReader(self, limit)
-        with self._joining:
+        with self._readers_lock:
             self._set_readers((*self._readers, reader))
-            if not self._spoken:
+            if not self._has_published:
                 reader.begin(self._header, 1)
                 return reader
             # The reader is registered now, so it gets every entry from `next_seq` on. Earlier
@@ -175,7 +175,7 @@ class Trace:
 
     def detach(self, reader: TraceReader) -> None:
         """Unregister a reader. Idempotent."""
-        with self._joining:
+        with self._readers_lock:
             self._set_readers(tuple(r for r in self._readers if r is not reader))
 
     @property
@@ -185,7 +185,7 @@ class Trace:
         Consuming it would leave a hole in every recording that looks like a deleted entry.
         """
         # `itertools.count` cannot be copied from Python 3.14 on, and a lock would slow every event.
-        return int(repr(self._numbers).removeprefix("count(").removesuffix(")"))
+        return int(repr(self._seq_counter).removeprefix("count(").removesuffix(")"))
 
     def _set_readers(self, readers: tuple[TraceReader, ...]) -> None:
         self._readers = readers

@@ -12,11 +12,11 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
-from paxos_engine.roles.attributes import adopt
+from paxos_engine.roles.attributes import copy_attributes
 from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised, Proposed
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import MAX_INSTANCE, NOOP, Command, NoOp, ProposalNumber, Value
-from paxos_engine.trace.pages import Pages
+from paxos_engine.trace.pages import PagedMap
 
 
 class CellState(Enum):
@@ -46,7 +46,7 @@ class Cell(NamedTuple):
     value: Value | None = None
 
 
-KEPT = 25_000
+MIN_INSTANCES_KEPT = 25_000
 """Minimum number of instances in memory; older ones are evicted to bound memory use."""
 
 NO_INSTANCE = MAX_INSTANCE + 1
@@ -57,7 +57,7 @@ EMPTY_CELL = Cell(CellState.EMPTY)
 _DECIDED = (CellState.CHOSEN, CellState.NOOP)
 
 
-class _Promises:
+class _RangePromises:
     """One acceptor's durable promises for "all instances from n on", sorted by n."""
 
     __slots__ = ("numbers", "starts")
@@ -72,17 +72,17 @@ class _Promises:
         self.starts.append(first)
         self.numbers.append(number)
 
-    def copy(self) -> _Promises:
-        twin = _Promises()
-        twin.starts, twin.numbers = self.starts.copy(), self.numbers.copy()
-        return twin
+    def copy(self) -> _RangePromises:
+        clone = _RangePromises()
+        clone.starts, clone.numbers = self.starts.copy(), self.numbers.copy()
+        return clone
 
     def at(self, instance: int) -> ProposalNumber | None:
         position = bisect_right(self.starts, instance) - 1
         return self.numbers[position] if position >= 0 else None
 
 
-class _Unsynced(NamedTuple):
+class _UnsyncedWrite(NamedTuple):
     """An unsynced write, with the previous cell to restore after a power cut."""
 
     mark: int
@@ -104,37 +104,37 @@ class Matrix:
     def __init__(self, kept: int | None = None) -> None:
         self.highest = 0
         self.highest_chosen = 0
-        self.chosen: Pages[tuple[ProposalNumber, Value]] = Pages()
+        self.chosen: PagedMap[tuple[ProposalNumber, Value]] = PagedMap()
         self.chosen_count = 0
         # extra chosen values
         self.conflicts: dict[int, list[tuple[ProposalNumber, Value]]] = {}
-        self.again: dict[int, dict[Command, int]] = {}  # instance -> command -> original
+        self.duplicates: dict[int, dict[Command, int]] = {}  # instance -> command -> original
         self.version = 0
         self.complete_from = 0  # events about lower instances may be missing
         self._quorum = 1
-        self._cells: dict[str, Pages[Cell]] = {}
-        self._ranges: dict[str, _Promises] = {}
-        self._new_ranges: dict[str, list[Promised]] = {}
+        self._cells: dict[str, PagedMap[Cell]] = {}
+        self._ranges: dict[str, _RangePromises] = {}
+        self._unsynced_ranges: dict[str, list[Promised]] = {}
         self._votes: dict[tuple[int, ProposalNumber, Value], set[str]] = {}
-        self._unsynced: dict[str, deque[_Unsynced]] = {}
+        self._unsynced: dict[str, deque[_UnsyncedWrite]] = {}
         self._dirty: dict[str, Counter[int]] = {}
         self._oldest = 0
-        self._kept = KEPT if kept is None else kept
+        self._kept = MIN_INSTANCES_KEPT if kept is None else kept
 
     def copy(self) -> Matrix:
         """Return an independent copy."""
-        twin = Matrix(self._kept)
-        adopt(twin, self)
-        twin.chosen = self.chosen.copy()
-        twin.conflicts = {instance: [*others] for instance, others in self.conflicts.items()}
-        twin.again = {instance: done.copy() for instance, done in self.again.items()}
-        twin._cells = {node: cells.copy() for node, cells in self._cells.items()}
-        twin._ranges = {node: ranges.copy() for node, ranges in self._ranges.items()}
-        twin._new_ranges = {node: new.copy() for node, new in self._new_ranges.items()}
-        twin._votes = {key: voters.copy() for key, voters in self._votes.items()}
-        twin._unsynced = {node: waiting.copy() for node, waiting in self._unsynced.items()}
-        twin._dirty = {node: dirty.copy() for node, dirty in self._dirty.items()}
-        return twin
+        clone = Matrix(self._kept)
+        copy_attributes(clone, self)
+        clone.chosen = self.chosen.copy()
+        clone.conflicts = {instance: [*others] for instance, others in self.conflicts.items()}
+        clone.duplicates = {instance: done.copy() for instance, done in self.duplicates.items()}
+        clone._cells = {node: cells.copy() for node, cells in self._cells.items()}
+        clone._ranges = {node: ranges.copy() for node, ranges in self._ranges.items()}
+        clone._unsynced_ranges = {node: new.copy() for node, new in self._unsynced_ranges.items()}
+        clone._votes = {key: voters.copy() for key, voters in self._votes.items()}
+        clone._unsynced = {node: writes.copy() for node, writes in self._unsynced.items()}
+        clone._dirty = {node: dirty.copy() for node, dirty in self._dirty.items()}
+        return clone
 
     @property
     def oldest(self) -> int:
@@ -145,7 +145,7 @@ class Matrix:
         """Set the node names and the phase 2 quorum size."""
         self._quorum = quorum
         for name in nodes:
-            self._start(name)
+            self._reset_node(name)
 
     # --- queries -------------------------------------------------------------------------
 
@@ -157,9 +157,9 @@ class Matrix:
             number = self.promised_at(node, instance)
             return Cell(CellState.PROMISED, number) if number else EMPTY_CELL
         if cell.state is CellState.ACCEPTED:
-            truth = self.chosen.get(instance)
-            if truth is not None and truth[1] == cell.value:
-                return Cell(_decided(truth[1]), cell.number, cell.value)
+            decision = self.chosen.get(instance)
+            if decision is not None and decision[1] == cell.value:
+                return Cell(_decided(decision[1]), cell.number, cell.value)
         return cell
 
     def known_by(self, instance: int, applied: Iterable[str] = ()) -> int:
@@ -172,11 +172,11 @@ class Matrix:
         """
         held = filter(None, (cells.get(instance) for cells in self._cells.values()))
         learned = [cell for cell in held if cell.state in _DECIDED]
-        truth = self.chosen.get(instance)
-        if truth is None:
+        decision = self.chosen.get(instance)
+        if decision is None:
             return len(learned)
         silent = [name for name in applied if instance not in self._cells.get(name, ())]
-        return len(silent) + sum(cell.value == truth[1] for cell in learned)
+        return len(silent) + sum(cell.value == decision[1] for cell in learned)
 
     def is_unsynced(self, node: str, instance: int) -> bool:
         """Return whether `node` has an unsynced vote or promise for `instance`."""
@@ -184,7 +184,9 @@ class Matrix:
             return True
         if instance in self._cells.get(node, ()):
             return False
-        return any(promise.from_instance <= instance for promise in self._new_ranges.get(node, ()))
+        return any(
+            promise.from_instance <= instance for promise in self._unsynced_ranges.get(node, ())
+        )
 
     def unsynced(self, node: str) -> list[int]:
         """Return the instances for which `node` has unsynced writes."""
@@ -192,7 +194,7 @@ class Matrix:
 
     def promised_at(self, node: str, instance: int) -> ProposalNumber | None:
         """Return the number of the open-ended promise of `node` that covers `instance`."""
-        for promise in reversed(self._new_ranges.get(node, ())):
+        for promise in reversed(self._unsynced_ranges.get(node, ())):
             if promise.from_instance <= instance:
                 return promise.number
         ranges = self._ranges.get(node)
@@ -213,7 +215,7 @@ class Matrix:
     def promised(self, node: str, event: Promised) -> None:
         """Record a promise."""
         if event.to_instance is None:
-            self._new_ranges[node].append(event)
+            self._unsynced_ranges[node].append(event)
         elif self.cell(node, event.from_instance).state in (CellState.EMPTY, CellState.PROMISED):
             cell = Cell(CellState.PROMISED, event.number)
             self._write(node, event.from_instance, cell, event.mark, None)
@@ -226,40 +228,40 @@ class Matrix:
 
     def synced(self, node: str, mark: int) -> None:
         """Make the writes of `node` up to `mark` durable, and count the votes among them."""
-        waiting = self._unsynced.get(node)
-        if waiting:
-            while waiting and waiting[0].mark <= mark:
-                written = waiting.popleft()
+        writes = self._unsynced.get(node)
+        if writes:
+            while writes and writes[0].mark <= mark:
+                written = writes.popleft()
                 self._clean(node, written.instance)
                 if written.vote is not None:
                     self._count(node, written.vote)
             self.version += 1
-        promises = self._new_ranges.get(node)
+        promises = self._unsynced_ranges.get(node)
         if promises:
             for promise in promises:
                 if promise.mark <= mark:
                     self._ranges[node].add(promise.from_instance, promise.number)
-            self._new_ranges[node] = [promise for promise in promises if promise.mark > mark]
+            self._unsynced_ranges[node] = [promise for promise in promises if promise.mark > mark]
             self.version += 1
 
     def forget_unsynced(self, node: str) -> int:
         """Roll back the unsynced writes of `node`; return the number of votes lost."""
-        waiting = self._unsynced[node]
-        votes = sum(written.vote is not None for written in waiting)
-        while waiting:
-            written = waiting.pop()
+        writes = self._unsynced[node]
+        votes = sum(written.vote is not None for written in writes)
+        while writes:
+            written = writes.pop()
             self._clean(node, written.instance)
             if written.before is not None and written.instance >= self._oldest:
                 self._cells[node].put(written.instance, written.before)
             else:
                 self._cells[node].drop(written.instance)
-        self._new_ranges[node].clear()
+        self._unsynced_ranges[node].clear()
         self.version += 1
         return votes
 
     def forget_all(self, node: str) -> None:
         """Clear all state of `node` after a disk wipe."""
-        self._start(node)
+        self._reset_node(node)
         self.version += 1
 
     # --- leader events -------------------------------------------------------------------
@@ -272,16 +274,16 @@ class Matrix:
         """Record a learned value, which a power cut can undo until it is synced."""
         if event.mark:
             before = self._cells[node].get(event.instance)
-            self._unsynced[node].append(_Unsynced(event.mark, event.instance, before, None))
+            self._unsynced[node].append(_UnsyncedWrite(event.mark, event.instance, before, None))
         self._put(node, event.instance, decided_cell(event.number, event.value))
 
     def applied(self, event: Applied) -> None:
         """Record an applied command if it was suppressed as a duplicate."""
         if event.duplicate_of is not None and event.command is not None:
-            self.again.setdefault(event.instance, {})[event.command] = event.duplicate_of
+            self.duplicates.setdefault(event.instance, {})[event.command] = event.duplicate_of
             self.version += 1
 
-    def believed(self, node: str, instance: int) -> None:
+    def applied_noop(self, node: str, instance: int) -> None:
         """Record that a leader applied a no-op, even one it never learned (a violation)."""
         if self.cell(node, instance).state not in _DECIDED:
             self._put(node, instance, decided_cell(None, NOOP))
@@ -312,10 +314,10 @@ class Matrix:
 
     # --- internals -----------------------------------------------------------------------
 
-    def _start(self, node: str) -> None:
-        self._cells[node] = Pages()
-        self._ranges[node] = _Promises()
-        self._new_ranges[node] = []
+    def _reset_node(self, node: str) -> None:
+        self._cells[node] = PagedMap()
+        self._ranges[node] = _RangePromises()
+        self._unsynced_ranges[node] = []
         self._unsynced[node] = deque()
         self._dirty[node] = Counter()
 
@@ -323,7 +325,7 @@ class Matrix:
         self, node: str, instance: int, cell: Cell, mark: int, vote: AcceptedValue | None
     ) -> None:
         before = self._cells[node].get(instance)
-        self._unsynced[node].append(_Unsynced(mark, instance, before, vote))
+        self._unsynced[node].append(_UnsyncedWrite(mark, instance, before, vote))
         self._dirty[node][instance] += 1
         self._put(node, instance, cell)
 
@@ -353,16 +355,16 @@ class Matrix:
         self.highest = max(self.highest, instance)
         self.version += 1
         if self.highest - self._oldest > 2 * self._kept:
-            self._forget_before(self.highest - self._kept)
+            self._evict_before(self.highest - self._kept)
 
-    def _forget_before(self, instance: int) -> None:
+    def _evict_before(self, instance: int) -> None:
         self._oldest = instance
         self.chosen.drop_before(instance)
         for cells in self._cells.values():
             cells.drop_before(instance)
-        tables: list[dict[int, Any]] = [self.again, self.conflicts]
+        tables: list[dict[int, Any]] = [self.duplicates, self.conflicts]
         for table in tables:
-            for old in [at for at in table if at < instance]:
+            for old in [number for number in table if number < instance]:
                 del table[old]
         for key in [key for key in self._votes if key[0] < instance]:
             del self._votes[key]

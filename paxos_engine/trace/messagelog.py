@@ -29,9 +29,9 @@ from paxos_engine.roles.messages import (
     Requests,
     span,
 )
-from paxos_engine.trace.words import words, words_of_many
+from paxos_engine.trace.value_text import format_values, words
 
-LOOK_AT_MOST: Final = 300
+MAX_SEARCH_CHARS: Final = 300
 """Length of the prefix of a value that filters search, in characters or bytes."""
 
 
@@ -90,9 +90,9 @@ class LogLine:
             case Accept(value=value) | Request(command=value):
                 return words(value)
             case Requests(commands=commands):
-                return words_of_many(commands)
+                return format_values(commands)
             case Accepts(values=values):
-                return words_of_many(values)
+                return format_values(values)
             case Replies(replies=replies):
                 return f"{len(replies)}: {', '.join(reply.result for reply in replies)}"
             case Promise(reported=reported):
@@ -108,7 +108,7 @@ class LogLine:
     def text(self) -> str:
         """The lowercase text that filters search; long values are truncated."""
         if not self.cached:
-            value = self.value[:LOOK_AT_MOST]
+            value = self.value[:MAX_SEARCH_CHARS]
             words = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
             about = f"{self.kind} {self.instance} {self.number} {words}"
             self.cached = f"{self.from_} -> {self.to} {about} ".lower()
@@ -121,9 +121,9 @@ def _reported(reports: Sequence[AcceptedReport]) -> str:
         return "nothing accepted"
     first = reports[0]
     value = words(first.value)
-    said = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
+    text = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
     more = f" and {len(reports) - 1} more" if len(reports) > 1 else ""
-    return f"had accepted #{first.instance} {said[:LOOK_AT_MOST]}{more}"
+    return f"had accepted #{first.instance} {text[:MAX_SEARCH_CHARS]}{more}"
 
 
 def _spans(instances: Sequence[int]) -> Iterator[str]:
@@ -144,7 +144,7 @@ class MessageLog:
     def __init__(self, most: int = 5_000) -> None:
         self.lines: deque[LogLine] = deque()
         self.version = 0
-        self._most = most
+        self._max_lines = most
         self._by_id: dict[str, LogLine] = {}
         self._shared_up_to = -1  # lines up to this `seq` may be shared with a copy
 
@@ -155,7 +155,7 @@ class MessageLog:
         line = LogLine(seq, t, event.message, node, event.to, event.body)
         self.lines.append(line)
         self._by_id[event.message] = line
-        if len(self.lines) > self._most:
+        if len(self.lines) > self._max_lines:
             self._by_id.pop(self.lines.popleft().message, None)
         self.version += 1
 
@@ -170,7 +170,7 @@ class MessageLog:
         if line is None:
             return
         if line.seq <= self._shared_up_to:
-            line = self._own(line)
+            line = self._unshare(line)
         match event:
             case Delivered():
                 line.fate = f"delivered{line.delays}"
@@ -187,19 +187,19 @@ class MessageLog:
 
     def copy(self) -> MessageLog:
         """Return an independent copy."""
-        twin = MessageLog(self._most)
-        twin.version = self.version
-        twin.lines, twin._by_id = self.lines.copy(), self._by_id.copy()
+        clone = MessageLog(self._max_lines)
+        clone.version = self.version
+        clone.lines, clone._by_id = self.lines.copy(), self._by_id.copy()
         if self.lines:
-            self._shared_up_to = twin._shared_up_to = self.lines[-1].seq
-        return twin
+            self._shared_up_to = clone._shared_up_to = self.lines[-1].seq
+        return clone
 
-    def _own(self, line: LogLine) -> LogLine:
+    def _unshare(self, line: LogLine) -> LogLine:
         """Replace a shared line with a private copy, and return the copy (copy-on-write)."""
         own = line.copy()
         lines = self.lines
-        at = next(at for at in range(len(lines) - 1, -1, -1) if lines[at] is line)
-        lines[at] = self._by_id[line.message] = own
+        index = next(index for index in range(len(lines) - 1, -1, -1) if lines[index] is line)
+        lines[index] = self._by_id[line.message] = own
         return own
 
     def clear(self) -> None:

@@ -6,7 +6,7 @@ from typing import Final
 
 from paxos_engine.roles import events as ev
 
-TURNS: Final = frozenset(
+MILESTONES: Final = frozenset(
     (
         *(ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.GapFound, ev.GapFilled),
         *(ev.Failed, ev.Recovered, ev.Paused, ev.Resumed, ev.Crashed, ev.Restarted),
@@ -22,7 +22,7 @@ Decisions are detected by the view instead.
 
 def is_turn(entry: ev.Entry) -> bool:
     """Return whether the entry is one of the `MILESTONES` (unrelated to a node's turn)."""
-    return type(entry.event) in TURNS
+    return type(entry.event) in MILESTONES
 
 
 def instance_of(entry: ev.Entry) -> int | None:

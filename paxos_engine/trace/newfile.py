@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import BinaryIO, Final
 
-STAND_FOR_OPEN_FILES: Final = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/")
+DESCRIPTOR_PATHS: Final = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/")
 """Path prefixes of files that are already open, perhaps for appending; never replaced."""
 
 
@@ -27,12 +27,12 @@ def new_file(path: Path) -> BinaryIO:
     """
     while True:
         file = path.open("ab")
-        if not _is_ordinary(file, path):
+        if not _is_replaceable(file, path):
             return file
         try:
             _lock(file)
             if _is_still_at(path, file):
-                return _successor(file, path)
+                return _replace_or_truncate(file, path)
         except OSError:
             file.close()
             raise
@@ -48,9 +48,9 @@ def close_file(file: BinaryIO) -> None:
         file.close()
 
 
-def _is_ordinary(file: BinaryIO, path: Path) -> bool:
+def _is_replaceable(file: BinaryIO, path: Path) -> bool:
     is_regular = stat.S_ISREG(os.fstat(file.fileno()).st_mode)
-    return is_regular and not str(path.absolute()).startswith(STAND_FOR_OPEN_FILES)
+    return is_regular and not str(path.absolute()).startswith(DESCRIPTOR_PATHS)
 
 
 def _lock(file: BinaryIO) -> None:
@@ -69,12 +69,12 @@ def _is_still_at(path: Path, file: BinaryIO) -> bool:
         return False
 
 
-def _successor(old: BinaryIO, path: Path) -> BinaryIO:
+def _replace_or_truncate(old: BinaryIO, path: Path) -> BinaryIO:
     """Replace `old` with an empty file, or truncate it if that fails."""
     if os.fstat(old.fileno()).st_size == 0:
         return old
     try:
-        new = _replaced(old, path.resolve())
+        new = _replace(old, path.resolve())
     except OSError:
         old.truncate(0)
         return old
@@ -82,14 +82,14 @@ def _successor(old: BinaryIO, path: Path) -> BinaryIO:
     return new
 
 
-def _replaced(old: BinaryIO, path: Path) -> BinaryIO:
+def _replace(old: BinaryIO, path: Path) -> BinaryIO:
     """Atomically replace `old` with a locked, empty file of the same owner and mode."""
-    was = os.fstat(old.fileno())
+    old_stat = os.fstat(old.fileno())
     descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
     new = open(descriptor, "ab")  # noqa: SIM115 - the caller closes it
     try:
-        os.fchown(descriptor, was.st_uid, was.st_gid)
-        os.fchmod(descriptor, stat.S_IMODE(was.st_mode))
+        os.fchown(descriptor, old_stat.st_uid, old_stat.st_gid)
+        os.fchmod(descriptor, stat.S_IMODE(old_stat.st_mode))
         _lock(new)
         os.replace(name, path)
     except OSError:

@@ -10,7 +10,7 @@ from typing import Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
 
-ANYBODYS: Final = frozenset((
+ANY_NODE_EVENTS: Final = frozenset((
     *(ev.Header, ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation, ev.TurnsTaken),
     *(ev.Submitted, ev.Waiting, ev.SessionOpened, ev.Retried, ev.Answered, ev.TimerRanOut),
     *(ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused, ev.Overflowed),
@@ -21,10 +21,10 @@ Any other event is ignored unless its node is named in the header.
 """
 
 
-KEYS_SHOWN: Final = 10_000
+MAX_KEYS: Final = 10_000
 """Number of most recently changed state machine keys that a view keeps."""
 
-BEATS: Final = 512
+MAX_HEARTBEATS: Final = 512
 """Number of heartbeat timestamps kept per node."""
 
 
@@ -45,7 +45,7 @@ class NodeView:
     state_hash: str = ""
     heartbeat_at: float | None = None  # time of the last heartbeat received (primary: sent)
     heartbeat_from: str = ""
-    heartbeats: deque[float] = field(default_factory=lambda: deque(maxlen=BEATS))  # times
+    heartbeats: deque[float] = field(default_factory=lambda: deque(maxlen=MAX_HEARTBEATS))  # times
     counters: Counter[str] = field(default_factory=Counter)
     disk: str = ""  # the kind of storage backend
     written: int = 0  # the mark of the last record seen in events
@@ -72,8 +72,12 @@ class NodeView:
 
     def copy(self) -> NodeView:
         """Return an independent copy."""
-        beats, counters, items = self.heartbeats.copy(), self.counters.copy(), self.items.copy()
-        return replace(self, heartbeats=beats, counters=counters, items=items)
+        heartbeats, counters, items = (
+            self.heartbeats.copy(),
+            self.counters.copy(),
+            self.items.copy(),
+        )
+        return replace(self, heartbeats=heartbeats, counters=counters, items=items)
 
     def beat(self, t: float, sender: str) -> None:
         """Record a heartbeat that the node received or sent."""
@@ -86,7 +90,7 @@ class NodeView:
             self.items.pop(key, None)
             if content is not None:
                 self.items[key] = content
-        while len(self.items) > KEYS_SHOWN:
+        while len(self.items) > MAX_KEYS:
             del self.items[next(iter(self.items))]
             self.lacks_keys = True
 

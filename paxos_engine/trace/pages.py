@@ -12,28 +12,28 @@ from typing import Final, TypeVar
 
 T = TypeVar("T")
 
-BITS: Final = 9
+PAGE_BITS: Final = 9
 """Base 2 logarithm of the number of instances per page."""
 
 
-class Pages(Mapping[int, T]):
+class PagedMap(Mapping[int, T]):
     """A map from instance to value, whose copies share all unmodified pages."""
 
-    __slots__ = ("_own", "_pages")
+    __slots__ = ("_pages", "_unshared")
 
     def __init__(self) -> None:
         self._pages: dict[int, dict[int, T]] = {}
-        self._own: set[int] = set()  # pages that may be modified in place
+        self._unshared: set[int] = set()  # pages that may be modified in place
 
-    def copy(self) -> Pages[T]:
+    def copy(self) -> PagedMap[T]:
         """Return an independent copy."""
-        twin: Pages[T] = Pages()
-        twin._pages = self._pages.copy()
-        self._own.clear()
-        return twin
+        clone: PagedMap[T] = PagedMap()
+        clone._pages = self._pages.copy()
+        self._unshared.clear()
+        return clone
 
     def __getitem__(self, instance: int) -> T:
-        return self._pages[instance >> BITS][instance]
+        return self._pages[instance >> PAGE_BITS][instance]
 
     def __iter__(self) -> Iterator[int]:
         return chain.from_iterable(self._pages.values())
@@ -44,32 +44,32 @@ class Pages(Mapping[int, T]):
     # These override the `Mapping` defaults for speed: they run on every event.
 
     def __contains__(self, instance: object) -> bool:
-        return isinstance(instance, int) and instance in self._pages.get(instance >> BITS, ())
+        return isinstance(instance, int) and instance in self._pages.get(instance >> PAGE_BITS, ())
 
     def get(self, instance: int, default: T | None = None) -> T | None:  # type: ignore[override]
         """Return the value for `instance`, or `default`."""
-        page = self._pages.get(instance >> BITS)
+        page = self._pages.get(instance >> PAGE_BITS)
         return default if page is None else page.get(instance, default)
 
-    def put(self, instance: int, what: T) -> None:
+    def put(self, instance: int, value: T) -> None:
         """Set the value for `instance`."""
-        self._writable(instance >> BITS)[instance] = what
+        self._writable(instance >> PAGE_BITS)[instance] = value
 
     def drop(self, instance: int) -> None:
         """Remove `instance`, if present."""
         if instance in self:
-            del self._writable(instance >> BITS)[instance]
+            del self._writable(instance >> PAGE_BITS)[instance]
 
     def drop_before(self, instance: int) -> None:
         """Remove all instances below `instance`."""
-        border = instance >> BITS
-        self._pages = {at: page for at, page in self._pages.items() if at >= border}
-        self._own = {at for at in self._own if at >= border}
-        for old in [at for at in self._pages.get(border, ()) if at < instance]:
+        first_page = instance >> PAGE_BITS
+        self._pages = {index: page for index, page in self._pages.items() if index >= first_page}
+        self._unshared = {index for index in self._unshared if index >= first_page}
+        for old in [index for index in self._pages.get(first_page, ()) if index < instance]:
             self.drop(old)
 
-    def _writable(self, at: int) -> dict[int, T]:
-        if at not in self._own:
-            self._own.add(at)
-            self._pages[at] = {**self._pages.get(at, {})}
-        return self._pages[at]
+    def _writable(self, index: int) -> dict[int, T]:
+        if index not in self._unshared:
+            self._unshared.add(index)
+            self._pages[index] = {**self._pages.get(index, {})}
+        return self._pages[index]

@@ -8,10 +8,10 @@ from typing import Final
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.machine import error_text
-from paxos_engine.trace.archive import Archive
 from paxos_engine.trace.files import compressor
 from paxos_engine.trace.hub import TraceReader
-from paxos_engine.trace.jsonform import to_line
+from paxos_engine.trace.instance_index import InstanceIndex
+from paxos_engine.trace.json_codec import to_line
 from paxos_engine.trace.newfile import close_file, new_file
 from paxos_engine.trace.poller import Poller
 
@@ -100,21 +100,21 @@ class Recorder:
         path: Path,
         reader: TraceReader,
         on_error: Callable[[str], None] = lambda text: None,
-        archive: Archive | None = None,
+        index: InstanceIndex | None = None,
     ) -> None:
         try:
             self._writer = TraceWriter(path)
         except RecorderError:
             reader.close()
             raise
-        if archive is not None:
-            archive.open()
+        if index is not None:
+            index.open()
         self.error = ""
         self.written = 0
         self._path = path
         self._reader = reader
         self._on_error = on_error
-        self._archive = archive
+        self._index = index
         self._end = 0
         self._poller = Poller("paxos-recorder", POLL_SECONDS, self._write_all, self._on_failure)
 
@@ -144,11 +144,11 @@ class Recorder:
                 continue  # keep draining, so that the queue does not grow without bound
             lengths = self._writer.write(entries)
             self.written += len(entries)
-            self._note(entries, lengths)
+            self._update_index(entries, lengths)
 
-    def _note(self, entries: list[Entry], lengths: list[int]) -> None:
-        if self._archive is None:
+    def _update_index(self, entries: list[Entry], lengths: list[int]) -> None:
+        if self._index is None:
             return
         for entry, length in zip(entries, lengths, strict=True):
             start, self._end = self._end, self._end + length
-            self._archive.note(entry, start, self._end)
+            self._index.add(entry, start, self._end)

@@ -9,10 +9,10 @@ from typing import Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
 
-KEPT: Final = 64
+MAX_TAKEOVERS: Final = 64
 """Number of takeovers to keep; those that have ended are evicted first."""
 
-PROMISES_KEPT: Final = 200
+MAX_PROMISES: Final = 200
 """Promise entries kept per takeover; a long promise comes in several pages."""
 
 
@@ -35,9 +35,9 @@ class Takeover:
     prepared: ev.Entry
     suspected: ev.Entry | None = None
     promises: list[ev.Entry] = field(default_factory=list)
-    leads: ev.Entry | None = None
+    became_primary: ev.Entry | None = None
     ended: ev.Entry | None = None
-    before: ev.Entry | None = None
+    earlier_use: ev.Entry | None = None
 
 
 class Takeovers:
@@ -49,11 +49,11 @@ class Takeovers:
 
     def copy(self) -> Takeovers:
         """Return an independent copy."""
-        twin = Takeovers()
-        twin._suspected = {**self._suspected}
-        for number, known in self.by_number.items():
-            twin.by_number[number] = replace(known, promises=[*known.promises])
-        return twin
+        clone = Takeovers()
+        clone._suspected = {**self._suspected}
+        for number, takeover in self.by_number.items():
+            clone.by_number[number] = replace(takeover, promises=[*takeover.promises])
+        return clone
 
     def observe(self, entry: ev.Entry) -> None:
         """Update the takeovers from a leadership or promise event."""
@@ -63,16 +63,16 @@ class Takeovers:
             case ev.Prepared(number, _, None):
                 self._begin(entry, number)
             case ev.Promised(number, _, None):
-                known = self.by_number.get(number)
-                if known is not None and len(known.promises) < PROMISES_KEPT:
-                    known.promises.append(entry)
+                takeover = self.by_number.get(number)
+                if takeover is not None and len(takeover.promises) < MAX_PROMISES:
+                    takeover.promises.append(entry)
             case ev.BecamePrimary(number):
                 if number in self.by_number:
-                    self.by_number[number].leads = entry
+                    self.by_number[number].became_primary = entry
             case ev.Yielded() | ev.Crashed():
-                for known in self.by_number.values():
-                    if known.prepared.node == entry.node and known.ended is None:
-                        known.ended = entry
+                for takeover in self.by_number.values():
+                    if takeover.prepared.node == entry.node and takeover.ended is None:
+                        takeover.ended = entry
 
     def _begin(self, entry: ev.Entry, number: ProposalNumber) -> None:
         for earlier in self.by_number.values():
@@ -81,8 +81,12 @@ class Takeovers:
         begun = Takeover(number, entry, self._suspected.pop(entry.node, None))
         same = self.by_number.pop(number, None)
         if same is not None:
-            begun.before, begun.promises = same.before or same.prepared, same.promises
+            begun.earlier_use, begun.promises = same.earlier_use or same.prepared, same.promises
         self.by_number[number] = begun
-        while len(self.by_number) > KEPT:
-            over = next((n for n, known in self.by_number.items() if known.ended), None)
-            del self.by_number[over if over is not None else next(iter(self.by_number))]
+        while len(self.by_number) > MAX_TAKEOVERS:
+            ended_number = next(
+                (n for n, takeover in self.by_number.items() if takeover.ended), None
+            )
+            del self.by_number[
+                ended_number if ended_number is not None else next(iter(self.by_number))
+            ]

@@ -17,12 +17,12 @@ from time import time
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.events import Entry, Header
-from paxos_engine.trace.files import DamagedFile, Piece, file_lines, file_pieces
-from paxos_engine.trace.jsonform import TraceFormatError, UnknownEvent, from_line
-from paxos_engine.trace.keptfile import KeptFile
-from paxos_engine.trace.replay import EntryReader, Recording
+from paxos_engine.trace.files import DamagedFile, FileChunk, file_chunks, file_lines
+from paxos_engine.trace.json_codec import TraceFormatError, UnknownEvent, from_line
+from paxos_engine.trace.pinned_file import PinnedFile
+from paxos_engine.trace.reader import EntryReader, Recording
 
-STILL_WRITTEN: Final = 3.0
+GROWING_SECONDS: Final = 3.0
 """Seconds since the last write for which a file counts as one that is still being written."""
 
 
@@ -46,15 +46,15 @@ class TraceFile:
 
     def __init__(self, path: Path | str) -> None:
         self.path = Path(path)
-        self._file = KeptFile(self.path)
+        self._file = PinnedFile(self.path)
         recording = Recording(file_lines(self._file), str(path))
         self.start = Place(1, next(recording))
         self.lines = 1
         self._header = recording.header
-        self._marked_lines = [0]  # number of lines before each seek point
-        self._marks = [0]
+        self._seek_lines = [0]  # number of lines before each seek point
+        self._seek_offsets = [0]
         self._size = 0
-        self._walk: Iterator[None] | None = None
+        self._scanner: Iterator[None] | None = None
 
     @property
     def header(self) -> Header:
@@ -64,7 +64,7 @@ class TraceFile:
     @property
     def is_growing(self) -> bool:
         """Whether the file is still being written."""
-        return time() - self._file.written_at < STILL_WRITTEN
+        return time() - self._file.mtime < GROWING_SECONDS
 
     def look(self) -> bool:
         """Index the next chunk of the file; return False if there is nothing new.
@@ -72,56 +72,56 @@ class TraceFile:
         `lines` is the count so far. At the end of the file, call this again to find what was
         written since.
         """
-        if self._walk is None:
+        if self._scanner is None:
             size = self._file.size
             if size == self._size:
                 return False
             self._size = size
-            self._walk = self._mark()
-        if next(self._walk, self) is self:
-            self._walk = None
+            self._scanner = self._scan()
+        if next(self._scanner, self) is self:
+            self._scanner = None
         return True
 
     def read(self, place: Place) -> EntryReader:
         """Return the entries that follow `place`."""
-        return EntryReader(self._behind(place), *place)
+        return EntryReader(self._lines_after(place), *place)
 
-    def _behind(self, place: Place) -> Iterator[bytes]:
+    def _lines_after(self, position: Place) -> Iterator[bytes]:
         """Yield the lines after `position`, first checking that its own line is unchanged."""
-        mark = bisect_right(self._marked_lines, place.line - 1) - 1
-        lines = file_lines(self._file, self._marks[mark])
-        line = next(islice(lines, place.line - 1 - self._marked_lines[mark], None), b"")
-        if not _says(line, place.entry):
+        index = bisect_right(self._seek_lines, position.line - 1) - 1
+        lines = file_lines(self._file, self._seek_offsets[index])
+        line = next(islice(lines, position.line - 1 - self._seek_lines[index], None), b"")
+        if not _line_matches(line, position.entry):
             raise DamagedFile("another program has overwritten the file")
         yield from lines
 
-    def _mark(self) -> Iterator[None]:
+    def _scan(self) -> Iterator[None]:
         """Count lines from the last seek point and add seek points, yielding per chunk."""
-        count, begins_line = self._marked_lines[-1], True
+        count, begins_line = self._seek_lines[-1], True
         try:
-            for piece in file_pieces(self._file, self._marks[-1]):
-                self._leave_mark(piece, count, begins_line)
-                count += piece.data.count(b"\n")
-                begins_line = piece.data.endswith(b"\n")
+            for chunk in file_chunks(self._file, self._seek_offsets[-1]):
+                self._add_seek_point(chunk, count, begins_line)
+                count += chunk.data.count(b"\n")
+                begins_line = chunk.data.endswith(b"\n")
                 self.lines = max(self.lines, count)
                 yield
         except (DamagedFile, OSError):
             return  # `EntryReader` will hit the same error and report it
 
-    def _leave_mark(self, piece: Piece, count: int, begins_line: bool) -> None:
-        if piece.start is None or count <= self._marked_lines[-1]:
+    def _add_seek_point(self, chunk: FileChunk, count: int, begins_line: bool) -> None:
+        if chunk.start is None or count <= self._seek_lines[-1]:
             return
-        into = 0
+        offset = 0
         if not begins_line:
-            into = piece.data.find(b"\n") + 1
-            if into == 0 or not piece.is_plain:
+            offset = chunk.data.find(b"\n") + 1
+            if offset == 0 or not chunk.is_plain:
                 return  # no seekable line start in this chunk
             count += 1
-        self._marked_lines.append(count)
-        self._marks.append(piece.start + into)
+        self._seek_lines.append(count)
+        self._seek_offsets.append(chunk.start + offset)
 
 
-def _says(line: bytes, entry: Entry) -> bool:
+def _line_matches(line: bytes, entry: Entry) -> bool:
     try:
         return from_line(line) == entry
     except UnknownEvent as error:  # `entry` is then a `Skipped` placeholder

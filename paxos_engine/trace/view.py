@@ -1,4 +1,8 @@
-"""`ClusterView`: the cluster state, computed from the trace, that the console displays.
+"""A view's records of pending and answered client commands.
+
+Formats the serialised fault plan of a trace.
+
+`ClusterView`: the cluster state, computed from the trace, that the console displays.
 
 A view is the widgets' only data source. It is plain data, bounded wherever it could grow with the
 number of messages.
@@ -7,36 +11,78 @@ number of messages.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable
-from dataclasses import replace
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.attributes import adopt
+from paxos_engine.roles.attributes import copy_attributes
 from paxos_engine.roles.messages import Heartbeat, SnapshotChunk
 from paxos_engine.roles.values import commands_of
-from paxos_engine.trace.commands import NOT_SEEN, AnswerLine, PendingCommand
-from paxos_engine.trace.faults import told
 from paxos_engine.trace.gaplog import GapLine, GapLog
 from paxos_engine.trace.historyview import HistoryView
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
 from paxos_engine.trace.messagelog import LogLine, MessageLog
-from paxos_engine.trace.nodeview import ANYBODYS, NodeView
-from paxos_engine.trace.replay import EntryReader
+from paxos_engine.trace.nodeview import ANY_NODE_EVENTS, NodeView
+from paxos_engine.trace.reader import EntryReader
 from paxos_engine.trace.resync import UNSEEN, invalidate, resync
 from paxos_engine.trace.takeovers import Takeovers
+
+NOT_SEEN: Final = "(not seen)"
+"""Placeholder for the value of a command of which only the sequence number is known."""
+
+
+@dataclass(slots=True)
+class PendingCommand:
+    """A submitted command that has no reply yet."""
+
+    client: str
+    sequence: int
+    value: str | bytes
+    since: float
+    retries: int = 0
+    seq: int = 0  # `seq` of the `Submitted` entry
+    node: str = ""  # the submitting node; in later runs the client's name differs from it
+
+
+@dataclass(frozen=True, slots=True)
+class AnswerLine:
+    """A completed command, with its result, outcome and latency."""
+
+    client: str
+    sequence: int
+    value: str | bytes
+    instance: int
+    result: str
+    outcome: str
+    seconds: float
+
+
+def format_fault_plan(plan: Mapping[str, Any]) -> str:
+    """Summarise a serialised fault plan for the status line."""
+    parts = [str(plan.get("profile", "calm"))]
+    groups = plan.get("groups") or []
+    if groups:
+        parts.append("partition " + " | ".join(",".join(group) for group in groups))
+    parts += [f"cut {a}->{b}" for a, b in plan.get("cuts") or []]
+    if plan.get("disk_delay"):
+        parts.append(f"disks {plan['disk_delay']:g} s slow")
+    slow = plan.get("disk_delays") or {}
+    parts += [f"disk of {node} {seconds:g} s slow" for node, seconds in sorted(slow.items())]
+    return ", ".join(parts)
+
 
 __all__ = [
     "EMPTY_CELL", "AnswerLine", "Cell", "CellState", "ClusterView",
     "GapLine", "LogLine", "NodeView", "PendingCommand",
 ]  # fmt: skip
 
-UNDER_WAY = 256
+MAX_IN_FLIGHT_LAG = 256
 """Instances by which a leader may trail without counting as lagging: they may be in flight."""
 
 
-COUNTED: Final = (
+COUNT_ONLY_EVENTS: Final = (
     *(ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked),
     *(ev.Waiting, ev.SessionOpened, ev.TurnsTaken),
 )
@@ -82,14 +128,14 @@ class ClusterView(HistoryView):
         self.skipped_at = -1  # the number of the last `Skipped` entry
         self.violation: ev.Violation | None = None
         self._handlers: dict[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
-            **dict.fromkeys(COUNTED, self._count),
+            **dict.fromkeys(COUNT_ONLY_EVENTS, self._count),
             ev.Header: self._header,
             ev.Sent: self._sent,
-            ev.Delivered: self._arrived,
-            ev.Lost: self._arrived,
-            ev.Refused: self._arrived,
-            ev.Duplicated: self._arrived,
-            ev.Delayed: self._arrived,
+            ev.Delivered: self._message_fate,
+            ev.Lost: self._message_fate,
+            ev.Refused: self._message_fate,
+            ev.Duplicated: self._message_fate,
+            ev.Delayed: self._message_fate,
             ev.Prepared: self._prepared,
             ev.Promised: self._promised,
             ev.Proposed: self._proposed,
@@ -132,7 +178,9 @@ class ClusterView(HistoryView):
         if self.skipped:
             self._resync(entry)
         handler = self._handlers.get(type(entry.event))
-        if handler is not None and (entry.node in self.nodes or type(entry.event) in ANYBODYS):
+        if handler is not None and (
+            entry.node in self.nodes or type(entry.event) in ANY_NODE_EVENTS
+        ):
             handler(entry, entry.event)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
@@ -146,17 +194,17 @@ class ClusterView(HistoryView):
 
     def copy(self) -> ClusterView:
         """Return an independent copy, for use as a checkpoint."""
-        twin = ClusterView(self._older)
-        handlers = twin._handlers
-        adopt(twin, self)
-        twin._handlers = handlers
-        twin.nodes = {name: node.copy() for name, node in self.nodes.items()}
-        twin.matrix, twin.messages = self.matrix.copy(), self.messages.copy()
-        twin._gaps = self._gaps.copy()
-        twin.takeovers = self.takeovers.copy()
-        twin.pending = {key: replace(command) for key, command in self.pending.items()}
-        twin.latencies, twin.answers = self.latencies.copy(), self.answers.copy()
-        return twin
+        clone = ClusterView(self._load_older)
+        handlers = clone._handlers
+        copy_attributes(clone, self)
+        clone._handlers = handlers
+        clone.nodes = {name: node.copy() for name, node in self.nodes.items()}
+        clone.matrix, clone.messages = self.matrix.copy(), self.messages.copy()
+        clone._gaps = self._gaps.copy()
+        clone.takeovers = self.takeovers.copy()
+        clone.pending = {key: replace(command) for key, command in self.pending.items()}
+        clone.latencies, clone.answers = self.latencies.copy(), self.answers.copy()
+        return clone
 
     # --- queries -------------------------------------------------------------------------
 
@@ -201,14 +249,14 @@ class ClusterView(HistoryView):
     @property
     def fault_text(self) -> str:
         """A short summary of the fault plan."""
-        return told(self.faults)
+        return format_fault_plan(self.faults)
 
     def behind(self, node: NodeView) -> int:
         """Return the instance up to which a leader has to catch up; 0 if it need not."""
         if self.skipped and node.applied is None:
             return 0  # its progress was not seen
         ahead = max((n.chosen_up_to for n in self.leaders), default=0)
-        lags = node.status == "up" and ahead - node.chosen_up_to > UNDER_WAY
+        lags = node.status == "up" and ahead - node.chosen_up_to > MAX_IN_FLIGHT_LAG
         return ahead if lags else 0
 
     # --- event handlers ------------------------------------------------------------------
@@ -236,19 +284,19 @@ class ClusterView(HistoryView):
         if receiver is not None:
             receiver.counters["addressed"] += 1
             if isinstance(event.body, SnapshotChunk):
-                piece = event.body
-                receiver.fetched = (piece.offset + len(piece.data)) / max(1, piece.size)
+                chunk = event.body
+                receiver.fetched = (chunk.offset + len(chunk.data)) / max(1, chunk.size)
         if sender is not None:
             sender.counters["sent"] += 1
-            if isinstance(event.body, Heartbeat) and self._is_first(event.to):
+            if isinstance(event.body, Heartbeat) and self._is_first_acceptor(event.to):
                 sender.beat(entry.t, entry.node)
         self.messages.sent(entry.seq, entry.t, entry.node, event)
 
-    def _is_first(self, node: str) -> bool:
+    def _is_first_acceptor(self, node: str) -> bool:
         # A heartbeat is broadcast, so count only the copy to the first acceptor.
         return self.header is not None and node in self.header.acceptors[:1]
 
-    def _arrived(self, entry: ev.Entry, event: Any) -> None:
+    def _message_fate(self, entry: ev.Entry, event: Any) -> None:
         node = self.nodes.get(entry.node)
         if node is not None:
             node.counters["received" if event.name == "delivered" else event.name] += 1
@@ -297,7 +345,7 @@ class ClusterView(HistoryView):
         node.written = max(node.written, event.mark)
         self.matrix.learned(entry.node, event)
         if not node.is_primary:  # a primary emits `GapFilled` instead
-            self._gaps.passed(entry.node, event.instance, "learned", event.value)
+            self._gaps.close(entry.node, event.instance, "learned", event.value)
 
     def _applied(self, entry: ev.Entry, event: ev.Applied) -> None:
         node = self.nodes[entry.node]
@@ -307,7 +355,7 @@ class ClusterView(HistoryView):
         node.take_changes(event.changed)
         self.matrix.applied(event)
         if event.command is None and not self.skipped:
-            self.matrix.believed(entry.node, event.instance)
+            self.matrix.applied_noop(entry.node, event.instance)
         if event.duplicate_of is not None:
             node.counters["duplicates"] += 1
             counts = [leader.counters["duplicates"] for leader in self.leaders]
@@ -321,7 +369,7 @@ class ClusterView(HistoryView):
         node.written = max(node.written, event.mark)
         if event.applied >= node.applied_up_to:
             node.applied, node.state_hash = entry, event.state
-            self._gaps.all_passed(entry.node, "covered by a snapshot", event.applied)
+            self._gaps.close_all(entry.node, "covered by a snapshot", event.applied)
         node.applied_up_to = max(node.applied_up_to, event.applied)
         node.chosen_up_to = max(node.chosen_up_to, event.applied)
 
@@ -330,10 +378,10 @@ class ClusterView(HistoryView):
 
     def _gap_found(self, entry: ev.Entry, event: ev.GapFound) -> None:
         self.matrix.gap(entry.node, event.instance)
-        self._gaps.found(entry.t, entry.node, event)
+        self._gaps.on_found(entry.t, entry.node, event)
 
     def _gap_filled(self, entry: ev.Entry, event: ev.GapFilled) -> None:
-        self._gaps.filled(entry.t, entry.node, event)
+        self._gaps.on_filled(entry.t, entry.node, event)
 
     def _submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
         if event.command.opens_session:
@@ -353,15 +401,15 @@ class ClusterView(HistoryView):
         pending.retries += 1
 
     def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
-        asked = self.pending.pop((event.client, event.sequence), None)
+        command = self.pending.pop((event.client, event.sequence), None)
         if event.outcome == "chosen":
             self.answered += 1
             self.latencies.append(event.seconds)
         else:
             self.unknown += 1
-        value = asked.value if asked else NOT_SEEN
-        told = (event.instance, event.result, event.outcome, event.seconds)
-        self.answers.append(AnswerLine(event.client, event.sequence, value, *told))
+        value = command.value if command else NOT_SEEN
+        reply = (event.instance, event.result, event.outcome, event.seconds)
+        self.answers.append(AnswerLine(event.client, event.sequence, value, *reply))
 
     def _suspected(self, entry: ev.Entry, event: ev.Suspected) -> None:
         self._count(entry, event)
@@ -381,12 +429,12 @@ class ClusterView(HistoryView):
         node = self.nodes[entry.node]
         node.silent = None
         node.is_primary, node.phase = False, "following"
-        self._gaps.all_passed(entry.node, "left to the next primary")
+        self._gaps.close_all(entry.node, "left to the next primary")
 
     def _heartbeat(self, entry: ev.Entry, event: ev.HeartbeatHeard) -> None:
         self.nodes[entry.node].beat(entry.t, event.from_)
         sender = self.nodes.get(event.from_)
-        if sender is not None and not self.tells_messages and self._is_first(entry.node):
+        if sender is not None and not self.tells_messages and self._is_first_acceptor(entry.node):
             sender.beat(entry.t, event.from_)  # this trace has no `Sent` events
 
     def _failed(self, entry: ev.Entry, event: ev.Failed) -> None:
@@ -408,7 +456,7 @@ class ClusterView(HistoryView):
         known = event.kind in ("crash", "power cut", "wipe")
         node.status, node.status_reason = "crashed" if known else "broken", event.kind
         node.is_primary = False
-        self._gaps.all_passed(entry.node, "forgotten in a crash")
+        self._gaps.close_all(entry.node, "forgotten in a crash")
         if event.kind == "wipe":
             self.matrix.forget_all(entry.node)
             node.once_applied = max(node.once_applied, node.applied_up_to)
@@ -452,7 +500,7 @@ class ClusterView(HistoryView):
         self.matrix.complete_from = NO_INSTANCE
         for node in self.nodes.values():
             invalidate(node)
-            self._gaps.all_passed(node.name, "not seen")
+            self._gaps.close_all(node.name, "not seen")
         for node in self.acceptors:  # a missed power cut may have taken these votes back
             self.matrix.forget_unsynced(node.name)
 

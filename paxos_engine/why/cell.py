@@ -9,14 +9,14 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.matrix import Cell, CellState
 from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.why.believed import learned_wrongly
-from paxos_engine.why.broken import broken_promise, refused_wrongly
+from paxos_engine.why.broken_rules import broken_promise, refused_wrongly
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
+from paxos_engine.why.false_decisions import learned_wrongly
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.unseen import noting_missing_events
 
-GONE: Final = ("crashed", "broken")
+MEMORY_LOST: Final = ("crashed", "broken")
 """Statuses in which a node has lost its memory; only a restart reveals its disk's contents."""
 
 
@@ -39,8 +39,8 @@ def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
         if evidence.view.is_incomplete(instance):
             return Explanation(because("cell unseen", node=name, instance=instance))
         return Explanation(because("too old", instance=instance))
-    of = _vote if node.role == "acceptor" else _knowledge
-    title, *reasons = of(evidence, node, instance)
+    describe = _vote if node.role == "acceptor" else _leader_state
+    title, *reasons = describe(evidence, node, instance)
     return Explanation(title, (*reasons,))
 
 
@@ -48,17 +48,22 @@ def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]
     cell = evidence.view.cell(node.name, instance)
     if cell.value is None or cell.number is None:
         yield because("no vote", node=node.name, instance=instance)
-        yield from _why_not(evidence, node, instance)
+        yield from _why_no_vote(evidence, node, instance)
     else:
-        told = {"node": node.name, "value": cell.value, "instance": instance, "number": cell.number}
-        yield because("accepted", _accepted(evidence, node.name, instance), **told)
+        fields = {
+            "node": node.name,
+            "value": cell.value,
+            "instance": instance,
+            "number": cell.number,
+        }
+        yield because("accepted", _accepted(evidence, node.name, instance), **fields)
         counted = evidence.voters(instance, cell.number)
         if evidence.view.is_unsynced(node.name, instance):
             yield because("not counted")
         elif node.name in counted:
             entry = counted[node.name]
             yield because("on disk", [entry], t=entry.t)
-        yield _what_came_of_it(evidence, instance, cell.number, cell.value)
+        yield _vote_outcome(evidence, instance, cell.number, cell.value)
     accepted = cell.number if cell.value is not None else None
     promised = evidence.promised_by(node.name, instance)
     if node.standing != "wiped" and promised > (accepted or ZERO):
@@ -67,7 +72,7 @@ def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]
         )
 
 
-def _what_came_of_it(
+def _vote_outcome(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Reason:
     """State whether the value of a vote is chosen, or still can be."""
@@ -85,7 +90,7 @@ def _what_came_of_it(
     return because("not chosen yet", counted, count=count, needed=evidence.quorum[1])
 
 
-def _why_not(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
+def _why_no_vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
     """Explain why an acceptor has no vote, as far as the evidence shows."""
     refusals = evidence.about(instance, ev.Rejected)
     refused = [(entry, event) for entry, event in refusals if entry.node == node.name]
@@ -116,13 +121,13 @@ def _accepted(evidence: Evidence, name: str, instance: int) -> list[ev.Entry]:
     return [entry for entry, _ in votes if entry.node == name][-1:]
 
 
-def _knowledge(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
+def _leader_state(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
     # The view infers "learned" from the applied index, which no longer holds after a crash.
-    told = evidence.view.matrix if node.status in GONE else evidence.view
-    cell = told.cell(node.name, instance)
+    source = evidence.view.matrix if node.status in MEMORY_LOST else evidence.view
+    cell = source.cell(node.name, instance)
     if cell.state in (CellState.CHOSEN, CellState.NOOP) and cell.value is not None:
         yield _learned(evidence, node, instance, cell)
-    elif node.applied_up_to >= instance and node.status in GONE:
+    elif node.applied_up_to >= instance and node.status in MEMORY_LOST:
         yield because("was away", [node.changed], node=node.name, standing=node.standing)
     elif node.applied_up_to >= instance:
         yield because("from a snapshot", [node.applied], node=node.name, instance=instance)
@@ -143,16 +148,16 @@ def _knowledge(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Re
 def _learned(evidence: Evidence, node: NodeView, instance: int, cell: Cell) -> Reason:
     """Explain how a leader learned the value, or that it did so wrongly."""
     value = cell.value
-    told = {"node": node.name, "value": value, "instance": instance}
+    fields = {"node": node.name, "value": value, "instance": instance}
     for entry, event in reversed([*evidence.about(instance, ev.Learned)]):
         if (entry.node, event.value) != (node.name, value):
             continue
         if wrong := learned_wrongly(evidence, entry, event):
             return wrong
         if event.source == "votes":
-            return because("learned by votes", [entry], acceptors=event.voters, **told)
-        return because("was told", [entry], other=event.peer or "a leader", **told)
+            return because("learned by votes", [entry], acceptors=event.voters, **fields)
+        return because("was told", [entry], other=event.peer or "a leader", **fields)
     if cell.number is None:  # no proposal number: the leader never learned the value
         done = [e for e, _ in evidence.about(instance, ev.Applied) if e.node == node.name]
         return because("applied too early", done, leader=node.name, value=value, instance=instance)
-    return because("knows it", **told)
+    return because("knows it", **fields)

@@ -7,9 +7,9 @@ The program shows both names, so both can be asked about.
 from __future__ import annotations
 
 from paxos_engine.roles import events as ev
+from paxos_engine.why.event_text import counted
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, because
-from paxos_engine.why.telling import counted
 
 
 def node_of(client: str) -> str:

@@ -12,12 +12,12 @@ from paxos_engine.trace.milestones import instance_of
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
-from paxos_engine.why.node import explain_node, missed
+from paxos_engine.why.node import explain_node, missed_heartbeats
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.takeover import explain_refusal, explain_takeover, led_at
+from paxos_engine.why.takeover import explain_refusal, explain_takeover, was_primary_at
 from paxos_engine.why.unseen import noting_missing_events
 
-LOOKED_AT: Final = 1_000
+MAX_INSTANCES_SCANNED: Final = 1_000
 """Instances of one interval that are searched for a second value."""
 
 
@@ -55,13 +55,13 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             return explain_command(evidence, client, sequence)
         case ev.Suspected():
             title = because("tries to lead", [entry], leader=entry.node)
-            return Explanation(title, (missed(evidence, entry.node, entry),))
+            return Explanation(title, (missed_heartbeats(evidence, entry.node, entry),))
         case ev.Header(acceptors, leaders, quorum):
-            told = {"acceptors": acceptors, "leaders": leaders, "needed": quorum[1]}
-            return Explanation(because("begins", [entry], **told))
+            fields = {"acceptors": acceptors, "leaders": leaders, "needed": quorum[1]}
+            return Explanation(because("begins", [entry], **fields))
         case ev.FaultsChanged(plan, reason):
             title = because("network", [entry], reason=reason)
-            return Explanation(title, (*_who_agrees(evidence, plan),))
+            return Explanation(title, (*_partition_quorums(evidence, plan),))
         case ev.Violation(rule, shown, text):
             lines = because("what broke", text=text or rule)._replace(events=shown)
             return Explanation(because("rule broken", [entry], rule=rule), (lines,))
@@ -73,7 +73,7 @@ def _of_message(
     evidence: Evidence, entry: ev.Entry, to: str, body: msg.Message
 ) -> Explanation | None:
     if isinstance(body, msg.PreVote | msg.PreVoteReply | msg.CatchUpRequest | msg.CatchUpReply):
-        return _inquiry(entry, to, body)
+        return _pre_vote_or_catch_up(entry, to, body)
     match body:
         case msg.Nack(number, instance, promised):
             return explain_refusal(evidence, entry, instance, number, promised)
@@ -84,8 +84,8 @@ def _of_message(
         case msg.Prepare(number) | msg.Promise(number):
             return explain_takeover(evidence, number)
         case msg.Request() | msg.Requests():
-            first_asked = body.commands[0]
-            return explain_command(evidence, first_asked.client, first_asked.sequence)
+            first_command = body.commands[0]
+            return explain_command(evidence, first_command.client, first_command.sequence)
         case msg.Reply(client, sequence):
             return explain_command(evidence, client, sequence)
         case msg.Replies(replies=replies):
@@ -101,12 +101,14 @@ def _of_message(
 
 def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Explanation:
     """Explain the instance that has two chosen values, or else the last one."""
-    instances = (at for low, high in intervals for at in range(low, high + 1)[:LOOKED_AT])
+    instances = (
+        at for low, high in intervals for at in range(low, high + 1)[:MAX_INSTANCES_SCANNED]
+    )
     disputed = (at for at in instances if len(evidence.view.chosen_values(at)) > 1)
     return explain_instance(evidence, next(disputed, intervals[-1][1]))
 
 
-def _inquiry(
+def _pre_vote_or_catch_up(
     entry: ev.Entry,
     to: str,
     body: msg.PreVote | msg.PreVoteReply | msg.CatchUpRequest | msg.CatchUpReply,
@@ -120,19 +122,19 @@ def _inquiry(
             title = because("tells who leads", [entry], acceptor=entry.node, leader=to)
             return Explanation(title, (because("one hears it", leader=to),))
         case msg.CatchUpRequest(first=first):
-            told = {"leader": entry.node, "other": to, "first": first}
-            title = because("asks what was chosen", [entry], **told)
+            fields = {"leader": entry.node, "other": to, "first": first}
+            title = because("asks what was chosen", [entry], **fields)
         case msg.CatchUpReply(first=first):
-            told = {"leader": to, "other": entry.node, "first": first}
-            title = because("tells what was chosen", [entry], **told)
-    return Explanation(title, (because("has to catch up", leader=told["leader"]),))
+            fields = {"leader": to, "other": entry.node, "first": first}
+            title = because("tells what was chosen", [entry], **fields)
+    return Explanation(title, (because("has to catch up", leader=fields["leader"]),))
 
 
 def _redirect(
     evidence: Evidence, entry: ev.Entry, command: tuple[str, int], primary: str | None
 ) -> Explanation:
     """Explain why a leader redirects a client."""
-    led = led_at(evidence, entry)
+    led = was_primary_at(evidence, entry)
     if primary not in (None, entry.node):
         kind = "redirect"
     elif not led:
@@ -140,11 +142,11 @@ def _redirect(
     else:
         kind = "in hand" if primary else "cannot take it"
     title = because(kind, [entry], leader=entry.node, client=command[0], other=primary)
-    is_so_still = led == evidence.view.nodes[entry.node].is_primary
-    return Explanation(title, explain_node(evidence, entry.node).lines if is_so_still else ())
+    is_unchanged = led == evidence.view.nodes[entry.node].is_primary
+    return Explanation(title, explain_node(evidence, entry.node).lines if is_unchanged else ())
 
 
-def _who_agrees(evidence: Evidence, plan: dict[str, Any]) -> Iterator[Reason]:
+def _partition_quorums(evidence: Evidence, plan: dict[str, Any]) -> Iterator[Reason]:
     """State for each side of a partition whether it has a quorum and a leader."""
     view = evidence.view
     acceptors = {node.name for node in view.acceptors}

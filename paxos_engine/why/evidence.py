@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeAlias, TypeVar
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
-from paxos_engine.trace.decisions import KEEPS
+from paxos_engine.trace.decisions import PROCESS_CRASH
 from paxos_engine.trace.view import ClusterView
 
 E = TypeVar("E", bound=ev.Event)
@@ -36,7 +36,7 @@ class CountedVote(NamedTuple):
     since: ev.Entry
 
 
-class Heard(NamedTuple):
+class ReceivedPromise(NamedTuple):
     """One promise in the phase 1 quorum of a proposal.
 
     Args:
@@ -65,16 +65,18 @@ class Evidence:
         self._count = 0
         self.lost: set[int] = set()  # `seq` of unsynced promises and votes lost in a power cut
         self._votes: defaultdict[int, list[CountedVote]] = defaultdict(list)
-        self._about: defaultdict[tuple[int, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
-        self._of_node: defaultdict[tuple[str, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
-        self._of_command: defaultdict[tuple[str, int], list[ev.Entry]] = defaultdict(list)
+        self._by_instance: defaultdict[tuple[int, type[ev.Event]], list[ev.Entry]] = defaultdict(
+            list
+        )
+        self._by_node: defaultdict[tuple[str, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
+        self._by_command: defaultdict[tuple[str, int], list[ev.Entry]] = defaultdict(list)
         # message id -> the `Sent` entry of a promise page
         self._pages: dict[str, ev.Entry] = {}
-        self._written: defaultdict[str, list[tuple[int, ev.Entry]]] = defaultdict(list)
+        self._unsynced: defaultdict[str, list[tuple[int, ev.Entry]]] = defaultdict(list)
         for entry in entries:
-            self._take(entry)
+            self._index_entry(entry)
 
-    def _take(self, entry: ev.Entry) -> None:
+    def _index_entry(self, entry: ev.Entry) -> None:
         event = entry.event
         if self.last is None:
             self._from_the_start = isinstance(event, ev.Header)
@@ -88,28 +90,28 @@ class Evidence:
             case ev.Delivered() | ev.Lost() | ev.TimerRanOut():
                 return
             case ev.Promised(mark=mark) | ev.AcceptedValue(mark=mark):
-                self._written[entry.node].append((mark, entry))
+                self._unsynced[entry.node].append((mark, entry))
             case ev.Synced(mark=mark) | ev.Restarted(mark=mark):
                 self._sync(entry, mark)
-            case ev.Crashed(kind=kind) if kind != KEEPS:
-                self.lost.update(written.seq for _, written in self._written[entry.node])
+            case ev.Crashed(kind=kind) if kind != PROCESS_CRASH:
+                self.lost.update(written.seq for _, written in self._unsynced[entry.node])
             case ev.Skipped():  # a missed power cut may have taken these back
-                self.lost.update(e.seq for written in self._written.values() for _, e in written)
-                self._written.clear()
+                self.lost.update(e.seq for written in self._unsynced.values() for _, e in written)
+                self._unsynced.clear()
             case ev.Submitted() | ev.Retried() | ev.Answered():
-                self._of_command[event.client, event.sequence].append(entry)
+                self._by_command[event.client, event.sequence].append(entry)
             case ev.Applied(command=command) if command is not None:
-                self._of_command[command.client, command.sequence].append(entry)
+                self._by_command[command.client, command.sequence].append(entry)
         instance = getattr(event, "instance", None)
         if instance is not None:
-            self._about[instance, type(event)].append(entry)
-        self._of_node[entry.node, type(event)].append(entry)
+            self._by_instance[instance, type(event)].append(entry)
+        self._by_node[entry.node, type(event)].append(entry)
 
     def _sync(self, entry: ev.Entry, mark: int) -> None:
         """Mark records up to `mark` as durable; on a restart, discard the later ones."""
-        written = self._written.pop(entry.node, [])
+        written = self._unsynced.pop(entry.node, [])
         if not isinstance(entry.event, ev.Restarted):
-            self._written[entry.node] = [each for each in written if each[0] > mark]
+            self._unsynced[entry.node] = [each for each in written if each[0] > mark]
         for vote in [vote for at, vote in written if at <= mark]:
             self.lost.discard(vote.seq)
             match vote.event:
@@ -132,15 +134,15 @@ class Evidence:
 
     def about(self, instance: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` in `instance`, in order."""
-        yield from _of_kind(self._about.get((instance, kind), ()), kind)
+        yield from _of_kind(self._by_instance.get((instance, kind), ()), kind)
 
     def of_node(self, node: str, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` on `node`, in order."""
-        yield from _of_kind(self._of_node.get((node, kind), ()), kind)
+        yield from _of_kind(self._by_node.get((node, kind), ()), kind)
 
     def of_command(self, client: str, sequence: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` about a command, in order."""
-        yield from _of_kind(self._of_command.get((client, sequence), ()), kind)
+        yield from _of_kind(self._by_command.get((client, sequence), ()), kind)
 
     @property
     def voted_on(self) -> list[int]:
@@ -188,7 +190,7 @@ class Evidence:
             event.number
             for entry, event in self.of_node(acceptor, ev.Promised)
             if entry.seq not in self.lost
-            and speaks_of(instance, event.from_instance, event.to_instance)
+            and in_range(instance, event.from_instance, event.to_instance)
         ]
         for known in (
             self.view.matrix.promised_at(acceptor, instance),
@@ -227,33 +229,37 @@ class Evidence:
                 return found
         return None
 
-    def promises_behind(self, proposal: Proposal) -> list[Heard]:
+    def promises_behind(self, proposal: Proposal) -> list[ReceivedPromise]:
         """Return the promises that `proposal` is based on, one per acceptor."""
-        found: dict[str, Heard] = {}
+        found: dict[str, ReceivedPromise] = {}
         for message in proposal[1].promises:
             acceptor = message.partition(".")[0]
             known = found.get(acceptor)
             if known is None or known.entry is None:
-                found[acceptor] = self._heard(acceptor, message, proposal)
+                found[acceptor] = self._find_promise(acceptor, message, proposal)
         return [*found.values()]
 
-    def _heard(self, acceptor: str, message: str, proposal: Proposal) -> Heard:
+    def _find_promise(self, acceptor: str, message: str, proposal: Proposal) -> ReceivedPromise:
         """Find an acceptor's report in its promise message, or else its `Promised` event."""
         entry, proposed = proposal
         sent = self._pages.get(message)
         if sent is not None:
             match sent.event:
                 case ev.Sent(body=Promise() as page):
-                    if speaks_of(proposed.instance, page.cursor, page.covers_to):
-                        return Heard(acceptor, sent, _report(page.reported, proposed.instance))
+                    if in_range(proposed.instance, page.cursor, page.covers_to):
+                        return ReceivedPromise(
+                            acceptor, sent, _report(page.reported, proposed.instance)
+                        )
         known = self.view.takeovers.by_number.get(proposed.number)
         early = [each for each in (known.promises if known else ()) if each.node == acceptor]
         late = [each for each, _ in self.of_node(acceptor, ev.Promised)]
         for promise, event in reversed([*_of_kind([*early, *late], ev.Promised)]):
-            is_of_it = event.number == proposed.number and promise.seq < entry.seq
-            if is_of_it and speaks_of(proposed.instance, event.from_instance, event.to_instance):
-                return Heard(acceptor, promise, _report(event.reported, proposed.instance))
-        return Heard(acceptor, None, None)
+            matches = event.number == proposed.number and promise.seq < entry.seq
+            if matches and in_range(proposed.instance, event.from_instance, event.to_instance):
+                return ReceivedPromise(
+                    acceptor, promise, _report(event.reported, proposed.instance)
+                )
+        return ReceivedPromise(acceptor, None, None)
 
 
 def _of_kind(entries: Iterable[ev.Entry], kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
@@ -262,7 +268,7 @@ def _of_kind(entries: Iterable[ev.Entry], kind: type[E]) -> Iterator[tuple[ev.En
             yield entry, entry.event
 
 
-def speaks_of(instance: int, first: int, last: int | None) -> bool:
+def in_range(instance: int, first: int, last: int | None) -> bool:
     """Return whether `first <= instance <= last`; None for `last` means unbounded."""
     return first <= instance and (last is None or instance <= last)
 

@@ -1,15 +1,18 @@
-"""Explains an instance: why its value was chosen, or which votes it still lacks."""
+"""Explains an instance: why its value was chosen, or which votes it still lacks.
+
+Explains an instance in which no value is chosen yet.
+"""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber, Value, commands_of
-from paxos_engine.why.broken import broken_rules
+from paxos_engine.why.broken_rules import broken_rules
 from paxos_engine.why.evidence import Evidence
-from paxos_engine.why.lacks import explain_open
-from paxos_engine.why.proposed import why_again, why_proposed
+from paxos_engine.why.proposed import why_proposed, why_reproposed
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.unseen import noting_missing_events, unseen_instance
 
@@ -47,11 +50,11 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
     )
     reasons = [*_why_chosen(evidence, instance, number, value)]
     if not broken:
-        reasons += _why_for_ever(evidence, instance, number, value)
+        reasons += _why_final(evidence, instance, number, value)
     if all(reason.kind != "lower report" for reason in reasons):
         reasons += _outvoted(evidence, instance, number, value)
-    reasons += _who_knows(evidence, instance, number, value)
-    reasons += _done_before(evidence, instance)
+    reasons += _learners(evidence, instance, number, value)
+    reasons += _duplicates(evidence, instance)
     return Explanation(disagreement or title, (*broken, *reasons))
 
 
@@ -67,23 +70,23 @@ def _why_chosen(
     yield from _votes(evidence, instance, number, value)
 
 
-def _why_for_ever(
+def _why_final(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
     """Explain why the choice is final, citing a later leader's re-proposal if there is one."""
     yield because("for ever", instance=instance, value=value, number=number)
     later = [found for found in evidence.proposals(instance) if found[1].number > number]
     for again in later[:1]:
-        yield from why_again(evidence, again)
+        yield from why_reproposed(evidence, again)
 
 
-def _done_before(evidence: Evidence, instance: int) -> Iterator[Reason]:
+def _duplicates(evidence: Evidence, instance: int) -> Iterator[Reason]:
     """Name the commands in `instance` that were deduplicated, having been applied earlier."""
     for command, earlier in evidence.view.done_before(instance).items():
         if earlier:
             applied = [e for e, a in evidence.about(instance, ev.Applied) if a.command == command]
-            told = {"instance": instance, "value": command, "earlier": earlier}
-            yield because("done before", applied[:1], **told)
+            fields = {"instance": instance, "value": command, "earlier": earlier}
+            yield because("done before", applied[:1], **fields)
 
 
 def _votes(
@@ -95,14 +98,14 @@ def _votes(
     names = evidence.accepted_by(instance, number, value)
     if len(names) < needed:
         return  # the votes predate the evidence
-    told = {"instance": instance, "value": value, "number": number, "acceptors": names}
+    fields = {"instance": instance, "value": value, "number": number, "acceptors": names}
     since = evidence.chosen_at(instance, number, value)
     entries = [v.accepted for v in votes.values() if since is None or v.since.seq <= since.seq]
     if since is None:
-        yield because("voters", entries, count=len(names), total=len(view.acceptors), **told)
+        yield because("voters", entries, count=len(names), total=len(view.acceptors), **fields)
     else:
         sizes = {"needed": needed, "total": len(view.acceptors)}
-        yield because("chosen since", [*entries, since], t=since.t, **sizes, **told)
+        yield because("chosen since", [*entries, since], t=since.t, **sizes, **fields)
 
 
 def _outvoted(
@@ -115,22 +118,22 @@ def _outvoted(
         if event.value != value and event.number <= chosen
     ]
     for event in others[-1:]:
-        told = {"instance": instance, "value": event.value, "number": event.number}
+        fields = {"instance": instance, "value": event.value, "number": event.number}
         votes = evidence.votes_for(instance, event.number, event.value)
         if votes and not evidence.view.is_incomplete(instance):
             sizes = {"count": len(votes), "needed": evidence.quorum[1]}
             entries = [vote.accepted for vote in votes.values()]
-            yield because("never enough", entries, acceptors=(*sorted(votes),), **sizes, **told)
+            yield because("never enough", entries, acceptors=(*sorted(votes),), **sizes, **fields)
         refused = {
             entry.node: entry
             for entry, refusal in evidence.about(instance, ev.Rejected)
             if refusal.number == event.number < refusal.promised and entry.node not in votes
         }
         if refused:
-            yield because("turned down", refused.values(), acceptors=(*sorted(refused),), **told)
+            yield because("turned down", refused.values(), acceptors=(*sorted(refused),), **fields)
 
 
-def _who_knows(
+def _learners(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
     learned = {
@@ -171,3 +174,63 @@ def _leaders_differ(evidence: Evidence, instance: int) -> Reason | None:
                 other=entry.node, another=event.value,
             )  # fmt: skip
     return None
+
+
+def explain_open(evidence: Evidence, instance: int) -> Explanation:
+    """Explain an undecided instance: its highest proposal, and the votes that it lacks."""
+    view = evidence.view
+    best = _highest_proposal(evidence, instance)
+    if best is None:
+        if instance >= view.matrix.highest_chosen:
+            return Explanation(because("untouched", instance=instance))
+        found = [entry for entry, _ in evidence.about(instance, ev.GapFound)]
+        return Explanation(because("gap", found, instance=instance))
+    number, value = best
+    proposal = evidence.proposal(instance, number, value)
+    votes = evidence.votes_for(instance, number, value)
+    fields = {"instance": instance, "value": value, "number": number}
+    groups = _classify_acceptors(evidence, instance, number, value)
+    if count := len(groups["votes so far"]):
+        entries = [vote.accepted for vote in votes.values()]
+        title = because("voted on", entries, count=count, needed=evidence.quorum[1], **fields)
+    else:
+        entries = [proposal[0]] if proposal is not None else []
+        title = because("proposed only", entries, leader=number.leader, **fields)
+    reasons = [*why_proposed(evidence, proposal)] if proposal is not None else []
+    for kind in ("votes so far", "vote unsynced", "away from it", "will refuse", "can still vote"):
+        if names := groups[kind]:
+            shown = [votes[name].accepted for name in names if name in votes]
+            if kind == "away from it":
+                shown = [entry for name in names if (entry := view.nodes[name].changed)]
+            reasons.append(because(kind, shown, acceptors=tuple(names), **fields))
+    return Explanation(title, tuple(reasons))
+
+
+def _highest_proposal(evidence: Evidence, instance: int) -> tuple[ProposalNumber, Value] | None:
+    """Return the proposal with the highest number that any node has made or accepted."""
+    cells = [evidence.view.cell(name, instance) for name in evidence.view.nodes]
+    held = [(c.number, c.value) for c in cells if c.number is not None and c.value is not None]
+    proposed = [(event.number, event.value) for _, event in evidence.proposals(instance)]
+    return max([*held, *proposed], key=lambda found: found[0], default=None)
+
+
+def _classify_acceptors(
+    evidence: Evidence, instance: int, number: ProposalNumber, value: Value
+) -> dict[str, list[str]]:
+    """Group the acceptors by their state towards a proposal, keyed by sentence kind."""
+    view = evidence.view
+    accepted = evidence.accepted_by(instance, number, value)
+    found: defaultdict[str, list[str]] = defaultdict(list)
+    for node in view.acceptors:
+        if node.name in accepted:
+            kind = "votes so far"
+        elif node.status != "up":
+            kind = "away from it"
+        elif view.cell(node.name, instance)[1:] == (number, value):
+            kind = "vote unsynced"
+        elif evidence.promised_by(node.name, instance) > number:
+            kind = "will refuse"
+        else:
+            kind = "can still vote"
+        found[kind].append(node.name)
+    return found

@@ -14,7 +14,7 @@ from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.takeover import relied_on, used_before
 from paxos_engine.why.unseen import noting_missing_events, unseen_node
 
-INSTANCES_NAMED = 4
+MAX_INSTANCES_NAMED = 4
 
 
 @noting_missing_events
@@ -34,29 +34,29 @@ def explain_node(evidence: Evidence, name: str) -> Explanation:
     if unseen := unseen_node(node):
         return Explanation(unseen)
     if node.status != "up":
-        return Explanation(_away(node))
+        return Explanation(_unavailable(node))
     if node.role == "acceptor":
-        return Explanation(_votes(evidence, node), (*_disk(evidence, node),))
-    told = [*_leader(evidence, node)]
-    return Explanation(told[0], (*told[1:], *_disk(evidence, node)))
+        return Explanation(_acceptor_status(evidence, node), (*_disk(evidence, node),))
+    reasons = [*_leader(evidence, node)]
+    return Explanation(reasons[0], (*reasons[1:], *_disk(evidence, node)))
 
 
-def _away(node: NodeView) -> Reason:
+def _unavailable(node: NodeView) -> Reason:
     entry = node.changed
-    standing = node.standing if node.standing != "up" else node.status
+    status = node.standing if node.standing != "up" else node.status
     return because(
-        *(standing, [entry]),
+        *(status, [entry]),
         node=node.name, t=entry.t if entry is not None else 0.0, reason=node.status_reason,
     )  # fmt: skip
 
 
-def _votes(evidence: Evidence, node: NodeView) -> Reason:
+def _acceptor_status(evidence: Evidence, node: NodeView) -> Reason:
     """Describe an acceptor's promise for all open instances."""
     view = evidence.view
     made = evidence.of_node(node.name, ev.Promised)
     if view.skipped and not any(e.seq > view.skipped_at and p.to_instance is None for e, p in made):
         return because("promises unseen", node=node.name)
-    if forgotten := _forgotten(evidence, node):
+    if forgotten := _forgotten_promise(evidence, node):
         return forgotten
     number = evidence.view.matrix.promised_at(node.name, MAX_INSTANCE)
     if number is not None and node.number is not None and node.number >= number:  # else forgotten
@@ -69,19 +69,19 @@ def _votes(evidence: Evidence, node: NodeView) -> Reason:
     return because("votes first", node=node.name)
 
 
-def _forgotten(evidence: Evidence, node: NodeView) -> Reason | None:
+def _forgotten_promise(evidence: Evidence, node: NodeView) -> Reason | None:
     """Report a durable promise that the acceptor lost in a restart, if any."""
-    back = [entry for entry, _ in evidence.of_node(node.name, ev.Restarted)][-1:]
+    restarts = [entry for entry, _ in evidence.of_node(node.name, ev.Restarted)][-1:]
     made = [
         (event.number, entry)
         for entry, event in evidence.of_node(node.name, ev.Promised)
-        if back and entry.seq < back[0].seq and entry.seq not in evidence.lost
+        if restarts and entry.seq < restarts[0].seq and entry.seq not in evidence.lost
     ]
     number, entry = max(made, key=lambda each: each[0], default=(ZERO, None))
     if number <= (node.number or ZERO):
         return None
-    told = {"node": node.name, "number": number, "t": back[0].t}
-    return because("forgot promise", [entry, back[0]], **told)
+    fields = {"node": node.name, "number": number, "t": restarts[0].t}
+    return because("forgot promise", [entry, restarts[0]], **fields)
 
 
 def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
@@ -98,7 +98,7 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
         yield _promised_so_far(evidence, claims[-1])
     else:
         yield _follows(evidence, node)
-        ended = claims[-1].ended if claims and claims[-1].leads is not None else None
+        ended = claims[-1].ended if claims and claims[-1].became_primary is not None else None
         if ended is not None and isinstance(ended.event, ev.Yielded):
             yield because("gave way", [ended], t=ended.t, number=ended.event.number)
         yield because("would take over")
@@ -108,27 +108,27 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
 
 def _leads(evidence: Evidence, node: NodeView, claims: list[Takeover]) -> Iterator[Reason]:
     """Describe a primary: its election, its phase 1 quorum and any suspended heartbeats."""
-    won = next((claim for claim in reversed(claims) if claim.leads is not None), None)
-    if won is None or won.leads is None:
+    won = next((claim for claim in reversed(claims) if claim.became_primary is not None), None)
+    if won is None or won.became_primary is None:
         yield because("leads for long", leader=node.name, number=node.number)
     else:
         # A primary reruns phase 1 to fill a gap, and stays primary meanwhile.
         kind = "leads" if won is claims[-1] else "leads on"
-        told = {"leader": node.name, "number": node.number, "t": won.leads.t}
-        yield because(kind, [won.leads, claims[-1].prepared], **told)
+        fields = {"leader": node.name, "number": node.number, "t": won.became_primary.t}
+        yield because(kind, [won.became_primary, claims[-1].prepared], **fields)
         if won.suspected is not None:
-            yield missed(evidence, node.name, won.suspected)
+            yield missed_heartbeats(evidence, node.name, won.suspected)
         promised = {entry.node: entry for entry, _ in relied_on(evidence, won)}
         names = tuple(sorted(promised))
         entries = [won.prepared, *promised.values()]
-        given = {"acceptors": names, "number": won.number}
+        promise_fields = {"acceptors": names, "number": won.number}
         if len(names) >= evidence.quorum[0]:
-            yield because("was promised", entries, **given)
-            if won.before is not None:
-                yield used_before(won, won.before)
+            yield because("was promised", entries, **promise_fields)
+            if won.earlier_use is not None:
+                yield used_before(won, won.earlier_use)
         elif names and not evidence.view.skipped:
             sizes = {"count": len(names), "needed": evidence.quorum[0]}
-            yield because("led too early", entries, **sizes, **given)
+            yield because("led too early", entries, **sizes, **promise_fields)
     if node.silent is not None and isinstance(node.silent.event, ev.FellSilent):
         silent = node.silent.event
         yield because("is silent", [node.silent], heard=silent.heard, needed=silent.needed)
@@ -137,17 +137,17 @@ def _leads(evidence: Evidence, node: NodeView, claims: list[Takeover]) -> Iterat
 
 
 def _promised_so_far(evidence: Evidence, claim: Takeover) -> Reason:
-    if claim.before is not None:
-        return used_before(claim, claim.before)
+    if claim.earlier_use is not None:
+        return used_before(claim, claim.earlier_use)
     promised = {entry.node: entry for entry in claim.promises}
     if not promised:
         return because("no promise yet", number=claim.number)
-    told = {"count": len(promised), "needed": evidence.quorum[0], "number": claim.number}
+    fields = {"count": len(promised), "needed": evidence.quorum[0], "number": claim.number}
     names = tuple(sorted(promised))
-    return because("promised so far", promised.values(), acceptors=names, **told)
+    return because("promised so far", promised.values(), acceptors=names, **fields)
 
 
-def missed(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
+def missed_heartbeats(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:
     """Describe the heartbeat timeout that made leader `name` start an election."""
     beats = [
         (entry, beat)
@@ -189,9 +189,9 @@ def _disk(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
         yield because("learns again", records=records)
         return
     instances = evidence.view.matrix.unsynced(node.name)
-    named = [f"#{instance}" for instance in instances[:INSTANCES_NAMED]]
-    if len(instances) > INSTANCES_NAMED:
-        named.append(f"{len(instances) - INSTANCES_NAMED} more")
+    named = [f"#{instance}" for instance in instances[:MAX_INSTANCES_NAMED]]
+    if len(instances) > MAX_INSTANCES_NAMED:
+        named.append(f"{len(instances) - MAX_INSTANCES_NAMED} more")
     what = tuple(named) or ("its promise",)
     yield because("not on disk", instances=what)
     yield because("nobody told")

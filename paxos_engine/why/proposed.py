@@ -7,14 +7,14 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, NoOp, ProposalNumber, Value, commands_of
-from paxos_engine.why.evidence import Evidence, Heard, Proposal
+from paxos_engine.why.evidence import Evidence, Proposal, ReceivedPromise
 from paxos_engine.why.reason import Reason, because
 
-LOWER_TOLD: Final = 2
+MAX_LOWER_REPORTS: Final = 2
 """Maximum number of lower-numbered votes mentioned, highest first."""
 
 
-class Report(NamedTuple):
+class ReportedVote(NamedTuple):
     """A vote that one or more promises reported.
 
     Args:
@@ -30,51 +30,54 @@ class Report(NamedTuple):
     acceptors: tuple[str, ...]
 
 
-def reports_of(heard: Iterable[Heard]) -> list[Report]:
+def reports_of(received: Iterable[ReceivedPromise]) -> list[ReportedVote]:
     """Group the votes reported in promises by proposal number, highest first."""
-    found: dict[ProposalNumber, Report] = {}
-    for acceptor, entry, report in sorted(heard, key=lambda each: each.acceptor):
+    found: dict[ProposalNumber, ReportedVote] = {}
+    for acceptor, entry, report in sorted(received, key=lambda each: each.acceptor):
         if report is not None:
-            empty = Report(report.number, report.value, (), ())
+            empty = ReportedVote(report.number, report.value, (), ())
             _, _, entries, acceptors = found.get(report.number, empty)
-            whole = empty._replace(entries=(*entries, entry), acceptors=(*acceptors, acceptor))
-            found[report.number] = whole
+            merged = empty._replace(entries=(*entries, entry), acceptors=(*acceptors, acceptor))
+            found[report.number] = merged
     return sorted(found.values(), key=lambda report: report.number, reverse=True)
 
 
 def why_proposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
     """Explain why a leader proposed its value; rule breaches are reported elsewhere."""
     entry, proposed = proposal
-    heard = evidence.promises_behind(proposal)
-    promises = [each.entry for each in heard]
+    received = evidence.promises_behind(proposal)
+    promises = [each.entry for each in received]
     if None in promises:
         yield because("kept in part", value=proposed.value, instance=proposed.instance)
         return
-    if len(heard) < evidence.quorum[0]:
+    if len(received) < evidence.quorum[0]:
         return  # a breach, which `broken_rules` reports
-    there = {**_of(proposal), "acceptors": tuple(sorted(each.acceptor for each in heard))}
-    yield because("quorum promised", [_prepared(evidence, proposal), *promises], **there)
-    reports = reports_of(heard)
+    fields = {
+        **_proposal_fields(proposal),
+        "acceptors": tuple(sorted(each.acceptor for each in received)),
+    }
+    yield because("quorum promised", [_prepared(evidence, proposal), *promises], **fields)
+    reports = reports_of(received)
     if reports:
-        yield from _bound(evidence, proposal, reports, there["acceptors"])
+        yield from _why_forced(evidence, proposal, reports, fields["acceptors"])
     elif isinstance(proposed.value, NoOp):
-        yield because("no-op is safe", promises, **there)
-        yield because("no older one", promises, **there)
-        yield because("why a no-op", [entry], **there)
+        yield because("no-op is safe", promises, **fields)
+        yield because("no older one", promises, **fields)
+        yield because("why a no-op", [entry], **fields)
     else:
         clients = tuple(dict.fromkeys(each.client for each in commands_of(proposed.value)))
-        asked = _submitted(evidence, proposed.value)
-        yield because("free", [*asked, *promises, entry], clients=clients, **there)
+        submitted = _submitted(evidence, proposed.value)
+        yield because("free", [*submitted, *promises, entry], clients=clients, **fields)
 
 
-def why_again(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
+def why_reproposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
     """Explain briefly why a leader re-proposed a chosen value."""
     entry, proposed = proposal
     reports = reports_of(evidence.promises_behind(proposal))
     if reports and reports[0].value == proposed.value:
         best = reports[0]
-        told = {**_of(proposal), "acceptors": best.acceptors}
-        yield because("so did", [*best.entries, entry], **told)
+        fields = {**_proposal_fields(proposal), "acceptors": best.acceptors}
+        yield because("so did", [*best.entries, entry], **fields)
         yield from lower_reports(proposed.instance, reports)
 
 
@@ -87,8 +90,8 @@ def why_found(evidence: Evidence, instance: int, command: Command) -> Iterator[R
             return
 
 
-def _bound(
-    evidence: Evidence, proposal: Proposal, reports: list[Report], heard: tuple[str, ...]
+def _why_forced(
+    evidence: Evidence, proposal: Proposal, reports: list[ReportedVote], promisers: tuple[str, ...]
 ) -> Iterator[Reason]:
     """Explain why the leader had to re-propose the highest-numbered reported value."""
     entry, proposed = proposal
@@ -101,17 +104,17 @@ def _bound(
     if best.value != proposed.value:
         return  # a breach, which `broken_rules` reports
     yield from lower_reports(proposed.instance, reports)
-    others = tuple(a.name for a in evidence.view.acceptors if a.name not in heard)
+    others = tuple(a.name for a in evidence.view.acceptors if a.name not in promisers)
     may_be_chosen = others and len(best.acceptors) + len(others) >= evidence.quorum[1]
     kind = "had to" if may_be_chosen else "had to anyway"
-    yield because(kind, [entry], others=others, **_of(proposal))
-    yield from _as_it_was(evidence, proposal, best)
+    yield because(kind, [entry], others=others, **_proposal_fields(proposal))
+    yield from _was_already_chosen(evidence, proposal, best)
 
 
-def lower_reports(instance: int, reports: list[Report]) -> Iterator[Reason]:
+def lower_reports(instance: int, reports: list[ReportedVote]) -> Iterator[Reason]:
     """Explain why values reported under lower numbers cannot have been chosen."""
     best, *others = reports
-    for lower in [each for each in others if each.value != best.value][:LOWER_TOLD]:
+    for lower in [each for each in others if each.value != best.value][:MAX_LOWER_REPORTS]:
         yield because(
             *("lower report", lower.entries),
             instance=instance, acceptors=lower.acceptors, value=lower.value, number=lower.number,
@@ -119,10 +122,12 @@ def lower_reports(instance: int, reports: list[Report]) -> Iterator[Reason]:
         )  # fmt: skip
 
 
-def _as_it_was(evidence: Evidence, proposal: Proposal, best: Report) -> Iterator[Reason]:
+def _was_already_chosen(
+    evidence: Evidence, proposal: Proposal, best: ReportedVote
+) -> Iterator[Reason]:
     """State whether the re-proposed value was already chosen, if the evidence shows it."""
     again, instance = proposal[0].seq, proposal[1].instance
-    told = {"instance": instance, "value": best.value}
+    fields = {"instance": instance, "value": best.value}
     earlier = [
         number
         for number, value in evidence.view.chosen_values(instance)
@@ -132,7 +137,7 @@ def _as_it_was(evidence: Evidence, proposal: Proposal, best: Report) -> Iterator
         since = evidence.chosen_at(instance, number, best.value)
         if since is not None:
             if since.seq < again:  # else late votes have chosen it under the old number, too
-                yield because("chosen indeed", [since], number=number, t=since.t, **told)
+                yield because("chosen indeed", [since], number=number, t=since.t, **fields)
             return
     if earlier:
         return  # chosen, but the evidence does not show when
@@ -140,28 +145,28 @@ def _as_it_was(evidence: Evidence, proposal: Proposal, best: Report) -> Iterator
         votes = evidence.votes_for(instance, best.number, best.value)
         yield because(
             *("not chosen then", [vote.accepted for vote in votes.values()]),
-            number=best.number, count=len(votes), needed=evidence.quorum[1], **told,
+            number=best.number, count=len(votes), needed=evidence.quorum[1], **fields,
         )  # fmt: skip
 
 
-def _of(proposal: Proposal) -> dict[str, Any]:
+def _proposal_fields(proposal: Proposal) -> dict[str, Any]:
     entry, proposed = proposal
-    told = {"instance": proposed.instance, "number": proposed.number, "value": proposed.value}
-    return {"leader": entry.node, **told}
+    fields = {"instance": proposed.instance, "number": proposed.number, "value": proposed.value}
+    return {"leader": entry.node, **fields}
 
 
 def _prepared(evidence: Evidence, proposal: Proposal) -> ev.Entry | None:
     """Return the `Prepared` entry that began phase 1 for `proposal`, if known."""
     entry, proposed = proposal
     known = evidence.view.takeovers.by_number.get(proposed.number)
-    asked = [
+    prepares = [
         found
         for found, event in evidence.of_node(entry.node, ev.Prepared)
         if event.number == proposed.number
         and found.seq < entry.seq
         and event.from_instance <= proposed.instance
     ]
-    return asked[-1] if asked else known.prepared if known else None
+    return prepares[-1] if prepares else known.prepared if known else None
 
 
 def _submitted(evidence: Evidence, value: Value) -> list[ev.Entry]:

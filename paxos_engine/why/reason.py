@@ -7,10 +7,10 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.values import Batch, Command, NoOp, ProposalNumber, Value
-from paxos_engine.trace.words import words
+from paxos_engine.trace.value_text import words
 from paxos_engine.why.sentences import IN_SHORT, SENTENCES
 
-VALUE_SHOWN: Final = 40
+MAX_VALUE_CHARS: Final = 40
 """Maximum length of a value quoted in a sentence."""
 
 IDENTIFIERS: Final = frozenset({"instance", "first", "last", "again", "earlier", "sequence"})
@@ -33,14 +33,14 @@ class Reason(NamedTuple):
     @property
     def text(self) -> str:
         """The formatted sentence."""
-        return self._filled(SENTENCES)
+        return self._format(SENTENCES)
 
     @property
     def in_short(self) -> str:
         """The short form, for status lines; only the kinds in `IN_SHORT` have one."""
-        return self._filled(IN_SHORT)
+        return self._format(IN_SHORT)
 
-    def _filled(self, table: Mapping[str, str]) -> str:
+    def _format(self, table: Mapping[str, str]) -> str:
         return table[self.kind].format_map({k: _field(k, v) for k, v in self.given.items()})
 
 
@@ -74,44 +74,44 @@ class Explanation(NamedTuple):
         }
 
 
-def because(kind: str, events: Iterable[Entry | None] = (), /, **given: Any) -> Reason:
+def because(kind: str, events: Iterable[Entry | None] = (), /, **fields: Any) -> Reason:
     """Build a `Reason` from template `kind` that cites `events`, ignoring any None."""
     numbers = sorted({entry.seq for entry in events if entry is not None})
-    return Reason(kind, given, tuple(numbers))
+    return Reason(kind, fields, tuple(numbers))
 
 
-class Outside(str):
+class UserText(str):
     """Marks user-supplied text, which a sentence puts in quotes."""
 
     __slots__ = ()
 
 
-def short(value: Value) -> str:
+def value_label(value: Value) -> str:
     """Return a short one-line label for `value`, with user-supplied text in quotes."""
     match value:
         case NoOp():
             return "a no-op"
         case Batch(commands):
-            return f"a batch of {len(commands)} ({_some(commands)})"
+            return f"a batch of {len(commands)} ({_batch_preview(commands)})"
         case Command() if value.opens_session:
             return f"the session of {value.client}"
     return quoted(words(value))
 
 
-def quoted(said: str | bytes) -> str:
+def quoted(raw: str | bytes) -> str:
     """Return user-supplied text on one line, truncated and in quotes."""
-    text = said.decode("utf-8", "backslashreplace") if isinstance(said, bytes) else said
+    text = raw.decode("utf-8", "backslashreplace") if isinstance(raw, bytes) else raw
     text = " ".join(text.split()) or text
-    text = text if len(text) <= VALUE_SHOWN else f"{text[: VALUE_SHOWN - 1]}…"
+    text = text if len(text) <= MAX_VALUE_CHARS else f"{text[: MAX_VALUE_CHARS - 1]}…"
     mark = '"' if "'" in text else "'"
     return f"{mark}{text}{mark}"
 
 
-def _some(commands: Iterable[Command]) -> str:
+def _batch_preview(commands: Iterable[Command]) -> str:
     """Return the first few commands of a batch, quoted."""
     shown = ""
     for command in commands:
-        if len(shown) > VALUE_SHOWN // 2:
+        if len(shown) > MAX_VALUE_CHARS // 2:
             return f"{shown}, …"
         shown += f"{', ' if shown else ''}{quoted(command.value)}"
     return shown
@@ -119,26 +119,26 @@ def _some(commands: Iterable[Command]) -> str:
 
 def listed(names: Iterable[str]) -> str:
     """Join names as in "A1, A2 and A4"."""
-    *most, last = [*names] or ["nobody"]
-    return f"{', '.join(most)} and {last}" if most else last
+    *others, last = [*names] or ["nobody"]
+    return f"{', '.join(others)} and {last}" if others else last
 
 
 def _field(name: str, given: object) -> str:
-    return str(given) if name in IDENTIFIERS and isinstance(given, int) else _said(given)
+    return str(given) if name in IDENTIFIERS and isinstance(given, int) else _format_field(given)
 
 
-def _said(given: object) -> str:
-    match given:
-        case Outside():
-            return quoted(given)
+def _format_field(value: object) -> str:
+    match value:
+        case UserText():
+            return quoted(value)
         case ProposalNumber() | str():
-            return str(given)
+            return str(value)
         case Command() | Batch() | NoOp():
-            return short(given)
+            return value_label(value)
         case tuple() | list():
-            return listed(given)
+            return listed(value)
         case float():
-            return f"{given:.3f} s"
+            return f"{value:.3f} s"
         case int():
-            return f"{given:,}"
-    return str(given)
+            return f"{value:,}"
+    return str(value)

@@ -11,12 +11,17 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.takeovers import Takeover
-from paxos_engine.why.broken import broken_promise, ignored, kept_back, refused_wrongly
-from paxos_engine.why.evidence import Evidence, Heard
-from paxos_engine.why.proposed import Report, lower_reports, reports_of
+from paxos_engine.why.broken_rules import (
+    broken_promise,
+    ignored_report,
+    refused_wrongly,
+    unreported_vote,
+)
+from paxos_engine.why.evidence import Evidence, ReceivedPromise
+from paxos_engine.why.proposed import ReportedVote, lower_reports, reports_of
 from paxos_engine.why.reason import Explanation, Reason, because
 
-REPORTS_TOLD = 4
+MAX_REPORTS = 4
 
 Promises: TypeAlias = list[tuple[ev.Entry, ev.Promised]]
 
@@ -34,94 +39,100 @@ def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation 
     takeover = evidence.view.takeovers.by_number.get(number)
     if takeover is None:
         return None
-    asked = takeover.prepared
-    if asked.seq < evidence.view.skipped_at or not evidence.view.nodes[asked.node].role_seen:
-        return Explanation(because("takeover unseen", [asked], leader=asked.node, number=number))
+    prepared = takeover.prepared
+    if prepared.seq < evidence.view.skipped_at or not evidence.view.nodes[prepared.node].role_seen:
+        return Explanation(
+            because("takeover unseen", [prepared], leader=prepared.node, number=number)
+        )
     title = _title(evidence, takeover)
-    return Explanation(title, (because("what a promise is"), *_answers(evidence, takeover)))
+    return Explanation(
+        title, (because("what a promise is"), *_describe_promises(evidence, takeover))
+    )
 
 
 def _title(evidence: Evidence, takeover: Takeover) -> Reason:
     """State which leader ran phase 1, and whether it became primary."""
-    asked, leads = takeover.prepared, takeover.leads
-    told = {"leader": asked.node, "number": takeover.number}
-    goes_on = takeover.ended is None and evidence.view.nodes[asked.node].status == "up"
+    prepared, leads = takeover.prepared, takeover.became_primary
+    fields = {"leader": prepared.node, "number": takeover.number}
+    is_current = takeover.ended is None and evidence.view.nodes[prepared.node].status == "up"
     if leads is not None:
-        kind = "asked for promises" if goes_on else "got to lead"
-        return because(kind, [asked, leads], t=leads.t, **told)
-    if led_at(evidence, asked):
-        return because("asks again" if goes_on else "asked anew", [asked], **told)
-    return because("asks for promises" if goes_on else "asked in vain", [asked], **told)
+        kind = "asked for promises" if is_current else "got to lead"
+        return because(kind, [prepared, leads], t=leads.t, **fields)
+    if was_primary_at(evidence, prepared):
+        return because("asks again" if is_current else "asked anew", [prepared], **fields)
+    return because("asks for promises" if is_current else "asked in vain", [prepared], **fields)
 
 
 def used_before(takeover: Takeover, before: ev.Entry) -> Reason:
     """Return the sentence that a leader reused a proposal number."""
-    told = {"leader": before.node, "number": takeover.number, "t": before.t}
-    return because("number used before", [before, takeover.prepared], **told)
+    fields = {"leader": before.node, "number": takeover.number, "t": before.t}
+    return because("number used before", [before, takeover.prepared], **fields)
 
 
-def led_at(evidence: Evidence, entry: ev.Entry) -> bool:
+def was_primary_at(evidence: Evidence, entry: ev.Entry) -> bool:
     """Return whether the node of `entry` was primary at that entry."""
     view = evidence.view
     claims = [c for c in view.takeovers.by_number.values() if c.prepared.node == entry.node]
     if 0 <= view.skipped_at < entry.seq and not any(
-        claim.leads and claim.leads.seq > view.skipped_at for claim in claims
+        claim.became_primary and claim.became_primary.seq > view.skipped_at for claim in claims
     ):
         return view.nodes[entry.node].is_primary  # any takeover is among the missing events
     led = False
     for claim in claims:
         if claim.prepared.seq >= entry.seq:
             continue
-        led = led or (claim.leads is not None and claim.leads.seq < entry.seq)
+        led = led or (claim.became_primary is not None and claim.became_primary.seq < entry.seq)
         over = claim.ended
         if over is not None and over.seq < entry.seq and not isinstance(over.event, ev.Prepared):
             led = False  # any end except a rerun of phase 1 ends the primacy
     return led
 
 
-def _answers(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
+def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
     needed, promises = evidence.quorum[0], relied_on(evidence, takeover)
     names = sorted({entry.node for entry, _ in promises})
     if not names:
         yield because("no promise yet")
         return
-    told = {"acceptors": tuple(names), "count": len(names), "needed": needed}
+    fields = {"acceptors": tuple(names), "count": len(names), "needed": needed}
     kind = "promised" if len(names) >= needed else "promised by few"
-    if takeover.leads is not None and len(names) < needed and not evidence.view.skipped:
+    if takeover.became_primary is not None and len(names) < needed and not evidence.view.skipped:
         kind = "led too early"
-    yield because(kind, [entry for entry, _ in promises], number=takeover.number, **told)
+    yield because(kind, [entry for entry, _ in promises], number=takeover.number, **fields)
     wrong = _hidden(evidence, takeover, promises)
-    if takeover.before is not None:
-        wrong = [used_before(takeover, takeover.before)]
+    if takeover.earlier_use is not None:
+        wrong = [used_before(takeover, takeover.earlier_use)]
     if wrong:
         yield from wrong
         return  # invalid promises allow no conclusions
     reports = _highest_reports(takeover.number, promises)
-    for instance, (report, entries) in [*reports.items()][:REPORTS_TOLD]:
-        whose = tuple(sorted({entry.node for entry in entries}))
+    for instance, (report, entries) in [*reports.items()][:MAX_REPORTS]:
+        acceptors = tuple(sorted({entry.node for entry in entries}))
         yield because(
             *("reports", entries),
-            instance=instance, acceptors=whose, value=report.value, number=report.number,
+            instance=instance, acceptors=acceptors, value=report.value, number=report.number,
             takeover=takeover.number,
         )  # fmt: skip
         yield from lower_reports(instance, _all_reports(takeover.number, promises, instance))
-    if len(reports) > REPORTS_TOLD:
-        yield because("more reports", count=len(reports) - REPORTS_TOLD)
+    if len(reports) > MAX_REPORTS:
+        yield because("more reports", count=len(reports) - MAX_REPORTS)
     if len(names) >= needed:
-        least = min((len({e.node for e in found}) for _, found in reports.values()), default=0)
-        if not reports or len(names) - least < needed:  # else a quorum may lack it
-            yield from _what_follows(takeover, promises, reports)
-    yield from islice(_broken_since(evidence, takeover.number, promises, reports), 1)
+        min_reporters = min(
+            (len({e.node for e in found}) for _, found in reports.values()), default=0
+        )
+        if not reports or len(names) - min_reporters < needed:  # else a quorum may lack it
+            yield from _obligations(takeover, promises, reports)
+    yield from islice(_later_breaches(evidence, takeover.number, promises, reports), 1)
 
 
-def _broken_since(
+def _later_breaches(
     evidence: Evidence, number: ProposalNumber, promises: Promises, reports: Reports
 ) -> Iterator[Reason]:
     """Yield later proposals and votes that contradict `promises`."""
     for instance in reports:
         proposal = evidence.proposal(instance, number)
         if proposal is not None:
-            yield from ignored(evidence, proposal)
+            yield from ignored_report(evidence, proposal)
     for promise, _ in promises:
         for entry, vote in evidence.of_node(promise.node, ev.AcceptedValue):
             if vote.number < number and entry.seq > promise.seq:
@@ -136,15 +147,15 @@ def _hidden(evidence: Evidence, takeover: Takeover, promises: Promises) -> list[
         reports = {report.instance: report for report in promise.reported}
         first = max(promise.from_instance, promise.compacted + 1)
         for instance in voted_on[bisect_left(voted_on, first) :]:
-            heard = Heard(entry.node, entry, reports.get(instance))
-            if step := kept_back(evidence, instance, heard, takeover.number):
+            received = ReceivedPromise(entry.node, entry, reports.get(instance))
+            if step := unreported_vote(evidence, instance, received, takeover.number):
                 return step
     return []
 
 
 def relied_on(evidence: Evidence, takeover: Takeover) -> Promises:
     """Return the promises that the leader used or, before its first proposal, could use."""
-    until = takeover.leads.seq if takeover.leads is not None else None
+    until = takeover.became_primary.seq if takeover.became_primary is not None else None
     made = [
         (entry, entry.event)
         for entry in takeover.promises
@@ -161,18 +172,18 @@ def relied_on(evidence: Evidence, takeover: Takeover) -> Promises:
     return made
 
 
-def _what_follows(takeover: Takeover, promises: Promises, reports: Reports) -> Iterator[Reason]:
+def _obligations(takeover: Takeover, promises: Promises, reports: Reports) -> Iterator[Reason]:
     """State the values that the leader must propose, given the quorum's reports."""
-    leader, asked = takeover.prepared.node, takeover.prepared.event
-    first = asked.from_instance if isinstance(asked, ev.Prepared) else 1
+    leader, prepared = takeover.prepared.node, takeover.prepared.event
+    first = prepared.from_instance if isinstance(prepared, ev.Prepared) else 1
     dropped = max((promise.compacted for _, promise in promises), default=0)
     if dropped >= first:
         entries = [entry for entry, promise in promises if promise.compacted == dropped]
-        whose = tuple(sorted({entry.node for entry in entries}))
-        yield because("dropped before", entries, acceptors=whose, last=dropped, leader=leader)
+        acceptors = tuple(sorted({entry.node for entry in entries}))
+        yield because("dropped before", entries, acceptors=acceptors, last=dropped, leader=leader)
     between = range(max(first, dropped + 1), max(reports, default=0))
     gaps = (at for at in between if at not in reports)
-    if named := tuple(f"#{at}" for at in islice(gaps, REPORTS_TOLD)):
+    if named := tuple(f"#{at}" for at in islice(gaps, MAX_REPORTS)):
         entries, names = [e for e, _ in promises], {e.node for e, _ in promises}
         yield because(
             *("gaps in reports", entries),
@@ -185,14 +196,14 @@ def _what_follows(takeover: Takeover, promises: Promises, reports: Reports) -> I
         yield because("must repeat", leader=leader)
     else:
         entries, names = [e for e, _ in promises], {e.node for e, _ in promises}
-        told = {"first": max(first, dropped + 1), "acceptors": tuple(sorted(names))}
-        yield because("nothing reported", entries, leader=leader, **told)
+        fields = {"first": max(first, dropped + 1), "acceptors": tuple(sorted(names))}
+        yield because("nothing reported", entries, leader=leader, **fields)
 
 
-def _all_reports(number: ProposalNumber, promises: Promises, instance: int) -> list[Report]:
+def _all_reports(number: ProposalNumber, promises: Promises, instance: int) -> list[ReportedVote]:
     """Return all votes that `promises` report for `instance`, highest number first."""
     return reports_of(
-        Heard(entry.node, entry, report)
+        ReceivedPromise(entry.node, entry, report)
         for entry, promise in promises
         for report in promise.reported
         if report.instance == instance and report.number < number
@@ -232,10 +243,10 @@ def explain_refusal(
     """
     made = evidence.of_node(entry.node, ev.Promised)
     promises = [found for found, event in made if event.number == promised][:1]
-    told = {"number": number, "promised": promised}
+    fields = {"number": number, "promised": promised}
     if number >= promised:
         return Explanation(refused_wrongly(entry, instance, number, promised))
-    title = because("refused", [*promises, entry], acceptor=entry.node, instance=instance, **told)
+    title = because("refused", [*promises, entry], acceptor=entry.node, instance=instance, **fields)
     votes = [
         vote
         for vote, event in evidence.about(instance, ev.AcceptedValue)

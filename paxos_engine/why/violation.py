@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.view import ClusterView
-from paxos_engine.why.broken import broken_rules
+from paxos_engine.why.broken_rules import broken_rules
+from paxos_engine.why.event_text import tell
 from paxos_engine.why.evidence import Evidence
-from paxos_engine.why.telling import tell
 
 if TYPE_CHECKING:
     from paxos_engine.checks.base import Invariant
 
-MOST_LINES: Final = 12
+MAX_LINES: Final = 12
 """Maximum length of an explanation, so that it fits on one screen."""
 
 MAX_CAUSES: Final = 3
@@ -41,25 +41,25 @@ def explain_violation(
         causes: the sentences of `find_causes`.
     """
     wanted = set(violation.evidence)
-    told = {entry.seq: entry for entry in entries if entry.seq in wanted}
-    found = [told[seq] for seq in sorted(told)]
+    by_seq = {entry.seq: entry for entry in entries if entry.seq in wanted}
+    found = [by_seq[seq] for seq in sorted(by_seq)]
     lines = [*_rule(violation, rule), f"Here, {violation.text}.", *causes]
     if hole:
         lines.append(warn_of(hole))
-    missing = sorted(wanted - told.keys())
+    missing = sorted(wanted - by_seq.keys())
     if missing:
         numbers = ", ".join(map(str, missing[:5]))
         more = f" and {len(missing) - 5} more" if len(missing) > 5 else ""
         events = "event" if len(missing) == 1 else "events"
         lines.append(f"(Too long ago to be shown here: {events} {numbers}{more}.)")
-    about = _about(found)
-    told_lines = [_line(entry, about) for entry in found]
-    return [*lines, *_clipped(told_lines, MOST_LINES - len(lines))]
+    about = _last_instance(found)
+    event_lines = [_line(entry, about) for entry in found]
+    return [*lines, *_clipped(event_lines, MAX_LINES - len(lines))]
 
 
 def find_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
     """Return the wrong steps that led to a violation, given the run from its start."""
-    instance = _about([entry for entry in run if entry.seq in violation.evidence])
+    instance = _last_instance([entry for entry in run if entry.seq in violation.evidence])
     if instance is None:
         return []
     view = ClusterView()
@@ -78,7 +78,7 @@ def _rule(violation: Violation, rule: Invariant | None) -> list[str]:
     return [f"Violated: {rule.name} ({rule.source}).", rule.sentence]
 
 
-def _about(found: list[Entry]) -> int | None:
+def _last_instance(found: list[Entry]) -> int | None:
     """Return the instance that the last piece of evidence is about."""
     instance = getattr(found[-1].event, "instance", None) if found else None
     return instance if isinstance(instance, int) else None
@@ -88,11 +88,11 @@ def _line(entry: Entry, about: int | None) -> str:
     return f"Event {entry.seq}, {entry.t:.3f} s: {entry.node} {tell(entry.event, about)}"
 
 
-def _clipped(lines: list[str], most: int) -> list[str]:
+def _clipped(lines: list[str], max_lines: int) -> list[str]:
     """Shorten `lines` to `max_lines` by eliding the middle."""
-    if len(lines) <= most:
+    if len(lines) <= max_lines:
         return lines
-    head = (most - 1) // 2
-    tail = most - 1 - head
+    head = (max_lines - 1) // 2
+    tail = max_lines - 1 - head
     left_out = f"... and {len(lines) - head - tail} more in between"
     return [*lines[:head], left_out, *lines[-tail:]]

@@ -6,27 +6,26 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.values import Command
-from paxos_engine.trace.commands import NOT_SEEN, AnswerLine, PendingCommand
-from paxos_engine.trace.view import ClusterView
-from paxos_engine.why import absent, hindered, leaderless
-from paxos_engine.why.cause import Cause, Wait
+from paxos_engine.trace.view import NOT_SEEN, AnswerLine, ClusterView, PendingCommand
+from paxos_engine.why import wait_causes
 from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.wait_causes import Cause, WaitContext
 
 if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
 
-CAUSES: Final[tuple[Callable[[Wait], Cause | None], ...]] = (
-    absent.few_acceptors,
-    absent.no_leader,
-    absent.full_logs,
-    hindered.cut_off,
-    hindered.client_cut_off,
-    absent.lost_history,
-    hindered.slow_disks,
-    hindered.bad_network,
-    leaderless.duel,
-    leaderless.nobody_leads,
-    hindered.gap,
+CAUSES: Final[tuple[Callable[[WaitContext], Cause | None], ...]] = (
+    wait_causes.few_acceptors,
+    wait_causes.no_leader,
+    wait_causes.full_logs,
+    wait_causes.cut_off,
+    wait_causes.client_cut_off,
+    wait_causes.lost_history,
+    wait_causes.slow_disks,
+    wait_causes.bad_network,
+    wait_causes.duel,
+    wait_causes.no_primary,
+    wait_causes.gap,
 )
 """The cause detectors, by priority: an earlier cause must be removed before later ones matter."""
 
@@ -39,18 +38,18 @@ def explain_wait(view: ClusterView) -> Explanation | None:
     """
     if not view.pending:
         return None
-    asked = next(iter(view.pending.values()))
-    cause = first_cause(view, asked)
-    told = {"client": asked.client, "sequence": asked.sequence, "t": asked.since}
-    title = Reason("waits", {**told, "value": named(asked)}, (asked.seq,))
+    command = next(iter(view.pending.values()))
+    cause = first_cause(view, command)
+    fields = {"client": command.client, "sequence": command.sequence, "t": command.since}
+    title = Reason("waits", {**fields, "value": command_label(command)}, (command.seq,))
     return Explanation(title, cause.lines, cause.remedy or ())
 
 
-def named(asked: PendingCommand | AnswerLine) -> Command | str:
+def command_label(command: PendingCommand | AnswerLine) -> Command | str:
     """Return the command for use in a sentence, or "command N" if its value is unknown."""
-    if asked.value == NOT_SEEN:
-        return f"command {asked.sequence}"
-    return Command(asked.client, asked.sequence, asked.value)
+    if command.value == NOT_SEEN:
+        return f"command {command.sequence}"
+    return Command(command.client, command.sequence, command.value)
 
 
 def why_pending(view: ClusterView) -> str:
@@ -60,11 +59,11 @@ def why_pending(view: ClusterView) -> str:
     return first_cause(view, next(iter(view.pending.values()))).reason.in_short
 
 
-def first_cause(view: ClusterView, asked: PendingCommand) -> Cause:
+def first_cause(view: ClusterView, command: PendingCommand) -> Cause:
     """Return the highest-priority cause that keeps `command` waiting."""
-    wait = Wait(view, asked)
+    wait = WaitContext(view, command)
     known = CAUSES if view.header is not None else ()  # the header lists the nodes
-    found = (look(wait) for look in known)
+    found = (detect(wait) for detect in known)
     cause = next((cause for cause in found if cause), Cause(because("goes on")))
     return Cause(because("cause unseen")) if view.skipped and _is_guess(view, cause) else cause
 
@@ -93,13 +92,13 @@ def why_waiting(cluster: Cluster) -> str:
     causes.
     """
     up = [name for name in cluster.leaders if cluster.status(name) == "up"]
-    away = [name for name in cluster.leaders if name not in {*up, *cluster.written_off}]
+    unavailable = [name for name in cluster.leaders if name not in {*up, *cluster.written_off}]
     count = sum(cluster.status(name) == "up" for name in cluster.acceptors)
-    total, least = len(cluster.acceptors), cluster.quorums.phase2
-    if count < least:
-        return because("few acceptors", count=count, total=total, needed=least).in_short
+    total, quorum = len(cluster.acceptors), cluster.quorums.phase2
+    if count < quorum:
+        return because("few acceptors", count=count, total=total, needed=quorum).in_short
     if not up:
         return because("no leader").in_short
-    if away and any(cluster.kept(name) > cluster.config.retain for name in up):
-        return absent.wait_for_snapshots(away).in_short
+    if unavailable and any(cluster.kept(name) > cluster.config.retain for name in up):
+        return wait_causes.wait_for_snapshots(unavailable).in_short
     return ""

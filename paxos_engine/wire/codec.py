@@ -24,14 +24,14 @@ from typing import Any, Final, NamedTuple
 import msgpack
 
 from paxos_engine.roles.messages import Envelope, Message
-from paxos_engine.wire.reading import (
+from paxos_engine.wire.fields import (
     MAX_ITEMS,
     WireError,
     read_list,
     read_name,
-    shown,
+    short_repr,
 )
-from paxos_engine.wire.schema import from_plain, plain, to_plain
+from paxos_engine.wire.schema import encode_value, from_plain, to_plain
 
 VERSION: Final = 7
 MAC_BYTES: Final = 16
@@ -43,27 +43,27 @@ _VERSION_BYTE: Final = bytes([VERSION])
 COALESCE_BYTES: Final = 32_000
 """The default size in bytes up to which messages share a datagram."""
 
-MOST_COALESCED: Final = 65_000
+MAX_COALESCE_BYTES: Final = 65_000
 """The upper limit for `coalesce_bytes`, which leaves space for the MAC and header."""
 
-MOST_RECEIVERS: Final = 32
+MAX_RECEIVERS: Final = 32
 """The maximum receivers per datagram, so that the header fits beside `MAX_COALESCE_BYTES`."""
 
-_FIRST: Final = slice(1 + MAC_BYTES, 7 + MAC_BYTES)
+_FIRST_ID: Final = slice(1 + MAC_BYTES, 7 + MAC_BYTES)
 """The datagram field that holds the id number of the first message."""
 
-_HEAD_LENGTH: Final = slice(_FIRST.stop, _FIRST.stop + 2)
+_HEAD_LENGTH: Final = slice(_FIRST_ID.stop, _FIRST_ID.stop + 2)
 """The datagram field that holds the header length, in bytes."""
 
-_HEAD_BEGINS: Final = _HEAD_LENGTH.stop
+_HEAD_START: Final = _HEAD_LENGTH.stop
 
-_LONG: Final = 512
+_PREHASH_BYTES: Final = 512
 """For messages of at least this many bytes, the MAC covers their SHA-256 digest instead."""
 
-_NOTHING: Final = sha256()
+_EMPTY_SHA256: Final = sha256()
 """A template hash object: OpenSSL copies one faster than it creates one."""
 
-_READ_AT_ONCE: Final = 256
+_DECODE_CACHE_SIZE: Final = 256
 """The number of decoded datagrams cached for their other receivers.
 
 With long values each command of a window has its own datagram, and one node reads all of them
@@ -85,7 +85,7 @@ class _Head(NamedTuple):
     receivers: tuple[str, ...]
 
 
-class _Said(NamedTuple):
+class _Decoded(NamedTuple):
     """The decoded contents of a datagram."""
 
     head: _Head
@@ -106,7 +106,7 @@ class Codec:
     def __init__(self, cluster_id: str, key: bytes, coalesce_bytes: int = COALESCE_BYTES) -> None:
         self._coalesce_bytes = coalesce_bytes
         self._secret = _Secret(cluster_id, key)
-        self._packer = msgpack.Packer(default=plain, unicode_errors="surrogatepass")
+        self._packer = msgpack.Packer(default=encode_value, unicode_errors="surrogatepass")
 
     def encode(
         self, sender: str, first: int, receivers: Sequence[str], messages: Sequence[Message]
@@ -126,7 +126,7 @@ class Codec:
         Raises:
             TypeError: msgpack cannot encode a field, which is a bug.
         """
-        head = _head(self._secret.cluster_id, sender, tuple(receivers))
+        head = _encode_head(self._secret.cluster_id, sender, tuple(receivers))
         datagrams: list[tuple[bytes, int]] = []
         for packed in self._packed(messages):
             datagrams.append((self._seal(first, head, packed), len(packed)))
@@ -139,7 +139,7 @@ class Codec:
         Raises:
             WireError: the datagram is malformed, forged, or for another cluster or node.
         """
-        return _addressed(_said(self._secret, data), to)
+        return _envelopes_for(_decode_cached(self._secret, data), to)
 
     def _packed(self, messages: Sequence[Message]) -> list[list[bytes]]:
         """Encode each message, and group the results by datagram."""
@@ -158,101 +158,101 @@ class Codec:
         return datagrams
 
     def _seal(self, first: int, head: bytes, packed: Sequence[bytes]) -> bytes:
-        head = first.to_bytes(_FIRST.stop - _FIRST.start) + head
+        head = first.to_bytes(_FIRST_ID.stop - _FIRST_ID.start) + head
         content = (self._packer.pack_array_header(len(packed)), *packed)
         return b"".join((_VERSION_BYTE, mac_of(self._secret.key, head, *content), head, *content))
 
 
-def letter_of(datagram: bytes) -> bytes:
+def payload_of(datagram: bytes) -> bytes:
     """Return a datagram without its version byte and MAC."""
     return datagram[1 + MAC_BYTES :]
 
 
-def open_letter(letter: bytes, to: str) -> list[Envelope]:
+def decode_payload(payload: bytes, to: str) -> list[Envelope]:
     """Decode a payload that node `to` received, without checking a MAC or the cluster id.
 
     Raises:
         WireError: the payload is malformed, or for another node.
     """
-    return _addressed(_read_letter(memoryview(letter), None), to)
+    return _envelopes_for(_parse_payload(memoryview(payload), None), to)
 
 
-def _addressed(said: _Said, to: str) -> list[Envelope]:
-    (sender, receivers), first, messages = said
+def _envelopes_for(decoded: _Decoded, to: str) -> list[Envelope]:
+    (sender, receivers), first, messages = decoded
     if to not in receivers:
         raise WireError(f"for {', '.join(receivers[:2]) or 'nobody'}, and this is {to}")
     first += len(messages) * receivers.index(to)
     return [
-        Envelope(f"{sender}.{at}", sender, to, message)
-        for at, message in enumerate(messages, first)
+        Envelope(f"{sender}.{number}", sender, to, message)
+        for number, message in enumerate(messages, first)
     ]
 
 
 @lru_cache(1_024)
-def _head(cluster_id: str, sender: str, receivers: tuple[str, ...]) -> bytes:
+def _encode_head(cluster_id: str, sender: str, receivers: tuple[str, ...]) -> bytes:
     """Encode a length-prefixed datagram header."""
-    said: bytes = msgpack.packb((cluster_id, sender, receivers), unicode_errors="surrogatepass")
-    return len(said).to_bytes(_HEAD_LENGTH.stop - _HEAD_LENGTH.start) + said
+    encoded: bytes = msgpack.packb((cluster_id, sender, receivers), unicode_errors="surrogatepass")
+    return len(encoded).to_bytes(_HEAD_LENGTH.stop - _HEAD_LENGTH.start) + encoded
 
 
 @lru_cache(1_024)
-def _read_head(cluster_id: str | None, said: bytes) -> _Head:
+def _decode_head(cluster_id: str | None, encoded: bytes) -> _Head:
     """Decode a datagram header, or raise WireError."""
-    cluster, sender, receivers = read_list(_unpack(said), 3)
+    cluster, sender, receivers = read_list(_unpack(encoded), 3)
     if cluster_id not in (None, cluster):
-        raise WireError(f"cluster {shown(cluster)} is not ours")
+        raise WireError(f"cluster {short_repr(cluster)} is not ours")
     return _Head(read_name(sender), tuple(map(read_name, read_list(receivers))))
 
 
-class _Proved(NamedTuple):
+class _Verified(NamedTuple):
     """A decode cache entry: a datagram, its contents, and the secret that verified it."""
 
     secret: _Secret
     data: bytes
-    said: _Said
+    decoded: _Decoded
 
 
-_lately: Final[OrderedDict[bytes, _Proved]] = OrderedDict()
+_decode_cache: Final[OrderedDict[bytes, _Verified]] = OrderedDict()
 """A FIFO cache of decoded datagrams, keyed by MAC to avoid hashing long datagrams."""
 
 
-def _said(secret: _Secret, data: bytes) -> _Said:
+def _decode_cached(secret: _Secret, data: bytes) -> _Decoded:
     """Verify and decode a datagram through the cache, or raise WireError."""
     mac = data[1 : 1 + MAC_BYTES]
-    known = _lately.get(mac)
+    cached = _decode_cache.get(mac)
     # A hit must match all bytes and the secret. Otherwise a forged datagram with a copied MAC, or
     # one from another cluster in this process, would be accepted.
-    if known is not None and known.data == data and known.secret == secret:
-        return known.said
-    said = _read(secret, data)
-    _lately[mac] = _Proved(secret, data, said)
-    if len(_lately) > _READ_AT_ONCE:
-        _lately.popitem(last=False)
-    return said
+    if cached is not None and cached.data == data and cached.secret == secret:
+        return cached.decoded
+    decoded = _verify_and_decode(secret, data)
+    _decode_cache[mac] = _Verified(secret, data, decoded)
+    if len(_decode_cache) > _DECODE_CACHE_SIZE:
+        _decode_cache.popitem(last=False)
+    return decoded
 
 
-def _read(secret: _Secret, data: bytes) -> _Said:
+def _verify_and_decode(secret: _Secret, data: bytes) -> _Decoded:
     """Check a datagram's version and MAC and decode it, or raise WireError."""
-    if len(data) <= _HEAD_BEGINS:
+    if len(data) <= _HEAD_START:
         raise WireError(f"truncated: {len(data)} bytes hold no message")
     if data[0] != VERSION:
         raise WireError(f"version {data[0]}, and we speak {VERSION}")
-    head_ends = _HEAD_BEGINS + int.from_bytes(data[_HEAD_LENGTH])
+    head_ends = _HEAD_START + int.from_bytes(data[_HEAD_LENGTH])
     view = memoryview(data)
     mac = mac_of(secret.key, data[1 + MAC_BYTES : head_ends], view[head_ends:])
     if not hmac.compare_digest(data[1 : 1 + MAC_BYTES], mac):
         raise WireError("the MAC is wrong: not from this cluster, or damaged")
-    return _read_letter(view[1 + MAC_BYTES :], secret.cluster_id)
+    return _parse_payload(view[1 + MAC_BYTES :], secret.cluster_id)
 
 
-def _read_letter(letter: memoryview, cluster_id: str | None) -> _Said:
+def _parse_payload(payload: memoryview, cluster_id: str | None) -> _Decoded:
     """Decode the part of a datagram after the MAC, or raise WireError."""
-    begins = _HEAD_BEGINS - 1 - MAC_BYTES
-    ends = begins + int.from_bytes(letter[begins - 2 : begins])
-    return _Said(
-        _read_head(cluster_id, bytes(letter[begins:ends])),
-        int.from_bytes(letter[: begins - 2]),
-        tuple([from_plain(each) for each in read_list(_unpack(letter[ends:]))]),
+    begins = _HEAD_START - 1 - MAC_BYTES
+    ends = begins + int.from_bytes(payload[begins - 2 : begins])
+    return _Decoded(
+        _decode_head(cluster_id, bytes(payload[begins:ends])),
+        int.from_bytes(payload[: begins - 2]),
+        tuple([from_plain(each) for each in read_list(_unpack(payload[ends:]))]),
     )
 
 
@@ -263,13 +263,13 @@ def mac_of(key: bytes, head: bytes, *content: bytes | memoryview) -> bytes:
     """
     # Domain separation: otherwise short content could pose as the digest of long content. Both
     # variants cover the header length, so no byte can move between header and content.
-    if sum(map(len, content)) < _LONG:
+    if sum(map(len, content)) < _PREHASH_BYTES:
         mac = _keyed(key, b"whole").copy()
         mac.update(b"".join((head, *content)))
     else:
         # SHA-256 is hardware-accelerated, and takes half the time of BLAKE2.
         mac = _keyed(key, b"digest").copy()
-        digest = _NOTHING.copy()
+        digest = _EMPTY_SHA256.copy()
         for piece in content:
             digest.update(piece)
         mac.update(head + digest.digest())

@@ -13,16 +13,16 @@ from typing import Any
 
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.values import MAX_INSTANCE, Command
-from paxos_engine.wire.reading import (
+from paxos_engine.wire.fields import (
     MAX_ITEMS,
-    Read,
+    FieldReader,
     WireError,
     read_content,
     read_first,
     read_instance,
     read_list,
     read_name,
-    read_some,
+    read_nonempty_list,
     read_text,
 )
 
@@ -61,16 +61,16 @@ def columns_of_replies(replies: Iterable[Reply]) -> list[Any]:
     return _columns(replies, ("client", "outcome"), ("sequence", "instance", "result"))
 
 
-def _columns(said: Iterable[Any], alike: tuple[str, str], names: tuple[str, ...]) -> list[Any]:
+def _columns(items: Iterable[Any], shared: tuple[str, str], names: tuple[str, ...]) -> list[Any]:
     columns = []
-    for key, several in groupby(said, attrgetter(*alike)):
-        run = [*several]
+    for key, group in groupby(items, attrgetter(*shared)):
+        run = [*group]
         columns.append([*key, *([*map(attrgetter(name), run)] for name in names)])
     return columns
 
 
 def _runs(
-    raw: Any, alike: Read, number: Read, content: Read
+    raw: Any, shared: FieldReader, number: FieldReader, content: FieldReader
 ) -> Iterator[tuple[str, Any, list[int], list[int], list[Any]]]:
     """Validate each run; yield its client, its other shared field and its three columns.
 
@@ -83,29 +83,29 @@ def _runs(
     Raises:
         WireError: a run is malformed.
     """
-    runs = [read_list(run, 5) for run in read_some(raw)]
-    count = sum(len(read_some(run[-1])) for run in runs)
+    runs = [read_list(run, 5) for run in read_nonempty_list(raw)]
+    count = sum(len(read_nonempty_list(run[-1])) for run in runs)
     if count > MAX_ITEMS:
         raise WireError(f"{count} rows in one message, and {MAX_ITEMS} are the most")
     for client, common, sequences, numbers, contents in runs:
         length = len(contents)
         yield (
             read_name(client),
-            alike(common),
+            shared(common),
             _column(sequences, length, int, read_instance),
             _column(numbers, length, int, number),
             _column(contents, length, str, content),
         )
 
 
-def _column(raw: Any, count: int, usual: type, check: Read) -> list[Any]:
+def _column(raw: Any, count: int, common_type: type, check: FieldReader) -> list[Any]:
     """Validate a column of `count` items, or raise WireError.
 
     The fast path skips `check` if all items are of `common_type` and numbers are within bounds.
     """
     column = read_list(raw, count)
-    if {*map(type, column)} == {usual} and (
-        usual is str or (min(column) > 0 and max(column) < MAX_INSTANCE)
+    if {*map(type, column)} == {common_type} and (
+        common_type is str or (min(column) > 0 and max(column) < MAX_INSTANCE)
     ):
         return column
     return [check(item) for item in column]

@@ -15,10 +15,10 @@ from typing import Final, Protocol
 
 from paxos_engine.roles.events import Delayed, Duplicated, Overflowed, Refused
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, letter_of
-from paxos_engine.wire.parts import MARK, Address, Assembly, in_parts
-from paxos_engine.wire.reading import WireError
-from paxos_engine.wire.sender import Sender, Tell
+from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, payload_of
+from paxos_engine.wire.fields import WireError
+from paxos_engine.wire.fragments import FRAGMENT_MARKER, Address, Reassembler, split_datagram
+from paxos_engine.wire.sender import PublishEvent, Sender
 
 RECEIVE_BUFFER: Final = 4 * 1024 * 1024
 """The requested `SO_RCVBUF` in bytes; the default is too small (see `receive_capacity`)."""
@@ -29,7 +29,7 @@ SEND_BUFFER: Final = 256 * 1024
 On macOS and BSD it limits the size of a datagram, and defaults to only 9,216 bytes.
 """
 
-LOOK_EVERY: Final = 0.5
+DROP_POLL_INTERVAL: Final = 0.5
 """Seconds between two polls of the kernel's drop counter."""
 
 _SO_MEMINFO: Final = 55
@@ -39,7 +39,7 @@ _DROPS: Final = slice(32, 36)
 """The position of the drop counter (`SK_MEMINFO_DROPS`) in the `SO_MEMINFO` result."""
 
 
-class Copy(Protocol):
+class CopyLike(Protocol):
     """One copy of a datagram, to be sent after `delay` seconds."""
 
     @property
@@ -51,7 +51,7 @@ class Copy(Protocol):
         """The name of the fault that causes the delay."""
 
 
-class Fate(Protocol):
+class FateLike(Protocol):
     """The fault plan's decision for one datagram."""
 
     @property
@@ -63,14 +63,14 @@ class Fate(Protocol):
         """The reason for dropping the datagram; empty if it is not dropped."""
 
     @property
-    def copies(self) -> Sequence[Copy]:
+    def copies(self) -> Sequence[CopyLike]:
         """The copies that are sent."""
 
 
-class Plan(Protocol):
+class FaultPlanLike(Protocol):
     """The part of `faults.FaultPlan` that an adversarial pump uses."""
 
-    def fate(self, sender: str, to: str) -> Fate:
+    def fate(self, sender: str, to: str) -> FateLike:
         """Decide whether to drop, duplicate or delay one datagram."""
 
 
@@ -97,8 +97,8 @@ def bind_ports(count: int, base_port: int | None = None) -> list[socket.socket]:
             sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
             sockets.append(sock)
             sock.setblocking(False)
-            _ask_for(sock, socket.SO_RCVBUF, RECEIVE_BUFFER)
-            _ask_for(sock, socket.SO_SNDBUF, SEND_BUFFER)
+            _set_buffer_size(sock, socket.SO_RCVBUF, RECEIVE_BUFFER)
+            _set_buffer_size(sock, socket.SO_SNDBUF, SEND_BUFFER)
             port = 0 if base_port is None else base_port + offset
             try:
                 sock.bind(("127.0.0.1", port))
@@ -114,7 +114,7 @@ def bind_ports(count: int, base_port: int | None = None) -> list[socket.socket]:
     return sorted(sockets, key=lambda sock: int(sock.getsockname()[1]))
 
 
-def _ask_for(sock: socket.socket, buffer: int, size: int) -> None:
+def _set_buffer_size(sock: socket.socket, buffer: int, size: int) -> None:
     """Set a socket buffer to `size` bytes, halving the size until the kernel accepts it."""
     while size:
         try:
@@ -125,7 +125,7 @@ def _ask_for(sock: socket.socket, buffer: int, size: int) -> None:
             return
 
 
-def room_of(sockets: Iterable[socket.socket]) -> int:
+def receive_capacity(sockets: Iterable[socket.socket]) -> int:
     """Return how many bytes a client may have in flight without overflowing these sockets.
 
     The kernel grants up to `net.core.rmem_max` and reports twice that, half being for its
@@ -135,15 +135,15 @@ def room_of(sockets: Iterable[socket.socket]) -> int:
     return min(sock.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF) for sock in sockets) // 3
 
 
-def drops_of(sock: socket.socket) -> int:
+def kernel_drops(sock: socket.socket) -> int:
     """Return the count of datagrams dropped on receive buffer overflow; 0 if unavailable."""
     if not sys.platform.startswith("linux"):
         return 0
     try:
-        told = sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, _DROPS.stop)
+        meminfo = sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, _DROPS.stop)
     except OSError:
         return 0
-    return int.from_bytes(told[_DROPS], sys.byteorder)
+    return int.from_bytes(meminfo[_DROPS], sys.byteorder)
 
 
 class MessagePump(Sender):
@@ -163,18 +163,18 @@ class MessagePump(Sender):
         sock: socket.socket,
         codec: Codec,
         peers: Mapping[str, Address],
-        publish: Tell | None,
+        publish: PublishEvent | None,
     ) -> None:
         super().__init__(name, codec, publish)
         self.bytes_sent = 0
         self._drops = 0  # the kernel's drop counter at the last poll
-        self._look_at = 0.0
+        self._next_drop_poll = 0.0
         # if set, collects received payloads for the journal
-        self.letters: list[bytes] | None = None
+        self.payloads: list[bytes] | None = None
         self._sock = sock
         self._peers = peers
-        self._longest = sock.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF)  # per datagram
-        self._assembly = Assembly()
+        self._max_send_bytes = sock.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF)  # per datagram
+        self._reassembler = Reassembler()
 
     @property
     def deadline(self) -> float | None:
@@ -202,12 +202,12 @@ class MessagePump(Sender):
             except OSError:
                 continue  # an ICMP error of an earlier send, or a closed socket: both pass
             try:
-                whole = self._whole(data, address)
-                if whole is None:
+                datagram = self._reassemble(data, address)
+                if datagram is None:
                     continue
-                envelopes += self._open(whole)
-                if self.letters is not None:
-                    self.letters.append(letter_of(whole))
+                envelopes += self._decode(datagram)
+                if self.payloads is not None:
+                    self.payloads.append(payload_of(datagram))
             except WireError as error:
                 self.counts["refused"] += 1
                 if self._publish is not None:
@@ -220,9 +220,9 @@ class MessagePump(Sender):
 
     def tick(self, now: float) -> None:
         """Poll the kernel's drop counter if due, and report new drops."""
-        if now >= self._look_at:
-            self._look_at = now + LOOK_EVERY
-            drops = drops_of(self._sock)
+        if now >= self._next_drop_poll:
+            self._next_drop_poll = now + DROP_POLL_INTERVAL
+            drops = kernel_drops(self._sock)
             if drops > self._drops:
                 count, self._drops = drops - self._drops, drops
                 self.counts["overflowed"] += count
@@ -233,15 +233,15 @@ class MessagePump(Sender):
         """Close the socket."""
         self._sock.close()
 
-    def _whole(self, data: bytes, sender: Address) -> bytes | None:
+    def _reassemble(self, data: bytes, sender: Address) -> bytes | None:
         """Return the datagram that `data` is or completes; None if fragments are missing."""
-        if not data.startswith(MARK):
+        if not data.startswith(FRAGMENT_MARKER):
             return data
         if sender not in self._peers.values():
             raise WireError("a part of a datagram from no member of the cluster")
-        return self._assembly.take(data, sender)
+        return self._reassembler.add(data, sender)
 
-    def _open(self, data: bytes) -> list[Envelope]:
+    def _decode(self, data: bytes) -> list[Envelope]:
         envelopes = self._codec.decode(data, self.name)
         if envelopes and envelopes[0].sender not in self._peers:
             raise WireError(f"sender {envelopes[0].sender!r} is no member of the cluster")
@@ -257,8 +257,8 @@ class MessagePump(Sender):
             return
         self.bytes_sent += len(data)
         try:
-            for part in in_parts(data, self._longest):
-                self._sock.sendto(part, address)
+            for fragment in split_datagram(data, self._max_send_bytes):
+                self._sock.sendto(fragment, address)
         except OSError as error:
             self._lose(to, ids, f"the system refused it: {error.strerror}")
 
@@ -283,13 +283,13 @@ class AdversarialMessagePump(MessagePump):
         sock: socket.socket,
         codec: Codec,
         peers: Mapping[str, Address],
-        publish: Tell | None,
-        plan: Plan,
+        publish: PublishEvent | None,
+        plan: FaultPlanLike,
     ) -> None:
         super().__init__(name, sock, codec, peers, publish)
         self._plan = plan
         self._delayed: list[tuple[float, int, str, bytes, range]] = []
-        self._tickets = 0
+        self._tiebreaker = 0
 
     @property
     def deadline(self) -> float | None:
@@ -313,23 +313,23 @@ class AdversarialMessagePump(MessagePump):
             return
         for position, copy in enumerate(fate.copies):
             if position or copy.delay > 0:
-                self._count_copy(to, ids, copy, again=position > 0)
+                self._count_copy(to, ids, copy, is_duplicate=position > 0)
             if copy.delay > 0:
-                self._tickets += 1
+                self._tiebreaker += 1
                 due = now + copy.delay
-                heapq.heappush(self._delayed, (due, self._tickets, to, data, ids))
+                heapq.heappush(self._delayed, (due, self._tiebreaker, to, data, ids))
             else:
                 self._transmit(to, data, ids)
 
-    def _count_copy(self, to: str, ids: range, copy: Copy, *, again: bool) -> None:
+    def _count_copy(self, to: str, ids: range, copy: CopyLike, *, is_duplicate: bool) -> None:
         """Count and trace a duplicated or delayed copy."""
-        self.counts["duplicated"] += len(ids) * again
+        self.counts["duplicated"] += len(ids) * is_duplicate
         self.counts["delayed"] += len(ids) * (copy.delay > 0)
         if self._publish is None:
             return
         for number in ids:
-            ident = self._id(number)
-            if again:
-                self._publish(to, Duplicated(ident, self.name, "duplicate"))
+            message_id = self._id(number)
+            if is_duplicate:
+                self._publish(to, Duplicated(message_id, self.name, "duplicate"))
             if copy.delay > 0:
-                self._publish(to, Delayed(ident, self.name, copy.why, copy.delay))
+                self._publish(to, Delayed(message_id, self.name, copy.why, copy.delay))

@@ -50,8 +50,8 @@ from paxos_engine.wire.columns import (
     read_commands,
     read_replies,
 )
-from paxos_engine.wire.reading import (
-    Read,
+from paxos_engine.wire.fields import (
+    FieldReader,
     WireError,
     read_bool,
     read_bytes,
@@ -61,12 +61,12 @@ from paxos_engine.wire.reading import (
     read_last,
     read_list,
     read_name,
+    read_nonempty_list,
     read_number,
     read_primary,
-    read_some,
     read_state,
     read_text,
-    shown,
+    short_repr,
 )
 
 
@@ -103,13 +103,13 @@ def read_command(raw: Any) -> Command:
 def read_reports(raw: Any) -> tuple[AcceptedReport, ...]:
     """Return the votes of a promise, in ascending order of instance, or raise WireError."""
     reports = []
-    before = 0
+    previous = 0
     for item in read_list(raw):
         instance, number, value = read_list(item, 3)
         report = AcceptedReport(read_instance(instance), read_number(number), read_value(value))
-        if report.instance <= before:
-            raise WireError(f"instance {report.instance} reported after {before}")
-        before = report.instance
+        if report.instance <= previous:
+            raise WireError(f"instance {report.instance} reported after {previous}")
+        previous = report.instance
         reports.append(report)
     return tuple(reports)
 
@@ -117,13 +117,13 @@ def read_reports(raw: Any) -> tuple[AcceptedReport, ...]:
 def read_intervals(raw: Any) -> tuple[tuple[int, int], ...]:
     """Return intervals, disjoint and ascending, or raise WireError."""
     intervals = []
-    before = 0
+    previous = 0
     for item in read_list(raw):
         low, high = read_list(item, 2)
         low, high = read_instance(low), read_instance(high)
-        if not before < low <= high:
-            raise WireError(f"the interval {low}..{high} after {before}")
-        before = high
+        if not previous < low <= high:
+            raise WireError(f"the interval {low}..{high} after {previous}")
+        previous = high
         intervals.append((low, high))
     return tuple(intervals)
 
@@ -142,7 +142,7 @@ def read_values(raw: Any) -> tuple[Value, ...]:
     Raises:
         WireError: it is neither, or too many.
     """
-    items = read_some(raw)
+    items = read_nonempty_list(raw)
     match items[0]:
         case [str(), _, _, _, list()]:  # columns; a single command would end in its value
             values: tuple[Value, ...] = read_commands(items)
@@ -153,7 +153,7 @@ def read_values(raw: Any) -> tuple[Value, ...]:
     return values
 
 
-SCHEMA: Final[tuple[tuple[type[Message], tuple[Read, ...]], ...]] = (
+SCHEMA: Final[tuple[tuple[type[Message], tuple[FieldReader, ...]], ...]] = (
     (Prepare, (read_number, read_first, read_last, read_first)),
     (
         Promise,
@@ -198,7 +198,7 @@ _FIRST_BEFORE: Final = ("last", "cursor")
 
 def to_plain(message: Message) -> tuple[Any, ...]:
     """Return a message as (tag, *fields), for msgpack with the `encode_value` hook."""
-    kind = _POSITION[type(message)]
+    kind = _TAGS[type(message)]
     match message:
         case Requests(commands):
             return kind, columns_of_commands(commands)
@@ -210,7 +210,7 @@ def to_plain(message: Message) -> tuple[Any, ...]:
             return kind, *astuple(message)
 
 
-def plain(value: Any) -> Any:
+def encode_value(value: Any) -> Any:
     """Convert a `Value` to msgpack types; this is the packer's `default` hook.
 
     Raises:
@@ -228,10 +228,10 @@ def plain(value: Any) -> Any:
             raise TypeError(f"a {type(value).__name__} does not travel in a message")
 
 
-class _Kind:
+class _MessageReader:
     """The precomputed checks for decoding one message type."""
 
-    def __init__(self, message: type[Message], checks: tuple[Read, ...]) -> None:
+    def __init__(self, message: type[Message], checks: tuple[FieldReader, ...]) -> None:
         names = message.__struct_fields__
         self.message = message
         self.checks = checks
@@ -253,8 +253,8 @@ class _Kind:
         return self.message(*read)
 
 
-_KINDS: Final = tuple(_Kind(*entry) for entry in SCHEMA)
-_POSITION: Final = {message: at for at, (message, _) in enumerate(SCHEMA)}
+_READERS: Final = tuple(_MessageReader(*entry) for entry in SCHEMA)
+_TAGS: Final = {message: at for at, (message, _) in enumerate(SCHEMA)}
 
 
 def from_plain(raw: Any) -> Message:
@@ -267,6 +267,6 @@ def from_plain(raw: Any) -> Message:
     if not items:
         raise WireError("an empty message")
     kind = items[0]
-    if type(kind) is not int or not 0 <= kind < len(_KINDS):
-        raise WireError(f"unknown kind {shown(kind)}")
-    return _KINDS[kind].read(items)
+    if type(kind) is not int or not 0 <= kind < len(_READERS):
+        raise WireError(f"unknown kind {short_repr(kind)}")
+    return _READERS[kind].read(items)

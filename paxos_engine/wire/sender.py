@@ -8,9 +8,9 @@ from typing import TypeAlias
 
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Event, Lost, Sent
-from paxos_engine.wire.codec import MAX_DATAGRAM, MOST_RECEIVERS, Codec
+from paxos_engine.wire.codec import MAX_DATAGRAM, MAX_RECEIVERS, Codec
 
-Tell: TypeAlias = Callable[[str, Event], None]
+PublishEvent: TypeAlias = Callable[[str, Event], None]
 
 
 class Sender:
@@ -22,7 +22,7 @@ class Sender:
         publish: publishes message events to the trace; with None, messages are only counted.
     """
 
-    def __init__(self, name: str, codec: Codec, publish: Tell | None) -> None:
+    def __init__(self, name: str, codec: Codec, publish: PublishEvent | None) -> None:
         self.name = name
         self.counts: Counter[str] = Counter()  # messages by outcome: sent, lost, ...
         self._codec = codec
@@ -35,7 +35,7 @@ class Sender:
         Peers with identical batches get the same datagram. `Sent` is published before the system
         call, so that the trace never shows a delivery before its send.
         """
-        for receivers in _alike(batches):
+        for receivers in _group_receivers(batches):
             messages = [outgoing.message for outgoing in batches[receivers[0]]]
             self.counts["sent"] += len(messages) * len(receivers)
             done = 0
@@ -44,9 +44,9 @@ class Sender:
                     ids = range(self.next_id, self.next_id + count)
                     self.next_id += count
                     if self._publish is not None:
-                        for ident, outgoing in zip(ids, batches[to][done:], strict=False):
-                            of = (outgoing.message, outgoing.after, outgoing.cause)
-                            sent = Sent(self._id(ident), to, *of)
+                        for number, outgoing in zip(ids, batches[to][done:], strict=False):
+                            fields = (outgoing.message, outgoing.after, outgoing.cause)
+                            sent = Sent(self._id(number), to, *fields)
                             self._publish(self.name, sent)
                     if len(data) > MAX_DATAGRAM:
                         self._lose(to, ids, f"too large: {len(data):,} bytes fit no datagram")
@@ -68,7 +68,7 @@ class Sender:
                 self._publish(to, Lost(self._id(number), self.name, reason))
 
 
-def _alike(batches: Mapping[str, Sequence[Outgoing]]) -> Iterator[list[str]]:
+def _group_receivers(batches: Mapping[str, Sequence[Outgoing]]) -> Iterator[list[str]]:
     """Yield groups of receivers whose batches hold the same message objects."""
     if len(batches) == 1:
         yield [*batches]
@@ -77,5 +77,5 @@ def _alike(batches: Mapping[str, Sequence[Outgoing]]) -> Iterator[list[str]]:
     for to, batch in batches.items():
         groups[tuple([id(outgoing.message) for outgoing in batch])].append(to)
     for group in groups.values():
-        for first in range(0, len(group), MOST_RECEIVERS):
-            yield group[first : first + MOST_RECEIVERS]
+        for first in range(0, len(group), MAX_RECEIVERS):
+            yield group[first : first + MAX_RECEIVERS]

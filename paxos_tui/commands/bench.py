@@ -13,7 +13,7 @@ import click
 
 from paxos_tui.commands.repeats import merge_lists
 
-HOME = Path(__file__).resolve().parents[2] / "benchmarks"
+BENCHMARKS_DIR = Path(__file__).resolve().parents[2] / "benchmarks"
 
 
 @click.command()
@@ -64,4 +64,4 @@ def bench(
 def in_checkout() -> bool:
     """Return whether `benchmarks` resolves to this checkout's package, and not to another."""
     found = importlib.util.find_spec("benchmarks")
-    return found is not None and found.origin == str(HOME / "__init__.py")
+    return found is not None and found.origin == str(BENCHMARKS_DIR / "__init__.py")

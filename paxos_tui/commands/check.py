@@ -16,17 +16,17 @@ from rich.console import Console
 from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
 from paxos_engine import LINEARIZABLE, Judgement, SafetyChecker, judge_trace, warn_of
-from paxos_tui.telling.text import counted, each_chosen, watched
+from paxos_tui.text import chosen_count_text, counted, invariant_count_text
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}
 """The exit code for each verdict. Code 2 is for bad input, such as a file that is no trace."""
 
 ALL_RULES: Final = (*SafetyChecker.INVARIANTS, LINEARIZABLE)
-OTHERS_NAMED: Final = 5
+MAX_OTHER_RULES: Final = 5
 WIDTH: Final = 100
 
 
-def judged(path: Path) -> Judgement:
+def check_file(path: Path) -> Judgement:
     """Check the trace at `path`, showing progress on a terminal.
 
     Raises:
@@ -39,8 +39,8 @@ def judged(path: Path) -> Judgement:
 
 def show(path: Path, judgement: Judgement, *, as_json: bool) -> None:
     """Print the result as text or JSON."""
-    said = [json.dumps(as_data(path, judgement))] if as_json else lines(path, judgement)
-    for line in said:
+    output = [json.dumps(as_data(path, judgement))] if as_json else lines(path, judgement)
+    for line in output:
         click.echo(line)
 
 
@@ -58,7 +58,7 @@ def lines(path: Path, judgement: Judgement) -> Iterator[str]:
     yield f"events     {judgement.entries:,}{_left_out(judgement)}"
     yield f"instances  {_chosen(judgement)}"
     yield f"checks     {_checks(judgement)}"
-    for line in _unasked(judgement):
+    for line in _skipped_checks(judgement):
         yield from _wrapped(line, "           ")
     if judgement.damage:
         yield f"DAMAGED    {path} is {judgement.damage}"
@@ -66,21 +66,21 @@ def lines(path: Path, judgement: Judgement) -> Iterator[str]:
 
 
 def _checks(judgement: Judgement) -> str:
-    invariants = watched(sum(rule != LINEARIZABLE for rule in judgement.rules))
+    invariants = invariant_count_text(sum(rule != LINEARIZABLE for rule in judgement.rules))
     return f"{invariants}{' and linearizability' * (LINEARIZABLE in judgement.rules)}"
 
 
-def _unasked(judgement: Judgement) -> Iterator[str]:
+def _skipped_checks(judgement: Judgement) -> Iterator[str]:
     """Yield a line for each kind of check that this trace does not support, with the reason."""
-    if unwatched := _unwatched(judgement):
-        level, named = judgement.header.level, "; ".join(unwatched)
+    if unchecked := _unchecked_invariants(judgement):
+        level, named = judgement.header.level, "; ".join(unchecked)
         yield f"not checked, because a recording of level {level} has no messages: {named}."
     if judgement.other_machine:
         reason = f"the cluster ran another state machine ({judgement.other_machine})"
         yield f"linearizability not checked: {reason}."
 
 
-def _unwatched(judgement: Judgement) -> list[str]:
+def _unchecked_invariants(judgement: Judgement) -> list[str]:
     """Return the names of the invariants skipped because the trace has no messages."""
     return [rule.name for rule in SafetyChecker.INVARIANTS if rule not in judgement.rules]
 
@@ -88,7 +88,7 @@ def _unwatched(judgement: Judgement) -> list[str]:
 def _chosen(judgement: Judgement) -> str:
     if judgement.verdict == "violated":
         return f"{judgement.agreed:,} with a chosen value up to the first violation"
-    return each_chosen(judgement.agreed)
+    return chosen_count_text(judgement.agreed)
 
 
 def _left_out(judgement: Judgement) -> str:
@@ -121,8 +121,8 @@ def _violated(judgement: Judgement) -> Iterator[str]:
         yield from _wrapped(str(proof), "  ")
     if others:
         names = dict.fromkeys(violation.rule for violation in others)
-        named = "; ".join([*names][:OTHERS_NAMED])
-        more = "; ..." if len(names) > OTHERS_NAMED else ""
+        named = "; ".join([*names][:MAX_OTHER_RULES])
+        more = "; ..." if len(names) > MAX_OTHER_RULES else ""
         yield from _wrapped(f"{len(others):,} more violations later: {named}{more}.")
 
 

@@ -17,7 +17,7 @@ from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 from paxos_engine import RIGHT, RecorderError, write_trace
 from paxos_engine.scenarios import BEYOND, NEED_A_CRASH, WRONG_RULES
 from paxos_engine.simulation import Bounds, Search, Searched, play_path, tell_path
-from paxos_tui.telling.text import counted
+from paxos_tui.text import counted
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not whole": 3}
 """The exit code for each verdict. Code 2 is for bad input."""
@@ -63,13 +63,13 @@ def exhaustive_command(
     rules = WRONG_RULES[rule].rules if rule else RIGHT
     crashing = rule in NEED_A_CRASH if crashes is None else crashes
     bounds = Bounds(acceptors, leaders, rounds, mode, rules, crashing)
-    with _progress() as told:
-        searched = Search(bounds, max_states=max_states).run(told)
-    data = as_data(rule, searched)
-    if searched.path is not None:
-        played = play_path(searched.path, command)
-        data |= {"path": tell_path(searched.path), "turns": searched.path.length}
-        data |= {"refusals": len(searched.path.turns) - searched.path.length}
+    with _progress() as on_progress:
+        result = Search(bounds, max_states=max_states).run(on_progress)
+    data = as_data(rule, result)
+    if result.path is not None:
+        played = play_path(result.path, command)
+        data |= {"path": tell_path(result.path), "turns": result.path.length}
+        data |= {"refusals": len(result.path.turns) - result.path.length}
         data |= {"broken": played.broken}
         if record is not None:
             try:
@@ -79,12 +79,12 @@ def exhaustive_command(
             data["trace"] = str(record)
     for line in [json.dumps(data)] if as_json else lines(data):
         click.echo(line)
-    return EXIT_CODES[searched.verdict]
+    return EXIT_CODES[result.verdict]
 
 
-def as_data(rule: str, searched: Searched) -> dict[str, Any]:
+def as_data(rule: str, result: Searched) -> dict[str, Any]:
     """Return the result of a search as JSON-serialisable data."""
-    bounds = searched.bounds
+    bounds = result.bounds
     return {
         "rule": rule,
         "acceptors": bounds.acceptors,
@@ -92,13 +92,13 @@ def as_data(rule: str, searched: Searched) -> dict[str, Any]:
         "rounds": bounds.rounds,
         "mode": bounds.mode,
         "crashes": bounds.crashes,
-        "verdict": searched.verdict,
-        "states": searched.states,
-        "transitions": searched.transitions,
-        "depth": searched.depth,
-        "role_steps": searched.role_steps,
-        "seconds": round(searched.seconds, 3),
-        "not_whole": searched.unfinished,
+        "verdict": result.verdict,
+        "states": result.states,
+        "transitions": result.transitions,
+        "depth": result.depth,
+        "role_steps": result.role_steps,
+        "seconds": round(result.seconds, 3),
+        "not_whole": result.unfinished,
     }
 
 
@@ -156,7 +156,7 @@ def _progress() -> Iterator[Callable[[int, int], None]]:
     with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
         task = progress.add_task("searching")
 
-        def told(states: int, depth: int) -> None:
+        def on_progress(states: int, depth: int) -> None:
             progress.update(task, description=f"{states:,} states, {depth} turns deep")
 
-        yield told
+        yield on_progress

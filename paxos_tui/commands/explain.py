@@ -32,9 +32,9 @@ from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.sentences import unseen
 from paxos_tui.commands.files import trace_argument
 from paxos_tui.picture.legend import meanings
-from paxos_tui.telling.text import visible
+from paxos_tui.text import visible
 
-LOOKED_AT: Final = 50_000
+EVIDENCE_ENTRIES: Final = 50_000
 """Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
 
 INCOMPLETE: Final = 3
@@ -59,7 +59,7 @@ class Question(NamedTuple):
         """The `seq` of the last event to read, or None for all."""
         return self.event if self.event is not None else self.at
 
-    def begins_with(self, entry: Entry) -> bool:
+    def matches(self, entry: Entry) -> bool:
         """Return whether `entry` concerns the instance or command in question."""
         if self.instance is not None:
             return instance_of(entry) == self.instance
@@ -125,7 +125,7 @@ def question_of(
     if sum(each is not None for each in (instance or node or None, asked, event)) != 1:
         raise click.ClickException("ask about one thing: --instance, --node, --command or --event")
     return Question(
-        instance, _normalise_name(node), command_of(asked) if asked else None, event, at
+        instance, _normalise_name(node), parse_command(asked) if asked else None, event, at
     )
 
 
@@ -135,7 +135,7 @@ def _normalise_name(name: str) -> str:
     return f"{node.upper()}{dash}{run.lower()}"
 
 
-def command_of(text: str) -> tuple[str, int]:
+def parse_command(text: str) -> tuple[str, int]:
     """Parse a command reference such as "C1#5" into (client, sequence number)."""
     found = _COMMAND.fullmatch(text.strip())
     if found is None:
@@ -158,7 +158,7 @@ def answer_from(file: Path, question: Question) -> Answer:
         OSError: the file cannot be read.
     """
     view, recording = ClusterView(), read_trace(file)
-    entries, reached = _closely(view, recording.with_skips(), question)
+    entries, reached = _read_window(view, recording.with_skips(), question)
     notes = [f"{file} {omission}." for omission in recording.omissions]
     if question.event is not None and (not entries or entries[-1].seq != question.event):
         causes = "".join(f"; the file {omission}" for omission in recording.omissions)
@@ -198,31 +198,31 @@ def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) 
         click.echo(json.dumps({**explanation.to_plain(), **extra}))
         return
     for note in notes:
-        click.echo(visible(note, whole=True))
+        click.echo(visible(note, full=True))
     for at, reason in enumerate(explanation.lines):
         events = ", ".join(map(str, reason.events[:6]))
         more = ", ..." if len(reason.events) > 6 else ""
         noun = "event" if len(reason.events) == 1 else "events"
         shown = f"  [{noun} {events}{more}]" if events else ""
-        click.echo(f"{'  ' if at else ''}{visible(reason.text, whole=True)}{shown}")
+        click.echo(f"{'  ' if at else ''}{visible(reason.text, full=True)}{shown}")
 
 
-def _closely(
+def _read_window(
     view: ClusterView, entries: Iterable[Entry], question: Question
 ) -> tuple[list[Entry], int]:
     """Fold a recording up to the moment asked about; return the evidence and the last `seq`."""
-    kept: deque[Entry] = deque(maxlen=LOOKED_AT)
+    kept: deque[Entry] = deque(maxlen=EVIDENCE_ENTRIES)
     has_begun, reached = False, 0
     for entry in entries:
         if question.last is not None and entry.seq > question.last:
             break
         view.apply(entry)
         reached = entry.seq
-        if not has_begun and question.begins_with(entry):
+        if not has_begun and question.matches(entry):
             has_begun = True
-            while len(kept) > LOOKED_AT // 2:  # make room for what follows
+            while len(kept) > EVIDENCE_ENTRIES // 2:  # make room for what follows
                 kept.popleft()
-        if not (has_begun and len(kept) == LOOKED_AT):
+        if not (has_begun and len(kept) == EVIDENCE_ENTRIES):
             kept.append(entry)
         if entry.seq == question.last:
             break  # damage in the next line does not matter

@@ -40,14 +40,14 @@ from paxos_engine.simulation import (
     shrunken_plan,
     smallest_of,
 )
-from paxos_tui.commands.explore_report import Asked, Report, Saved
+from paxos_tui.commands.explore_report import CampaignReport, CampaignRequest, SavedFailure
 from paxos_tui.commands.explore_text import lines
 from paxos_tui.signals import handle_signals
 
-MOST_SAVED: Final = 8
+MAX_SAVED: Final = 8
 """Maximum failing runs saved: one per violated rule, the most frequent rules first."""
 
-LOOK_AFTER: Final = 0.1
+POLL_SECONDS: Final = 0.1
 """Interval between checks for a stop signal."""
 
 
@@ -55,7 +55,7 @@ class NothingToShrink(ValueError):
     """The run to shrink does not fail, or cannot be run to completion."""
 
 
-class Stop:
+class StopSignal:
     """A campaign's stop predicate; `number` is the signal received, or 0."""
 
     number = 0
@@ -65,7 +65,7 @@ class Stop:
         return self.number != 0
 
 
-def explore(asked: Asked, jobs: int, scheduler: str, save: Path) -> Report:
+def explore(request: CampaignRequest, jobs: int, scheduler: str, save: Path) -> CampaignReport:
     """Run a campaign and save one run for each kind of failure.
 
     Args:
@@ -77,58 +77,58 @@ def explore(asked: Asked, jobs: int, scheduler: str, save: Path) -> Report:
     Raises:
         SchedulerError: the scheduler cannot be used.
     """
-    report = Report(asked, Tally())
-    if asked.runs == 1 and not scheduler:
-        with player_here() as players:  # in this process, so Ctrl-C interrupts it directly
-            _play(report, players, save, Stop())
+    report = CampaignReport(request, Tally())
+    if request.runs == 1 and not scheduler:
+        with player_here() as workers:  # in this process, so Ctrl-C interrupts it directly
+            _run_campaign(report, workers, save, StopSignal())
         return report
-    making = (
+    pool = (
         dask_players(scheduler)
         if scheduler
-        else local_players(min(jobs, asked.runs), relax_collector)
+        else local_players(min(jobs, request.runs), relax_collector)
     )
-    with making as players, _stopping() as stop:
-        _play(report, players, save, stop)
+    with pool as workers, _stopping() as stop:
+        _run_campaign(report, workers, save, stop)
         report.signal = stop.number
     return report
 
 
-def _play(report: Report, players: Players, save: Path, stop: Stop) -> None:
+def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: StopSignal) -> None:
     """Run the campaign of `report.request`, and store the results in `report`."""
-    asked, report.players = report.asked, players.words
+    request, report.workers = report.request, workers.words
     began = time.monotonic()
     try:
-        with _progress(asked.runs) as show:
+        with _progress(request.runs) as show:
             report.tally = play_campaign(
-                asked.seeds, players.executor, players.workers, asked.rules, show, stop
+                request.seeds, workers.executor, workers.workers, request.rules, show, stop
             )
         report.seconds = time.monotonic() - began
-        for saved in _save_failures(report, players, save, stop):
+        for saved in _save_failures(report, workers, save, stop):
             report.saved.append(saved)
     except CampaignBroken as error:
-        report.tally, report.broken = error.tally, str(error)
+        report.tally, report.abort_reason = error.tally, str(error)
         report.seconds = time.monotonic() - began
     except (OSError, BrokenExecutor) as error:
-        report.broken = f"not every failure could be saved in {save}: {error}"
+        report.abort_reason = f"not every failure could be saved in {save}: {error}"
 
 
-def explore_one(asked: Asked, file: Path) -> Report:
+def explore_one(request: CampaignRequest, file: Path) -> CampaignReport:
     """Simulate one run and write its trace, whether or not it fails.
 
     Args:
-        asked: which run.
+        request: which run.
         file: for the trace.
 
     Raises:
         OSError: the trace cannot be written.
     """
     began = time.monotonic()
-    command = asked.command(asked.seed)
-    tally = record_run(asked.seed, file, asked.rules, command)
-    return Report(asked, tally, time.monotonic() - began, recorded=str(file))
+    command = request.command(request.seed)
+    tally = record_run(request.seed, file, request.rules, command)
+    return CampaignReport(request, tally, time.monotonic() - began, recorded=str(file))
 
 
-def explore_shrunk(asked: Asked, file: Path | None, save: Path) -> Report:
+def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> CampaignReport:
     """Simulate one failing run, shrink it and write the shrunk trace.
 
     Args:
@@ -141,43 +141,45 @@ def explore_shrunk(asked: Asked, file: Path | None, save: Path) -> Report:
         OSError: the trace cannot be written.
     """
     began = time.monotonic()
-    tally = play_seeds(asked.seeds, asked.rules)
+    tally = play_seeds(request.seeds, request.rules)
     broken = next(iter(tally.failures), "")
-    small = make_small(broken, [asked.seed], asked.rules)[1] if broken else None
-    if small is None:
+    shrunk_run = shrink_failure(broken, [request.seed], request.rules)[1] if broken else None
+    if shrunk_run is None:
         raise NothingToShrink(
-            f"the run of seed {asked.seed} {'cannot be played' if broken else 'does not fail'}"
+            f"the run of seed {request.seed} {'cannot be played' if broken else 'does not fail'}"
         )
-    saved = _save(asked, asked.seed, broken, file or save / file_name(asked, asked.seed), small)
-    return Report(asked, tally, time.monotonic() - began, saved=[saved])
+    saved = _save(
+        request, request.seed, broken, file or save / file_name(request, request.seed), shrunk_run
+    )
+    return CampaignReport(request, tally, time.monotonic() - began, saved=[saved])
 
 
 # --- saving ----------------------------------------------------------------------------------
 
 
-def file_name(asked: Asked, seed: int) -> str:
+def file_name(request: CampaignRequest, seed: int) -> str:
     """Return the name for the trace of a failing run."""
-    rule = f"-{asked.rule}" if asked.rule else ""
+    rule = f"-{request.rule}" if request.rule else ""
     return f"failure-seed{seed}{rule}.jsonl.gz"
 
 
 def _save_failures(
-    report: Report, players: Players, directory: Path, stop: Stop
-) -> Iterator[Saved]:
+    report: CampaignReport, workers: Players, directory: Path, stop: StopSignal
+) -> Iterator[SavedFailure]:
     """Shrink if possible, save and yield one run for each kind of failure."""
-    asked = report.asked
-    for broken, failures in report.tally.sorted_failures()[:MOST_SAVED]:
+    request = report.request
+    for broken, failures in report.tally.sorted_failures()[:MAX_SAVED]:
         seeds = [seed for _, seed in failures.shortest]
-        shrinking = players.executor.submit(make_small, broken, seeds, asked.rules)
-        while not (stop() or wait([shrinking], timeout=LOOK_AFTER).done):
+        shrinking = workers.executor.submit(shrink_failure, broken, seeds, request.rules)
+        while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
             pass
         if stop():
             return
-        seed, small = shrinking.result()
-        yield _save(asked, seed, broken, directory / file_name(asked, seed), small)
+        seed, shrunk_run = shrinking.result()
+        yield _save(request, seed, broken, directory / file_name(request, seed), shrunk_run)
 
 
-def make_small(
+def shrink_failure(
     broken: str, seeds: Sequence[int], rules: Rules
 ) -> tuple[int, Shrunk | Stuck | None]:
     """Shrink failing runs; return the seed of the smallest and its shrunk form.
@@ -195,30 +197,32 @@ def make_small(
     return smallest_of(seeds, rules) or (seeds[0], None)
 
 
-def _save(asked: Asked, seed: int, broken: str, path: Path, small: Shrunk | Stuck | None) -> Saved:
+def _save(
+    request: CampaignRequest, seed: int, broken: str, path: Path, shrunk_run: Shrunk | Stuck | None
+) -> SavedFailure:
     """Write the trace of `shrunk_run` to `path`, or of the full run if that is None."""
-    command = asked.command(seed, shrunk=small is not None)
+    command = request.command(seed, shrunk=shrunk_run is not None)
     again = f"{command} --record {shlex.quote(path.name)}"
-    saved = partial(Saved, broken, seed, str(path), again)
-    match small:
+    saved = partial(SavedFailure, broken, seed, str(path), again)
+    match shrunk_run:
         case None:
-            record_run(seed, path, asked.rules, command)
+            record_run(seed, path, request.rules, command)
             return saved()
         case Stuck():
-            record_stuck(small, path, command)
-            return saved(small.size)
+            record_stuck(shrunk_run, path, command)
+            return saved(shrunk_run.size)
         case _:
-            record_small(small, path, command)
-            return saved(small.size, small.deliveries, small.between_servers)
+            record_small(shrunk_run, path, command)
+            return saved(shrunk_run.size, shrunk_run.deliveries, shrunk_run.between_servers)
 
 
 # --- signals and progress --------------------------------------------------------------------
 
 
 @contextlib.contextmanager
-def _stopping() -> Iterator[Stop]:
+def _stopping() -> Iterator[StopSignal]:
     """Record the first SIGINT, SIGTERM or SIGHUP; a second one ends the program at once."""
-    stop = Stop()
+    stop = StopSignal()
 
     def note(number: int) -> None:
         stop.number = number
@@ -247,7 +251,7 @@ def _progress(runs: int) -> Iterator[Callable[[Tally], None]]:
         task = progress.add_task("runs", total=runs, speed=0.0, failed=0)
 
         def show(tally: Tally) -> None:
-            speed = tally.runs / max(time.monotonic() - began, LOOK_AFTER)
+            speed = tally.runs / max(time.monotonic() - began, POLL_SECONDS)
             progress.update(task, completed=tally.runs, speed=speed, failed=tally.failed)
 
         yield show
@@ -276,16 +280,16 @@ def explore_command(
     if runs != 1 and (record or shrunk):
         option = "--record" if record else "--shrunk"
         raise click.UsageError(f"{option} is about a single run: add --runs 1")
-    asked = Asked(runs, seed, rule)
+    request = CampaignRequest(runs, seed, rule)
     try:
         if record is None:
             save.mkdir(parents=True, exist_ok=True)
         if shrunk:
-            report = explore_shrunk(asked, record, save)
+            report = explore_shrunk(request, record, save)
         elif record:
-            report = explore_one(asked, record)
+            report = explore_one(request, record)
         else:
-            report = explore(asked, jobs or processors(), scheduler, save)
+            report = explore(request, jobs or processors(), scheduler, save)
     except RecorderError as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:

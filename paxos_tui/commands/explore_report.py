@@ -12,7 +12,7 @@ from paxos_engine.simulation import Tally
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class CampaignRequest:
     """The parameters of a campaign.
 
     Args:
@@ -43,7 +43,7 @@ class Asked:
 
 
 @dataclass(frozen=True, slots=True)
-class Saved:
+class SavedFailure:
     """A failing run that was written to a file.
 
     Args:
@@ -67,7 +67,7 @@ class Saved:
 
 
 @dataclass(slots=True)
-class Report:
+class CampaignReport:
     """The results of a campaign.
 
     Args:
@@ -81,13 +81,13 @@ class Report:
         recorded: the trace file of a single run, if one was requested.
     """
 
-    asked: Asked
+    request: CampaignRequest
     tally: Tally
     seconds: float = 0.0
-    players: str = "this process"
+    workers: str = "this process"
     signal: int = 0
-    broken: str = ""
-    saved: list[Saved] = field(default_factory=list)
+    abort_reason: str = ""
+    saved: list[SavedFailure] = field(default_factory=list)
     recorded: str = ""
 
     @property
@@ -97,7 +97,7 @@ class Report:
             return 128 + self.signal
         if self.tally.failed:
             return 1
-        return 2 if self.broken else 0
+        return 2 if self.abort_reason else 0
 
     def as_data(self) -> dict[str, Any]:
         """Return the report as JSON-serialisable data."""
@@ -105,16 +105,16 @@ class Report:
         coverage = tally.pop("coverage")
         return {
             "good": self.exit_code == 0,
-            "asked": self.asked.runs,
-            "first_seed": self.asked.seed,
-            "rule": self.asked.rule or None,
+            "asked": self.request.runs,
+            "first_seed": self.request.seed,
+            "rule": self.request.rule or None,
             **tally,
             "seconds": round(self.seconds, 3),
             "runs_per_second": round(self.tally.runs / max(self.seconds, 1e-3), 1),
             "events_per_second": round(self.tally.events / max(self.seconds, 1e-3)),
-            "players": self.players,
+            "players": self.workers,
             "interrupted": bool(self.signal),
-            "broken_off": self.broken or None,
+            "broken_off": self.abort_reason or None,
             "saved": [asdict(saved) for saved in self.saved],
             "recorded": self.recorded or None,
             "coverage": coverage,

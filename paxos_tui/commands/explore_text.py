@@ -8,16 +8,16 @@ from typing import Final
 
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import PATTERNS, PHASES, Coverage, Failures, Tally
-from paxos_tui.commands.explore_report import Report
-from paxos_tui.telling.text import counted
+from paxos_tui.commands.explore_report import CampaignReport
+from paxos_tui.text import counted
 
 WIDTH: Final = 80
 
-UNSEEN_NAMED: Final = 12
+MAX_UNSEEN_NAMES: Final = 12
 """Maximum number of uncovered items listed per coverage category."""
 
 
-def lines(report: Report) -> Iterator[str]:
+def lines(report: CampaignReport) -> Iterator[str]:
     """Yield the report's lines, with the verdict last so that it stays on screen."""
     if report.tally.runs:
         yield from _coverage(report.tally.coverage)
@@ -26,31 +26,33 @@ def lines(report: Report) -> Iterator[str]:
     yield from _verdict(report)
 
 
-def _head(report: Report) -> Iterator[str]:
-    asked, tally = report.asked, report.tally
-    played = f"{tally.runs:,}" if tally.runs == asked.runs else f"{tally.runs:,} of {asked.runs:,}"
-    seeds = asked.seeds
-    which = f"seed {asked.seed}" if asked.runs == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
+def _head(report: CampaignReport) -> Iterator[str]:
+    request, tally = report.request, report.tally
+    played = (
+        f"{tally.runs:,}" if tally.runs == request.runs else f"{tally.runs:,} of {request.runs:,}"
+    )
+    seeds = request.seeds
+    which = f"seed {request.seed}" if request.runs == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
     seconds = max(report.seconds, 1e-3)
     yield f"runs       {played}, {which}"
-    if asked.rule:
-        yield from _wrapped(f"rule       {asked.rule}: {WRONG_RULES[asked.rule].wrong}", 11)
+    if request.rule:
+        yield from _wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
     else:
         yield "rule       the right ones"
     yield f"events     {tally.events:,}, in {_duration(tally.milliseconds / 1000)} of virtual time"
-    yield f"took       {_duration(report.seconds)} on {report.players}"
+    yield f"took       {_duration(report.seconds)} on {report.workers}"
     speed = f"{tally.runs / seconds:,.1f} runs and {tally.events / seconds:,.0f} events"
     yield f"speed      {speed} a second"
     if report.recorded:
         yield f"recording  {report.recorded}"
 
 
-def _verdict(report: Report) -> Iterator[str]:
+def _verdict(report: CampaignReport) -> Iterator[str]:
     tally = report.tally
     if report.signal:
         yield "stopped    before the end: these are the results so far"
-    if report.broken:
-        yield from _wrapped(f"BROKEN OFF {report.broken}", 11)
+    if report.abort_reason:
+        yield from _wrapped(f"BROKEN OFF {report.abort_reason}", 11)
     if not tally.failed:
         yield f"verdict    {_good(tally)}"
         return
@@ -111,8 +113,12 @@ def _coverage(coverage: Coverage) -> Iterator[str]:
     yield "Never seen"
     for sort, names in unseen.items():
         if names:
-            more = f", and {len(names) - UNSEEN_NAMED} more" if len(names) > UNSEEN_NAMED else ""
-            yield from _wrapped(f"  {sort:<9}{', '.join(names[:UNSEEN_NAMED])}{more}", 11)
+            more = (
+                f", and {len(names) - MAX_UNSEEN_NAMES} more"
+                if len(names) > MAX_UNSEEN_NAMES
+                else ""
+            )
+            yield from _wrapped(f"  {sort:<9}{', '.join(names[:MAX_UNSEEN_NAMES])}{more}", 11)
     if not any(unseen.values()):
         yield "  nothing: everything was seen"
 

@@ -28,7 +28,7 @@ def source(name: str) -> Path:
     return Path("/dev/stdin" if name == "-" else name)
 
 
-def record_option(what: str) -> Callable[[F], F]:
+def record_option(description: str) -> Callable[[F], F]:
     """Return the `--record` option.
 
     Args:
@@ -38,7 +38,7 @@ def record_option(what: str) -> Callable[[F], F]:
         "--record",
         type=click.Path(dir_okay=False, allow_dash=True),
         callback=lambda context, parameter, file: _target(context, file),
-        help=f"{what} .gz and .zst compress it; - is standard output. An existing file"
+        help=f"{description} .gz and .zst compress it; - is standard output. An existing file"
         " is replaced.",
     )
 

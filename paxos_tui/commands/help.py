@@ -11,7 +11,7 @@ from typing import Final
 
 import click
 
-WIDEST: Final = 100
+MAX_WIDTH: Final = 100
 """Columns beyond which lines of prose are hard to follow."""
 
 
@@ -36,7 +36,7 @@ def show_help(page: str) -> None:
         )
     text = known[name].read_text(encoding="utf-8")
     if sys.stdout.isatty():
-        click.echo_via_pager(laid_out(text))
+        click.echo_via_pager(render_markdown(text))
     else:
         click.echo(text, nl=False)
 
@@ -54,7 +54,7 @@ def title_of(page: Traversable) -> str:
     return page.read_text(encoding="utf-8").partition("\n")[0].removeprefix("# ")
 
 
-def laid_out(text: str) -> str:
+def render_markdown(text: str) -> str:
     """Return Markdown as plain text that fits the terminal."""
     # Rich takes a while to import, and only this needs it.
     from rich.console import Console, ConsoleOptions, RenderResult  # noqa: PLC0415
@@ -75,7 +75,7 @@ def laid_out(text: str) -> str:
         elements = {**Markdown.elements, "table_open": WholeWords}  # noqa: RUF012 - as in Rich
 
     console = Console(color_system=None)
-    console.width = min(console.width, WIDEST)
+    console.width = min(console.width, MAX_WIDTH)
     with console.capture() as capture:
         console.print(Page(text, hyperlinks=False))
     return "\n".join(line.rstrip() for line in capture.get().splitlines())

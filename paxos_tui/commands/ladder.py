@@ -10,7 +10,7 @@ import click
 
 from paxos_engine import read_trace
 from paxos_tui.picture.mermaid import diagram, length_warning
-from paxos_tui.picture.parts import signs_for
+from paxos_tui.picture.parts import glyphs_for
 from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
 
@@ -54,14 +54,14 @@ def show(
             raise click.UsageError(f"{file}: no rows found for {wanted}{damage}")
         rows = iter(selected)
     cells = width or shutil.get_terminal_size((WIDTH, 0)).columns
-    signs = signs_for(plain=plain)
+    glyphs = glyphs_for(plain=plain)
     if mermaid:
         text = "\n".join(diagram(header, [*rows])) + "\n"
         click.echo(text, nl=False)
         if warning := length_warning(text):
             click.echo(f"paxos-tui: {warning}: choose a part with --instance or --events", err=True)
     else:
-        for line in lines(header, rows, cells, signs):
+        for line in lines(header, rows, cells, glyphs):
             click.echo(line)
     for omission in recording.omissions:
         click.echo(f"paxos-tui: {file} {omission}", err=True)

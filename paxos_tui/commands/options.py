@@ -161,7 +161,7 @@ def cluster_options(command: F) -> F:
         *speed_options(),
         *disk_options(),
     ]
-    return _with(options, command)
+    return _add_options(options, command)
 
 
 def campaign_options(command: F) -> F:
@@ -219,11 +219,11 @@ def campaign_options(command: F) -> F:
         ),
         click.option("--json", "as_json", is_flag=True, help="Print one JSON object."),
     ]
-    return _with(options, command)
+    return _add_options(options, command)
 
 
-OF_EXHAUSTIVE: Final = ("acceptors", "leaders", "rounds", "mode", "crashes", "max_states")
-OF_BOTH: Final = ("rule", "record", "as_json")
+EXHAUSTIVE_OPTIONS: Final = ("acceptors", "leaders", "rounds", "mode", "crashes", "max_states")
+SHARED_OPTIONS: Final = ("rule", "record", "as_json")
 """The `explore` options for the exhaustive search only, and those for both kinds of search."""
 
 
@@ -272,7 +272,7 @@ def exhaustive_options(command: F) -> F:
             help="Give up after this many states; a million takes about 300 MB.",
         ),
     ]
-    return _with(options, command)
+    return _add_options(options, command)
 
 
 def console_options(command: F) -> F:
@@ -291,7 +291,7 @@ def console_options(command: F) -> F:
     return theme(no_mouse(plain(command)))
 
 
-def _with(options: Sequence[Callable[[F], F]], command: F) -> F:
+def _add_options(options: Sequence[Callable[[F], F]], command: F) -> F:
     """Add `options` to `command`, so that its help lists them in the given order."""
     for option in reversed(options):
         command = option(command)

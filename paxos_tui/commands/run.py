@@ -26,27 +26,27 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 from paxos_engine import Cluster, Reply, why_waiting
 from paxos_tui.commands.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
-from paxos_tui.telling.text import counted, each_chosen, visible, watched
+from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
 
 TAIL = 5
 """Instances of each history that are printed, unless all are asked for."""
 
-HISTORY_KEPT = 100_000
+MAX_HISTORY = 100_000
 """Maximum instances of each history in a report; the newest are kept."""
 
-OUTSTANDING = 4_096
+MAX_IN_FLIGHT = 4_096
 """Maximum number of commands in flight."""
 
-LATENCIES_KEPT = 100_000
+MAX_LATENCY_SAMPLES = 100_000
 
-TELL_AFTER = 3.0
+STALL_SECONDS = 3.0
 """Seconds without any reply after which the cause is printed."""
 
 History = list[tuple[int, str | bytes | None]]
 
 
 @dataclass(frozen=True, slots=True)
-class Size:
+class ResourceUsage:
     """The resident memory and WAL size after `commands` commands."""
 
     commands: int
@@ -59,7 +59,7 @@ class Size:
 
 
 @dataclass(slots=True)
-class Report:
+class RunReport:
     """The result of a run."""
 
     commands: int
@@ -80,7 +80,7 @@ class Report:
     commits_per_second: float
     latency_ms: dict[str, float]
     states: dict[str, str]
-    growth: list[Size]
+    growth: list[ResourceUsage]
     broken: dict[str, str]
     waiting: str
     counters: dict[str, dict[str, int]]
@@ -88,9 +88,9 @@ class Report:
     failures: tuple[str, ...] = ()
 
     @property
-    def measured(self) -> str:
+    def latency_note(self) -> str:
         """A note on how latency was measured; most of it is queueing behind other commands."""
-        at_once = min(self.commands, OUTSTANDING)
+        at_once = min(self.commands, MAX_IN_FLIGHT)
         return (
             f"from submission to answer, {at_once:,} submitted at once"
             if at_once > 1
@@ -119,7 +119,7 @@ class Report:
                 click.echo(f"  {instance:>6}  {'no-op' if value is None else repr(value)}")
         click.echo(f"commands chosen   {self.chosen} of {self.commands}")
         click.echo(f"histories agree   {'yes' if self.agree else 'NO'}")
-        for line in self._checked():
+        for line in self._safety_lines():
             click.echo(line)
         for leader, state in self.states.items():
             click.echo(f"state of {leader}       {state}")
@@ -129,32 +129,32 @@ class Report:
         if self.latency_ms:
             latency = ", ".join(f"{name} {ms:.1f} ms" for name, ms in self.latency_ms.items())
             click.echo(f"latency           {latency}")
-            click.echo(f"                  {self.measured}")
+            click.echo(f"                  {self.latency_note}")
         for node, reason in self.broken.items():
             click.echo(f"{node} broken{' ' * (11 - len(node))}{reason}")
-        for line in self._wrong():
+        for line in self._problem_lines():
             click.echo(line)
 
-    def _checked(self) -> Iterator[str]:
+    def _safety_lines(self) -> Iterator[str]:
         """Yield the summary of the safety check, or the node counters if there was none."""
         if self.unchecked:
             yield f"safety            not checked ({self.unchecked})"
             for node, counts in self.counters.items():
-                said = ", ".join(f"{name} {count:,}" for name, count in counts.items())
-                yield f"counted in {node}     {said}"
+                text = ", ".join(f"{name} {count:,}" for name, count in counts.items())
+                yield f"counted in {node}     {text}"
             return
-        yield f"instances checked {each_chosen(self.agreed_instances)}"
+        yield f"instances checked {chosen_count_text(self.agreed_instances)}"
         events = counted(self.events, "event")
-        yield f"safety            {watched(self.rules)} checked over {events}"
+        yield f"safety            {invariant_count_text(self.rules)} checked over {events}"
 
-    def _wrong(self) -> Iterator[str]:
+    def _problem_lines(self) -> Iterator[str]:
         """Yield lines on missing commands, recording errors and violations."""
         if self.missing:
             yield f"missing           {', '.join(self.missing[:10])}"
         if self.recording_error:
             yield f"NOT RECORDED      {self.recording_error}"
         for failure in self.failures:
-            yield f"FAILED            {visible(failure, whole=True)}"
+            yield f"FAILED            {visible(failure, full=True)}"
         if self.waiting:
             yield f"why they wait     {self.waiting}"
         if self.violation:
@@ -182,7 +182,7 @@ def run_demo(
     failing: list[str],
     timeout: float,
     workload: Workload = opaque,
-) -> Report:
+) -> RunReport:
     """Submit `commands` commands with the nodes of `failing` failed, and compare histories.
 
     Args:
@@ -193,35 +193,35 @@ def run_demo(
         workload: generates the value of each command.
     """
     cluster.start()
-    _tell_found(cluster)
+    _report_existing_history(cluster)
     for node in failing:
         cluster.fail(node)
     began = time.monotonic()
-    tally = _Tally()
-    growth: list[Size] = []
-    looks = [part for part in (commands // 10, commands // 2) if part]
-    with _progress(commands, tally) as say:
-        silent = _Reason(cluster, say)
+    tracker = _CommandTracker()
+    growth: list[ResourceUsage] = []
+    sample_points = [part for part in (commands // 10, commands // 2) if part]
+    with _progress(commands, tracker) as emit:
+        stalls = _StallReporter(cluster, emit)
         for number in range(1, commands + 1):
             # Limiting the commands in flight bounds memory, however long the run is.
-            if not tally.room(OUTSTANDING, timeout, silent.tell):
+            if not tracker.wait_below(MAX_IN_FLIGHT, timeout, stalls.report):
                 break
-            tally.add(workload(number), cluster)
-            if looks and tally.answered >= looks[0]:
-                growth.append(_size(looks.pop(0), cluster.config.data_dir))
-        tally.room(1, timeout, silent.tell)
-    growth.append(_size(tally.answered, cluster.config.data_dir))
+            tracker.add(workload(number), cluster)
+            if sample_points and tracker.answered >= sample_points[0]:
+                growth.append(_resource_usage(sample_points.pop(0), cluster.config.data_dir))
+        tracker.wait_below(1, timeout, stalls.report)
+    growth.append(_resource_usage(tracker.answered, cluster.config.data_dir))
     seconds = time.monotonic() - began
-    missing = tally.missing(commands, workload)
+    missing = tracker.missing(commands, workload)
     waiting = why_waiting(cluster) if missing and cluster.unanswered else ""
     up = [name for name in cluster.leaders if not cluster.is_failed(name)]
-    reached = _settled(cluster, up, time.monotonic() + timeout)
+    reached = _wait_for_convergence(cluster, up, time.monotonic() + timeout)
     histories = {name: _history(cluster, name, reached[name][0]) for name in up}
     # The checker lags the replies slightly; stopping the cluster lets it finish.
     cluster.stop()
-    return Report(
+    return RunReport(
         commands=commands,
-        chosen=tally.answered,
+        chosen=tracker.answered,
         missing=missing,
         agree=len(set(reached.values())) <= 1,
         agreed_instances=cluster.agreed,
@@ -235,8 +235,8 @@ def run_demo(
         profile=cluster.faults.profile,
         failed=failing,
         seconds=round(seconds, 3),
-        commits_per_second=round(tally.answered / seconds, 1),
-        latency_ms=percentiles(tally.latencies),
+        commits_per_second=round(tracker.answered / seconds, 1),
+        latency_ms=percentiles(tracker.latencies),
         states={name: state for name, (_, state) in reached.items()},
         growth=growth,
         broken={name: why for name in cluster.nodes if (why := cluster.why_down(name))},
@@ -247,7 +247,7 @@ def run_demo(
     )
 
 
-def _tell_found(cluster: Cluster) -> None:
+def _report_existing_history(cluster: Cluster) -> None:
     """Print a note to standard error if the data directory already holds a history."""
     found = max(cluster.applied(name)[0] for name in cluster.leaders)
     if cluster.config.data_dir is not None and found:
@@ -255,14 +255,14 @@ def _tell_found(cluster: Cluster) -> None:
         click.echo(f"{text}: continuing from there", err=True)
 
 
-class _Tally:
+class _CommandTracker:
     """Tracks the commands in flight, the replies and their latencies."""
 
     def __init__(self) -> None:
         self.answered = 0
         self.latencies: list[float] = []
         self._submitted = 0
-        self._out: dict[Future[Reply], str] = {}
+        self._in_flight: dict[Future[Reply], str] = {}
         self._unknown: list[str] = []
         self._change = threading.Condition()
 
@@ -272,14 +272,14 @@ class _Tally:
         future = cluster.submit(value)
         self._submitted += 1
         with self._change:
-            self._out[future] = value
+            self._in_flight[future] = value
 
         def note(done: Future[Reply]) -> None:
             with self._change:
-                value = self._out.pop(done)
+                value = self._in_flight.pop(done)
                 if done.exception() is None:
                     self.answered += 1
-                    if len(self.latencies) < LATENCIES_KEPT:
+                    if len(self.latencies) < MAX_LATENCY_SAMPLES:
                         self.latencies.append(time.monotonic() - since)
                 else:
                     self._unknown.append(value)
@@ -287,7 +287,7 @@ class _Tally:
 
         future.add_done_callback(note)
 
-    def room(self, most: int, patience: float, silent: Callable[[], None]) -> bool:
+    def wait_below(self, limit: int, timeout: float, on_stall: Callable[[], None]) -> bool:
         """Block until fewer than `limit` commands are in flight.
 
         Args:
@@ -299,25 +299,25 @@ class _Tally:
             False on timeout.
         """
         waited = 0.0
-        while waited < patience:
-            slice_ = min(TELL_AFTER, patience - waited)
+        while waited < timeout:
+            slice_ = min(STALL_SECONDS, timeout - waited)
             with self._change:
-                if len(self._out) < most:
+                if len(self._in_flight) < limit:
                     return True
-                heard = self._change.wait(slice_)
-            waited = 0.0 if heard else waited + slice_
-            if 0 < waited < patience:
-                silent()
-        return len(self._out) < most
+                notified = self._change.wait(slice_)
+            waited = 0.0 if notified else waited + slice_
+            if 0 < waited < timeout:
+                on_stall()
+        return len(self._in_flight) < limit
 
     def missing(self, commands: int, workload: Workload) -> list[str]:
         """Return the values without an answer, those never submitted included."""
         with self._change:
             never = range(self._submitted + 1, commands + 1)
-            return [*self._unknown, *self._out.values(), *map(workload, never)]
+            return [*self._unknown, *self._in_flight.values(), *map(workload, never)]
 
 
-class _Reason:
+class _StallReporter:
     """Reports why commands are stalled, each time that the reason changes.
 
     Args:
@@ -325,20 +325,20 @@ class _Reason:
         emit: prints a line.
     """
 
-    def __init__(self, cluster: Cluster, say: Callable[[str], None]) -> None:
+    def __init__(self, cluster: Cluster, emit: Callable[[str], None]) -> None:
         self._cluster = cluster
-        self._say = say
-        self._told = ""
+        self._emit = emit
+        self._last_reason = ""
 
-    def tell(self) -> None:
+    def report(self) -> None:
         """Print the current reason, unless it was the last one printed."""
-        reason = why_waiting(self._cluster) or f"no answer for {TELL_AFTER:g} s"
-        if reason != self._told:
-            self._told = reason
-            self._say(f"waiting: {reason}")
+        reason = why_waiting(self._cluster) or f"no answer for {STALL_SECONDS:g} s"
+        if reason != self._last_reason:
+            self._last_reason = reason
+            self._emit(f"waiting: {reason}")
 
 
-def _size(commands: int, data_dir: Path | None) -> Size:
+def _resource_usage(commands: int, data_dir: Path | None) -> ResourceUsage:
     disk = None
     if data_dir is not None:
         written = 0
@@ -346,7 +346,7 @@ def _size(commands: int, data_dir: Path | None) -> Size:
             with contextlib.suppress(FileNotFoundError):  # compaction has replaced the file
                 written += path.stat().st_size
         disk = round(written / 2**20, 1)
-    return Size(commands, round(_resident_bytes() / 2**20, 1), disk)
+    return ResourceUsage(commands, round(_resident_bytes() / 2**20, 1), disk)
 
 
 def _resident_bytes() -> int:
@@ -354,8 +354,8 @@ def _resident_bytes() -> int:
     try:
         pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1])
     except OSError:
-        most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-        return most if sys.platform == "darwin" else most * 1024
+        peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        return peak if sys.platform == "darwin" else peak * 1024
     return pages * resource.getpagesize()
 
 
@@ -368,7 +368,7 @@ def percentiles(seconds: list[float]) -> dict[str, float]:
 
 
 @contextlib.contextmanager
-def _progress(commands: int, tally: _Tally) -> Iterator[Callable[[str], None]]:
+def _progress(commands: int, tracker: _CommandTracker) -> Iterator[Callable[[str], None]]:
     """Show a progress bar on a terminal; yield a function that prints a line above it."""
     if not sys.stderr.isatty():
         yield partial(click.echo, err=True)
@@ -380,7 +380,7 @@ def _progress(commands: int, tally: _Tally) -> Iterator[Callable[[str], None]]:
 
         def follow() -> None:
             while not over.wait(0.1):
-                progress.update(task, completed=tally.answered)
+                progress.update(task, completed=tracker.answered)
 
         thread = threading.Thread(target=follow, name="paxos-progress", daemon=True)
         thread.start()
@@ -389,15 +389,17 @@ def _progress(commands: int, tally: _Tally) -> Iterator[Callable[[str], None]]:
         finally:
             over.set()
             thread.join()
-            progress.update(task, completed=tally.answered)
+            progress.update(task, completed=tracker.answered)
 
 
 def _history(cluster: Cluster, leader: str, up_to: int) -> History:
     """Return a leader's history up to `up_to`; a retried command may extend it at any time."""
-    return [row for row in cluster.history(leader) if row[0] <= up_to][-HISTORY_KEPT:]
+    return [row for row in cluster.history(leader) if row[0] <= up_to][-MAX_HISTORY:]
 
 
-def _settled(cluster: Cluster, leaders: list[str], end: float) -> dict[str, tuple[int, str]]:
+def _wait_for_convergence(
+    cluster: Cluster, leaders: list[str], end: float
+) -> dict[str, tuple[int, str]]:
     """Wait until the leaders agree or `end` passes; return their (applied index, hash)."""
     while True:
         reached = {name: cluster.applied(name) for name in leaders}

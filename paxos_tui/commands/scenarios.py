@@ -22,10 +22,10 @@ from paxos_engine.scenarios import (
     shipped_scenarios,
 )
 from paxos_tui.commands.files import source
-from paxos_tui.telling.text import counted
+from paxos_tui.text import counted
 
 WIDTH: Final = 100
-LABEL: Final = 12
+LABEL_WIDTH: Final = 12
 """Width of the label column on the left."""
 
 
@@ -76,13 +76,13 @@ def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
     Raises:
         RecorderError: the trace cannot be written.
     """
-    performance = performed(scenario, wrong, record)
-    for line in told(performance):
+    performance = run_and_record(scenario, wrong, record)
+    for line in report_lines(performance):
         click.echo(line)
     return performance.good
 
 
-def performed(scenario: Scenario, wrong: bool, record: Path | None) -> Performance:
+def run_and_record(scenario: Scenario, wrong: bool, record: Path | None) -> Performance:
     """Run a scenario, and write its trace to `record` if given.
 
     Raises:
@@ -113,7 +113,7 @@ def play_all() -> bool:
     return good == len(performances)
 
 
-def told(performance: Performance) -> Iterator[str]:
+def report_lines(performance: Performance) -> Iterator[str]:
     """Yield the text report of a scenario run: question, narration, checks and verdict."""
     scenario = performance.scenario
     yield from _labelled(scenario.id, scenario.title)
@@ -146,8 +146,8 @@ def _rules(performance: Performance) -> str:
 
 
 def _labelled(label: str, text: str) -> Iterator[str]:
-    first, *rest = _wrapped(text, LABEL)
-    yield f"{label:{LABEL}}{first.strip()}"
+    first, *rest = _wrapped(text, LABEL_WIDTH)
+    yield f"{label:{LABEL_WIDTH}}{first.strip()}"
     yield from rest
 
 

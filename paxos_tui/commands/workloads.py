@@ -17,7 +17,7 @@ def opaque(number: int) -> str:
     return f"command-{number}"
 
 
-def on_keys(number: int) -> str:
+def key_value(number: int) -> str:
     """Return a key-value command, cycling through all operations and keys."""
     turn, kind = divmod(number, 10)
     key = f"k{turn % KEYS}"
@@ -34,4 +34,4 @@ def on_keys(number: int) -> str:
             return f"incr n{turn % KEYS}"
 
 
-WORKLOADS: Final[dict[str, Workload]] = {"opaque": opaque, "kv": on_keys}
+WORKLOADS: Final[dict[str, Workload]] = {"opaque": opaque, "kv": key_value}

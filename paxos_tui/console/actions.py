@@ -24,23 +24,23 @@ class Action(NamedTuple):
 
     name: str
     keys: str
-    shown: str
+    key_label: str
     title: str
     help: str
-    given: tuple[str | int, ...] = ()
-    footer: int = 0
-    past: int = 0
+    args: tuple[str | int, ...] = ()
+    footer_rank: int = 0
+    replay_rank: int = 0
     short: str = ""
 
     @property
-    def word(self) -> str:
+    def footer_label(self) -> str:
         """The label in the footer."""
         return self.short or self.title
 
     @property
     def call(self) -> str:
         """The action string in Textual's syntax."""
-        return f"do({', '.join(map(repr, (self.name, *self.given)))})"
+        return f"do({', '.join(map(repr, (self.name, *self.args)))})"
 
     @property
     def binding(self) -> Binding:
@@ -61,9 +61,9 @@ def _toggle(node: str, keys: str, shown: str) -> Action:
 _SUBMIT: Final = (
     Action(
         *("submit.one", "s", "s", "submit", "Submit a value; up and down recall earlier ones"),
-        footer=5,
+        footer_rank=5,
     ),
-    Action("submit.burst", "b", "b", "burst", "Submit many values at once", footer=13),
+    Action("submit.burst", "b", "b", "burst", "Submit many values at once", footer_rank=13),
     Action("submit.workload", "w", "w", "workload", "Start or stop a steady workload"),
     Action("submit.rate", "W", "W", "workload rate", "Set the rate of the workload, and start it"),
     Action(
@@ -82,12 +82,12 @@ _NODES: Final = (
     Action(
         *("nodes.toggle_primary", "p", "p", "fail primary"),
         "Fail the primary; again: recover it",
-        footer=7,
+        footer_rank=7,
     ),
     Action(
         *("nodes.toggle_focus", "f", "f", "fail node"),
         "Fail the selected node (▸), or recover it",
-        footer=8,
+        footer_rank=8,
     ),
     Action(
         *("nodes.crash", "C", "C", "crash node"),
@@ -119,7 +119,7 @@ _NODES: Final = (
     Action(
         *("nodes.recover_all", "r", "r", "recover all"),
         "Recover every node that can be recovered",
-        footer=2,
+        footer_rank=2,
     ),
 )
 
@@ -127,7 +127,7 @@ _NETWORK: Final = (
     Action(
         *("network.adversary", "a", "a", "hostile network"),
         "Make the network hostile, or calm again",
-        footer=9,
+        footer_rank=9,
     ),
     Action(
         *("network.next_profile", "A", "A", "next network"),
@@ -136,15 +136,20 @@ _NETWORK: Final = (
     Action(
         *("network.isolate", "x", "x", "partition"),
         "Isolate the primary with a minority of the acceptors",
-        footer=10,
+        footer_rank=10,
     ),
     Action(
         *("network.partition", "X", "X", "partition by groups"),
         "Enter the groups of a partition: L1,A1,A2 | L2,A3,A4,A5",
     ),
-    Action("network.heal", "h", "h", "heal", "End every partition", footer=3),
+    Action("network.heal", "h", "h", "heal", "End every partition", footer_rank=3),
     Action(
-        "network.fill_gaps", "g", "g", "fill gaps", "Fill gaps now instead of waiting", footer=4
+        "network.fill_gaps",
+        "g",
+        "g",
+        "fill gaps",
+        "Fill gaps now instead of waiting",
+        footer_rank=4,
     ),
 )
 
@@ -187,7 +192,7 @@ _TIME: Final = (
     ),
 )
 
-_LOOKING: Final = (
+_DISPLAY: Final = (
     Action(
         *("why.here", "enter", "enter", "explain"),
         "Explain what is under the cursor; in an explanation: go to the event of the sentence",
@@ -224,14 +229,14 @@ _LOOKING: Final = (
     Action("look.next_node", "n", "n", "next node", "Select the next node", (1,)),
     Action("look.next_node", "N", "N", "previous node", "Select the previous node", (-1,)),
     Action(
-        *("look.take_along", "y", "y", "save as text"),
+        *("look.export_rows", "y", "y", "save as text"),
         "Save the rows as text and as a Mermaid diagram, and copy the text",
     ),
     Action(
         *("look.save_range", "Y", "Y", "save a range"),
         "Save only the rows of one instance, or of a range of instances or events",
     ),
-    Action("look.picture", "P", "P", "screenshot", "Save the screen as an SVG file"),
+    Action("look.screenshot", "P", "P", "screenshot", "Save the screen as an SVG file"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
     Action(
         *("look.help", "question_mark,f1", "?", "help"),
@@ -248,7 +253,7 @@ _LOOKING: Final = (
     ),
 )
 
-ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LOOKING)
+ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_DISPLAY)
 """All actions, in the order of the help screen."""
 
 SECTIONS: Final = {
@@ -261,10 +266,10 @@ SECTIONS: Final = {
 }
 """Section titles of the help screen, by handler name."""
 
-LEAVING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, priority=True)
+QUIT_BINDING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, priority=True)
 """The keys that quit from any screen."""
 
-MOVING: Final = (
+NAVIGATION_KEYS: Final = (
     ("up down j k", "Go back and forward in time, row by row; in a list: move the cursor"),
     ("pgup pgdn", "The same, a screen at a time"),
     ("tab", "Go to the next list: instances, a node, single messages, gaps, disks and others"),

@@ -17,41 +17,41 @@ from textual.widgets import Input
 
 from paxos_engine import Cluster
 from paxos_engine.scenarios import Scenario, perform
-from paxos_tui.console.actions import ACTIONS, LEAVING
-from paxos_tui.console.explaining import Explaining
-from paxos_tui.console.keyboard import Keyboard, Typed
-from paxos_tui.console.leaving import STEPPING_ASIDE, Leaving
-from paxos_tui.console.looking import Looking
-from paxos_tui.console.network import Network
-from paxos_tui.console.nodes import Nodes
-from paxos_tui.console.pace import Pace, news
-from paxos_tui.console.screens.commands import Commands
+from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
+from paxos_tui.console.handlers.display import DisplayHandler
+from paxos_tui.console.handlers.explain import ExplainHandler
+from paxos_tui.console.handlers.network import NetworkHandler
+from paxos_tui.console.handlers.nodes import NodeHandler
+from paxos_tui.console.handlers.seek import SeekHandler
+from paxos_tui.console.handlers.submit import SubmitHandler
+from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
+from paxos_tui.console.screens.commands import PaletteProvider
 from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.screens.prompt import Asking
-from paxos_tui.console.submitting import Submitting
-from paxos_tui.console.talk import Talk
-from paxos_tui.console.terminal import SteadyDriver
+from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
+from paxos_tui.console.terminal import HangupSafeDriver
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
-from paxos_tui.console.travel import Travel
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import PaintingApp
-from paxos_tui.console.widgets.quoting import InAscii
+from paxos_tui.console.widgets.quoting import AsciiFilter
 from paxos_tui.errorlog import deferred_log
-from paxos_tui.picture.parts import ASCII, SIGNS, Signs
-from paxos_tui.telling.text import visible
-from paxos_tui.timeline.story import Story
-from paxos_tui.timeline.timeline import LiveTimeline, Timeline, Told
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
+from paxos_tui.text import visible
+from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.timeline import LiveTimeline, ScenarioTimeline, Timeline
 
-FOLD_SECONDS: Final = 0.01
+INDEX_SECONDS: Final = 0.01
 """Time slice for indexing new events. Keys are handled between slices."""
 
-FOLD_SECONDS_TYPING: Final = 0.0025
+INDEX_SECONDS_TYPING: Final = 0.0025
 """A shorter slice while the user types, because a key waits for several slices to be painted."""
 
 CHUNK: Final = 250
 """Entries indexed between two checks of the clock."""
 
-LONGEST_FRAME: Final = 0.5
+MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
 
 
@@ -69,10 +69,10 @@ class PaxosApp(PaintingApp):
     """
 
     CSS = stylesheet()
-    BINDINGS: ClassVar = [LEAVING, STEPPING_ASIDE, *(action.binding for action in ACTIONS)]
+    BINDINGS: ClassVar = [QUIT_BINDING, SUSPEND_BINDING, *(action.binding for action in ACTIONS)]
     TITLE = "paxos-tui"
     COMMAND_PALETTE_BINDING = "ctrl+p"
-    COMMANDS: ClassVar = {Commands}
+    COMMANDS: ClassVar = {PaletteProvider}
 
     def __init__(
         self,
@@ -83,9 +83,11 @@ class PaxosApp(PaintingApp):
         extra_themes: Sequence[Theme] = (),
         fps: int = 10,
         notice: str = "",
-        signs: Signs = SIGNS,
+        glyphs: Glyphs = GLYPHS,
     ) -> None:
-        super().__init__(driver_class=None if os.environ.get("TEXTUAL_DRIVER") else SteadyDriver)
+        super().__init__(
+            driver_class=None if os.environ.get("TEXTUAL_DRIVER") else HangupSafeDriver
+        )
         themes = (*load_shipped(), *extra_themes)
         for each in themes:
             self.register_theme(each)
@@ -95,30 +97,30 @@ class PaxosApp(PaintingApp):
         found = LiveTimeline(cluster) if cluster is not None else timeline
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
-        self.present = self.timeline = found  # the initial and the displayed timeline
-        self.talk = Talk(self)
-        self.main = MainScreen(lambda: self.talk.saying, signs)
-        self.keyboard = Keyboard(self, self._let_act)
-        self.leaving = Leaving(self, self.end)
-        self.time = Travel(self)
-        self.look = Looking(self)
-        self.parts: dict[str, object] = {
+        self.home_timeline = self.timeline = found  # the initial and the displayed timeline
+        self.dialogs = Dialogs(self)
+        self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
+        self.keyboard = Keyboard(self, self._dispatch_input)
+        self.shutdown = Shutdown(self, self.stop_cluster)
+        self.time = SeekHandler(self)
+        self.display_handler = DisplayHandler(self)
+        self.handlers: dict[str, object] = {
             "time": self.time,
-            "look": self.look,
-            "why": Explaining(self),
+            "look": self.display_handler,
+            "why": ExplainHandler(self),
         }
-        self.submit: Submitting | None = None
+        self.submit: SubmitHandler | None = None
         if cluster is not None:
-            self.submit = Submitting(self, cluster)
-            self.parts["submit"] = self.submit
-            self.parts["nodes"] = Nodes(self, cluster)
-            self.parts["network"] = Network(self, cluster)
-        self._filters_of_signs = [InAscii()] if signs is ASCII else []
+            self.submit = SubmitHandler(self, cluster)
+            self.handlers["submit"] = self.submit
+            self.handlers["nodes"] = NodeHandler(self, cluster)
+            self.handlers["network"] = NetworkHandler(self, cluster)
+        self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
         self._fps = fps
         self._notice = notice
-        self._pace = Pace()
+        self._frame_rate = FrameRateLimiter()
         self._last_frame = time.monotonic()
-        self._told_violation = False
+        self._violation_shown = False
         self._catching_up = False
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
@@ -131,27 +133,27 @@ class PaxosApp(PaintingApp):
 
     def get_line_filters(self) -> Sequence[LineFilter]:
         """Add the ASCII filter if needed; it also covers Textual's own drawing."""
-        return [*super().get_line_filters(), *self._filters_of_signs]
+        return [*super().get_line_filters(), *self._glyph_filters]
 
     # --- lifecycle -----------------------------------------------------------------------
 
     def on_mount(self) -> None:
         """Start the cluster and the frame timer."""
-        if self.leaving.has_begun():
+        if self.shutdown.exit_if_requested():
             return
         if self.cluster is not None:
             self.cluster.start()
         if self._notice:
-            self.talk.say(self._notice, wrong=True)
+            self.dialogs.show_status(self._notice, warning=True)
         self.call_after_refresh(self.frame)
         if self._fps:
             self.set_interval(1 / self._fps, self.tick)
 
     def on_unmount(self) -> None:
         """Stop the cluster."""
-        self.end()
+        self.stop_cluster()
 
-    def end(self) -> None:
+    def stop_cluster(self) -> None:
         """Stop the cluster: threads joined, sockets closed, recording complete."""
         if self.cluster is not None:
             self.cluster.stop()
@@ -163,16 +165,16 @@ class PaxosApp(PaintingApp):
         gone by then, and makes the exit code 1.
         """
         with deferred_log():
-            return self.leaving.run(mouse=mouse, last_word=self._last_word)
+            return self.shutdown.run(mouse=mouse, exit_message=self._exit_message)
 
-    def leave(self, code: int) -> None:
+    def request_exit(self, code: int) -> None:
         """Request a clean exit; safe to call from signal handlers and driver threads."""
-        self.leaving.leave(code)
+        self.shutdown.request_exit(code)
 
-    def _last_word(self) -> str:
+    def _exit_message(self) -> str:
         if self.cluster is None:
             return ""
-        lines = [f"FAILED: {visible(failure, whole=True)}" for failure in self.cluster.failures]
+        lines = [f"FAILED: {visible(failure, full=True)}" for failure in self.cluster.failures]
         if self.cluster.recording_error:
             lines.append(f"NOT RECORDED: {self.cluster.recording_error}")
         return "\n".join(lines)
@@ -182,59 +184,64 @@ class PaxosApp(PaintingApp):
     def play(self, scenario: Scenario | None) -> None:
         """Run and display a scenario; a live cluster keeps running in the background."""
         if scenario is not None:
-            self.show_in_place(Told(Story(perform(scenario))))
+            self.switch_timeline(ScenarioTimeline(NarratedScenario(perform(scenario))))
 
-    def show_in_place(self, timeline: Timeline) -> None:
+    def switch_timeline(self, timeline: Timeline) -> None:
         """Display `timeline` instead of the current one."""
         self.timeline = timeline
-        self.talk.hush()
+        self.dialogs.clear_status()
         self.main.activate("ladder")
         self.frame()
 
     def return_from_scenario(self) -> None:
         """Switch back to the timeline that the console started with."""
-        if self.timeline is not self.present:
-            self.show_in_place(self.present)
+        if self.timeline is not self.home_timeline:
+            self.switch_timeline(self.home_timeline)
 
     # --- keys ----------------------------------------------------------------------------
 
     async def on_event(self, event: events.Event) -> None:
         """Queue keyboard input in order, and give it priority over background repaints."""
         if isinstance(event, events.Key):
-            self._pace.typed()
-            self.call_after_refresh(self._let_nodes_work)
-        if not await self.keyboard.takes(event):
+            self._frame_rate.record_key()
+            self.call_after_refresh(self._release_ui_priority)
+        if not await self.keyboard.enqueue(event):
             await super().on_event(event)
 
-    async def _let_act(self, event: Typed) -> None:
+    async def _dispatch_input(self, event: KeyOrPaste) -> None:
         """Dispatch a key or paste event; reject a paste outside an input field."""
         if isinstance(event, events.Key) or isinstance(self.focused, Input):
             await super().on_event(event)
         elif self.screen is self.main:
-            self.talk.say("Pasted text does nothing here. Press s first.", wrong=True)
+            self.dialogs.show_status("Pasted text does nothing here. Press s first.", warning=True)
 
-    @on(Asking.Ready)
-    async def _go_on(self) -> None:
-        await self.keyboard.hand_on()
+    @on(DialogScreen.Ready)
+    async def _on_dialog_ready(self) -> None:
+        await self.keyboard.drain()
 
-    def action_do(self, name: str, *given: int | str) -> None:
+    def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
-        part, _, method = name.partition(".")
-        doer = self.parts.get(part)
-        if doer is None:
-            self.talk.say(
-                "A recording cannot be changed. This needs a running cluster.", wrong=True
+        handler_name, _, method = name.partition(".")
+        handler = self.handlers.get(handler_name)
+        if handler is None:
+            self.dialogs.show_status(
+                "A recording cannot be changed. This needs a running cluster.", warning=True
             )
-        elif part in ("submit", "nodes", "network") and self.timeline is not self.present:
-            self.talk.say("This is a scenario. Press escape to return to the cluster.", wrong=True)
+        elif (
+            handler_name in ("submit", "nodes", "network")
+            and self.timeline is not self.home_timeline
+        ):
+            self.dialogs.show_status(
+                "This is a scenario. Press escape to return to the cluster.", warning=True
+            )
         else:
-            if part in ("nodes", "network") and not self.timeline.is_now:
+            if handler_name in ("nodes", "network") and not self.timeline.is_now:
                 self.time.now()  # jump to the present, where the effect is visible
-            getattr(doer, method)(*given)
+            getattr(handler, method)(*args)
 
     @on(Do)
     def _do(self, event: Do) -> None:
-        self.action_do(event.name, *event.given)
+        self.action_do(event.name, *event.args)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Enable actions only on the main screen, and only if the terminal is large enough."""
@@ -242,10 +249,10 @@ class PaxosApp(PaintingApp):
             return super().check_action(action, parameters)
         if isinstance(self.focused, Input):
             return False  # keys typed into the filter are text
-        if parameters[:1] == ("look.picture",):
+        if parameters[:1] == ("look.screenshot",):
             return True  # users want screenshots of dialogs too, especially of a violation
-        leaves = parameters[:1] == ("look.quit",)
-        return self.screen is self.main and (leaves or not self.main.is_too_small)
+        quits = parameters[:1] == ("look.quit",)
+        return self.screen is self.main and (quits or not self.main.is_too_small)
 
     def action_leave_now(self) -> None:
         """Quit from any screen."""
@@ -253,88 +260,95 @@ class PaxosApp(PaintingApp):
 
     def action_command_palette(self) -> None:
         """Open the command palette; Textual's own binding also calls this."""
-        self.look.palette()
+        self.display_handler.palette()
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """Offer every action in the command palette, every scenario and every theme by name."""
         nodes = [*self.timeline.view.nodes]
         for action in ACTIONS:
-            is_there = action.name != "nodes.toggle" or action.given[0] in nodes
-            if action.name.partition(".")[0] in self.parts and is_there:
-                callback = partial(self.call_later, self.action_do, action.name, *action.given)
-                yield SystemCommand(action.title, f"{action.help} ({action.shown})", callback)
+            exists = action.name != "nodes.toggle" or action.args[0] in nodes
+            if action.name.partition(".")[0] in self.handlers and exists:
+                callback = partial(self.call_later, self.action_do, action.name, *action.args)
+                yield SystemCommand(action.title, f"{action.help} ({action.key_label})", callback)
         for name in self.theme_names:
-            yield SystemCommand(f"theme {name}", "Change to this theme", partial(self._wear, name))
+            yield SystemCommand(
+                f"theme {name}", "Change to this theme", partial(self._select_theme, name)
+            )
 
-    def _wear(self, theme: str) -> None:
+    def _select_theme(self, theme: str) -> None:
         self.theme = theme
 
     # --- frames --------------------------------------------------------------------------
 
     def frame(self) -> None:
         """Do the work of one frame, and repaint unconditionally."""
-        if self._keep_up():
+        if self._advance_frame():
             self.main.show(self.timeline, self._notes())
 
     def tick(self) -> None:
         """Do the work of one frame, and repaint if the frame rate limiter allows it."""
-        if not self._keep_up():
+        if not self._advance_frame():
             return
         notes = self._notes()
-        looked_at = 0 if self.timeline.is_now else self.timeline.seq
-        about = (news(self.timeline.view), looked_at, notes, self.talk.saying)
-        if self._pace.is_due(about, covered=self.screen is not self.main):
-            self.go_first()
+        cursor_seq = 0 if self.timeline.is_now else self.timeline.seq
+        state = (
+            view_fingerprint(self.timeline.view),
+            cursor_seq,
+            notes,
+            self.dialogs.status_message,
+        )
+        if self._frame_rate.is_due(state, covered=self.screen is not self.main):
+            self.acquire_ui_priority()
             self.main.show(self.timeline, notes)
             self.call_after_refresh(self._end_painting)
 
     def _end_painting(self) -> None:
-        self._pace.painted()
-        self._let_nodes_work()
+        self._frame_rate.record_paint()
+        self._release_ui_priority()
 
-    def go_first(self) -> None:
+    def acquire_ui_priority(self) -> None:
         """Pause the node threads until the next repaint is complete."""
         if self.cluster is not None:
             self.cluster.right_of_way.take()
 
-    def _let_nodes_work(self) -> None:
+    def _release_ui_priority(self) -> None:
         if self.cluster is not None:
             self.cluster.right_of_way.leave()
 
-    def _keep_up(self) -> bool:
+    def _advance_frame(self) -> bool:
         """Advance workload, index and playback; return whether the main screen is mounted."""
         now = time.monotonic()
-        passed, self._last_frame = min(now - self._last_frame, LONGEST_FRAME), now
-        if not self.main.is_whole:
+        elapsed, self._last_frame = min(now - self._last_frame, MAX_FRAME_SECONDS), now
+        if not self.main.is_fully_mounted:
             return False  # not composed yet, or being unmounted
         if self.submit is not None:
-            self.submit.work()
-            self.submit.tell_answers()
-        self._fold()
-        self.time.tick(passed)
+            self.submit.submit_due()
+            self.submit.show_replies()
+        self._index_new_events()
+        self.time.tick(elapsed)
         self._watch_violation()
         self._catch_up()
         return True
 
-    def _fold(self) -> None:
+    def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
-        if self.present.is_live:
-            survey = self.present.playback.survey
-            seconds = FOLD_SECONDS_TYPING if self._pace.is_typing else FOLD_SECONDS
+        if self.home_timeline.is_live:
+            index = self.home_timeline.cursor.index
+            seconds = INDEX_SECONDS_TYPING if self._frame_rate.is_typing else INDEX_SECONDS
             end = time.monotonic() + seconds
-            survey.go(CHUNK)
-            while not survey.at_end and time.monotonic() < end:
-                survey.go(CHUNK)
+            index.advance(CHUNK)
+            while not index.at_end and time.monotonic() < end:
+                index.advance(CHUNK)
 
     def _catch_up(self) -> None:
         """Schedule another indexing slice while the index lags; keys run in between."""
-        is_behind = self.present.is_live and not self.present.playback.survey.at_end
+        is_behind = self.home_timeline.is_live and not self.home_timeline.cursor.index.at_end
         if is_behind and not self._catching_up:
             self._catching_up = True
             self.call_later(self._catch_up_more)
 
     def _catch_up_more(self) -> None:
-        self._fold()
+        self._index_new_events()
         self._catching_up = False
         self._catch_up()
 
@@ -345,13 +359,13 @@ class PaxosApp(PaintingApp):
         if self.cluster is not None and self.cluster.recording_error:
             notes.insert(0, self.cluster.recording_error)
         if self.cluster is not None and (failures := self.cluster.failures):
-            notes.insert(0, f"FAILED: {visible(failures[-1], whole=True)}")
+            notes.insert(0, f"FAILED: {visible(failures[-1], full=True)}")
         return notes
 
     def _watch_violation(self) -> None:
         """Freeze the view at the live cluster's first violation, and show it once."""
-        is_looked_at = self.present.is_live and self.timeline is self.present
-        if is_looked_at and not self._told_violation and self.present.violation:
-            self._told_violation = True
-            self.present.playback.stand_still()
+        is_displayed = self.home_timeline.is_live and self.timeline is self.home_timeline
+        if is_displayed and not self._violation_shown and self.home_timeline.violation:
+            self._violation_shown = True
+            self.home_timeline.cursor.stop_following()
             self.time.violation()

@@ -13,11 +13,11 @@ from typing import TypeAlias
 from textual import events
 from textual.app import App
 
-from paxos_tui.console.screens.prompt import Asking
+from paxos_tui.console.screens.prompt import DialogScreen
 
-Typed: TypeAlias = events.Key | events.Paste
+KeyOrPaste: TypeAlias = events.Key | events.Paste
 
-AT_ONCE = ("ctrl+c", "ctrl+q", "ctrl+z")
+IMMEDIATE_KEYS = ("ctrl+c", "ctrl+q", "ctrl+z")
 """Keys that bypass the queue: quit and suspend."""
 
 
@@ -29,27 +29,27 @@ class Keyboard:
         dispatch: delivers one key or paste event.
     """
 
-    def __init__(self, app: App[None], act: Callable[[Typed], Awaitable[None]]) -> None:
+    def __init__(self, app: App[None], dispatch: Callable[[KeyOrPaste], Awaitable[None]]) -> None:
         self._app = app
-        self._act = act
-        self._typed: deque[Typed] = deque()
+        self._dispatch = dispatch
+        self._queue: deque[KeyOrPaste] = deque()
 
-    async def takes(self, event: events.Event) -> bool:
+    async def enqueue(self, event: events.Event) -> bool:
         """Queue `event` if it is keyboard input; return whether it was queued."""
-        if isinstance(event, events.Key) and event.key in AT_ONCE:
+        if isinstance(event, events.Key) and event.key in IMMEDIATE_KEYS:
             return False
         if not isinstance(event, events.Key | events.Paste) or event.is_forwarded:
             return False
-        self._typed.append(event)
-        await self.hand_on()
+        self._queue.append(event)
+        await self.drain()
         return True
 
-    async def hand_on(self) -> None:
+    async def drain(self) -> None:
         """Dispatch queued input, stopping while a dialog is opening or handling its answer."""
-        while self._typed:
+        while self._queue:
             screen = self._app.screen if self._app.screen_stack else None
-            if isinstance(screen, Asking):
+            if isinstance(screen, DialogScreen):
                 if screen.is_busy:
                     return
-                screen.expect(self._typed[0])
-            await self._act(self._typed.popleft())
+                screen.expect(self._queue[0])
+            await self._dispatch(self._queue.popleft())

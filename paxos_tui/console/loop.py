@@ -8,11 +8,11 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-LOOK_EVERY: Final = 0.002
+POLL_INTERVAL: Final = 0.002
 """Minimum seconds between non-blocking polls for I/O."""
 
 
-class SteadySelector(selectors.DefaultSelector):
+class ThrottledSelector(selectors.DefaultSelector):
     """A selector that rate-limits non-blocking polls.
 
     asyncio polls for I/O between any two rounds of callbacks. Each poll releases the GIL to the
@@ -26,17 +26,17 @@ class SteadySelector(selectors.DefaultSelector):
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         super().__init__()
         self._clock = clock
-        self._next_look = float("-inf")
+        self._next_poll = float("-inf")
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         """Return the ready descriptors; skip a non-blocking poll if the last one was recent."""
-        if timeout is not None and timeout <= 0 and self._clock() < self._next_look:
+        if timeout is not None and timeout <= 0 and self._clock() < self._next_poll:
             return []
         found = super().select(timeout)
-        self._next_look = self._clock() + LOOK_EVERY
+        self._next_poll = self._clock() + POLL_INTERVAL
         return found
 
 
-def steady_loop() -> asyncio.AbstractEventLoop:
+def throttled_loop() -> asyncio.AbstractEventLoop:
     """Return a new event loop that rarely releases the GIL while callbacks are ready."""
-    return asyncio.SelectorEventLoop(SteadySelector())
+    return asyncio.SelectorEventLoop(ThrottledSelector())

@@ -29,7 +29,7 @@ from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
-PATIENCE: Final = 5.0
+EXIT_TIMEOUT: Final = 5.0
 """Seconds allowed for a clean exit before the watchdog forces one."""
 
 HUNG_UP: Final = 128 + signal.SIGHUP
@@ -39,7 +39,7 @@ DEFAULT_SIZE: Final = (80, 24)
 """Columns and rows of a terminal that reports no size, such as a serial line."""
 
 
-class Output:
+class TerminalOutput:
     """A file wrapper that discards output after the first write error.
 
     Args:
@@ -47,9 +47,9 @@ class Output:
         on_hangup: called once, when a write fails.
     """
 
-    def __init__(self, file: IO[str], gone: Callable[[], None]) -> None:
+    def __init__(self, file: IO[str], on_hangup: Callable[[], None]) -> None:
         self._file = file
-        self._gone = gone
+        self._on_hangup = on_hangup
         self._dead = False
 
     def write(self, text: str) -> None:
@@ -75,12 +75,12 @@ class Output:
     def _give_up(self) -> None:
         self._dead = True
         # Otherwise flushing the buffers at process exit would fail again and print an error.
-        with contextlib.suppress(OSError), open(os.devnull, "w", encoding="ascii") as nothing:
-            os.dup2(nothing.fileno(), self._file.fileno())
-        self._gone()
+        with contextlib.suppress(OSError), open(os.devnull, "w", encoding="ascii") as devnull:
+            os.dup2(devnull.fileno(), self._file.fileno())
+        self._on_hangup()
 
 
-class SteadyDriver(LinuxDriver):
+class HangupSafeDriver(LinuxDriver):
     """A Textual driver that makes the app exit when the terminal hangs up."""
 
     def __init__(self, app: App[Any], **options: Any) -> None:
@@ -88,7 +88,7 @@ class SteadyDriver(LinuxDriver):
         assert isinstance(sys.__stderr__, TextIOWrapper)
         # Write UTF-8, as the input side reads it: terminals use it even under a legacy locale.
         sys.__stderr__.reconfigure(encoding="utf-8", errors="backslashreplace")
-        self._file = Output(sys.__stderr__, self._lost)  # type: ignore[assignment]
+        self._file = TerminalOutput(sys.__stderr__, self._handle_hangup)  # type: ignore[assignment]
         self._size = self._size or self._get_terminal_size()  # or Textual would ask Rich
         self._has_terminal = False
 
@@ -105,7 +105,7 @@ class SteadyDriver(LinuxDriver):
 
     def start_application_mode(self) -> None:
         """Take the terminal once we are in the foreground, unless we are killed before that."""
-        leaving = getattr(self._app, "leaving", None)
+        leaving = getattr(self._app, "shutdown", None)
         while is_background(self.fileno):
             time.sleep(0.2)  # `kill %1` sends SIGTERM with SIGCONT, and any thread may receive it
             if leaving is not None and leaving.is_requested:
@@ -139,7 +139,7 @@ class SteadyDriver(LinuxDriver):
     def send_message(self, message: Message) -> None:
         """Give the UI priority over the node threads as soon as a key is read."""
         if isinstance(message, events.Key):
-            getattr(self._app, "go_first", bool)()
+            getattr(self._app, "acquire_ui_priority", bool)()
         super().send_message(message)
 
     def run_input_thread(self) -> None:
@@ -150,7 +150,7 @@ class SteadyDriver(LinuxDriver):
             try:
                 text = decoder.decode(self._read_input())
             except (OSError, EOFError):
-                self._lost()
+                self._handle_hangup()
                 return
             try:
                 for message in chain(parser.feed(text) if text else (), parser.tick()):
@@ -163,7 +163,7 @@ class SteadyDriver(LinuxDriver):
         if not select.select([self.fileno], [], [], 0.1)[0] or is_background(self.fileno):
             return b""
         data = os.read(self.fileno, 4096)
-        if not data and is_gone(self.fileno):
+        if not data and is_hung_up(self.fileno):
             raise EOFError
         return data
 
@@ -173,9 +173,9 @@ class SteadyDriver(LinuxDriver):
         The signal may interrupt the loop while it holds the output lock, so stopping the writer
         here could deadlock.
         """
-        self._loop.call_soon_threadsafe(self._step_aside)
+        self._loop.call_soon_threadsafe(self._suspend_job)
 
-    def _step_aside(self) -> None:
+    def _suspend_job(self) -> None:
         """Restore the terminal and stop the process group until SIGCONT.
 
         The signal goes to the whole job, which may include `make run`. Without a job control shell
@@ -190,15 +190,15 @@ class SteadyDriver(LinuxDriver):
         os.kill(0, signal.SIGTSTP)
         for number, handler in handlers.items():
             signal.signal(number, handler)
-        self._come_back()
+        self._resume_job()
 
     def _sigcont_application(self, *_: object) -> None:
         """Handle SIGCONT by scheduling the resume on the event loop, to avoid a deadlock."""
-        self._loop.call_soon_threadsafe(self._come_back)
+        self._loop.call_soon_threadsafe(self._resume_job)
 
-    def _come_back(self) -> None:
+    def _resume_job(self) -> None:
         """Re-enter application mode, restoring the terminal modes and the I/O threads."""
-        if is_gone(self.fileno):
+        if is_hung_up(self.fileno):
             return  # SIGCONT comes with a hang-up too
         # SIGSTOP allows no cleanup, so stop the old threads before starting new ones.
         if self._has_terminal:
@@ -206,10 +206,10 @@ class SteadyDriver(LinuxDriver):
         super()._sigcont_application()
         self._app.refresh(layout=True)  # the terminal's contents are lost
 
-    def _lost(self) -> None:
-        leave = getattr(self._app, "leave", None)
-        if leave is not None:
-            leave(HUNG_UP)
+    def _handle_hangup(self) -> None:
+        request_exit = getattr(self._app, "request_exit", None)
+        if request_exit is not None:
+            request_exit(HUNG_UP)
 
 
 def _size_from_environment(name: str) -> int:
@@ -225,7 +225,7 @@ def is_background(descriptor: int) -> bool:
         return False
 
 
-def is_gone(descriptor: int) -> bool:
+def is_hung_up(descriptor: int) -> bool:
     """Return whether the terminal has been closed at its other end."""
     try:
         os.get_terminal_size(descriptor)
@@ -235,7 +235,7 @@ def is_gone(descriptor: int) -> bool:
     return False
 
 
-def draws_wide(text: str, patience: float = 0.3) -> bool:
+def draws_wide(text: str, timeout: float = 0.3) -> bool:
     """Return whether the terminal draws normally narrow glyphs two cells wide.
 
     Print the glyphs and query the cursor position. A terminal that does not reply in time is
@@ -249,7 +249,7 @@ def draws_wide(text: str, patience: float = 0.3) -> bool:
         before = termios.tcgetattr(0)
     except termios.error:
         return False
-    answer, end = b"", time.monotonic() + patience
+    answer, end = b"", time.monotonic() + timeout
     try:
         tty.setcbreak(0)
         os.write(2, f"\r{text}\x1b[6n".encode())
@@ -266,7 +266,7 @@ def draws_wide(text: str, patience: float = 0.3) -> bool:
     return found is not None and int(found[1]) - 1 > len(text)
 
 
-class LastResort:
+class ExitWatchdog:
     """Terminates the process if a clean exit takes too long.
 
     Args:
@@ -274,34 +274,34 @@ class LastResort:
         timeout: seconds to wait for the clean exit, and again for `stop`.
     """
 
-    def __init__(self, stop: Callable[[], None], patience: float = PATIENCE) -> None:
+    def __init__(self, stop: Callable[[], None], timeout: float = EXIT_TIMEOUT) -> None:
         self._stop = stop
-        self._patience = patience
-        self._asked: queue.SimpleQueue[int | None] = queue.SimpleQueue()
-        self._over = threading.Event()
+        self._timeout = timeout
+        self._exit_codes: queue.SimpleQueue[int | None] = queue.SimpleQueue()
+        self._closed = threading.Event()
         self._attributes: list[Any] | None = None
         with contextlib.suppress(termios.error, OSError, ValueError):
             self._attributes = termios.tcgetattr(0)
         self._thread = threading.Thread(target=self._watch, name="paxos-last-resort", daemon=True)
         self._thread.start()
 
-    def ask(self, code: int) -> None:
+    def arm(self, code: int) -> None:
         """Start the countdown to exit with `code`; safe to call from a signal handler."""
-        self._asked.put(code)
+        self._exit_codes.put(code)
 
     def close(self) -> None:
         """Disarm the watchdog after a clean exit, and join its thread."""
-        self._over.set()
-        self._asked.put(None)
+        self._closed.set()
+        self._exit_codes.put(None)
         self._thread.join()
 
     def _watch(self) -> None:
-        code = self._asked.get()
-        if code is None or self._over.wait(self._patience):
+        code = self._exit_codes.get()
+        if code is None or self._closed.wait(self._timeout):
             return
         helper = threading.Thread(target=self._stop, name="paxos-stop", daemon=True)
         helper.start()
-        helper.join(self._patience)
+        helper.join(self._timeout)
         if self._attributes is not None and not is_background(0):
             with contextlib.suppress(termios.error, OSError):
                 termios.tcsetattr(0, termios.TCSANOW, self._attributes)

@@ -6,11 +6,11 @@ import unicodedata
 from collections.abc import Iterator
 from typing import Final
 
-from paxos_tui.picture.parts import ASCII, SIGNS
-from paxos_tui.telling.text import Quoted
+from paxos_tui.picture.parts import ASCII, GLYPHS
+from paxos_tui.text import Quoted
 
-PLAIN: Final = {
-    **dict(zip(SIGNS, ASCII, strict=True)),
+ASCII_REPLACEMENTS: Final = {
+    **dict(zip(GLYPHS, ASCII, strict=True)),
     "→": ">",
     "»": "+",
     "✓": "+",
@@ -23,7 +23,7 @@ PLAIN: Final = {
 """The ASCII replacement for each glyph."""
 
 
-_IN_QUOTED: Final = {
+_QUOTED_TABLE: Final = {
     **dict.fromkeys(range(0x2400, 0x2422), "^"),  # Unicode control pictures
     ord("␣"): "_",
     ord("…"): "~",
@@ -34,23 +34,29 @@ _IN_QUOTED: Final = {
 def _table() -> Iterator[tuple[int, str]]:
     for code in range(0x2500, 0x25A0):  # box drawing and block elements
         name = unicodedata.name(chr(code))
-        across = any(word in name for word in ("HORIZONTAL", "LEFT", "RIGHT"))
-        along = any(word in name for word in ("VERTICAL", "UP", "DOWN"))
+        horizontal = any(word in name for word in ("HORIZONTAL", "LEFT", "RIGHT"))
+        vertical = any(word in name for word in ("VERTICAL", "UP", "DOWN"))
         if "BLOCK" in name:
-            across, along = "LOWER" in name or "UPPER" in name, "LEFT" in name or "RIGHT" in name
-        yield code, "+" if across and along else "-" if across else "|" if along else "#"
-    for sign, plain in PLAIN.items():
-        yield ord(sign), plain
+            horizontal, vertical = (
+                "LOWER" in name or "UPPER" in name,
+                "LEFT" in name or "RIGHT" in name,
+            )
+        yield (
+            code,
+            "+" if horizontal and vertical else "-" if horizontal else "|" if vertical else "#",
+        )
+    for glyph, plain in ASCII_REPLACEMENTS.items():
+        yield ord(glyph), plain
 
 
-_TABLE: Final = _IN_QUOTED | dict(_table())
+_TABLE: Final = _QUOTED_TABLE | dict(_table())
 
 
-def in_ascii(text: str) -> str:
+def to_ascii(text: str) -> str:
     """Return `text` with the console's glyphs replaced by ASCII of the same width.
 
     In `Quoted` text, the user's own characters are preserved.
     """
     if text.isascii():
         return text
-    return text.translate(_IN_QUOTED if isinstance(text, Quoted) else _TABLE)
+    return text.translate(_QUOTED_TABLE if isinstance(text, Quoted) else _TABLE)

@@ -6,20 +6,21 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from paxos_engine import Header, Rung
+from paxos_engine import Header
+from paxos_engine.ladder.rows import Row
 
 NARROWEST, NARROW, WIDEST = 4, 5, 8
 """Column spacings, in cells. The narrowest is used only to avoid hiding nodes."""
 
-WORDS: Final = 0.4
+LABEL_SHARE: Final = 0.4
 """The fraction of the width given to labels, if the columns leave enough."""
 
-LEAST_WORDS, USUAL_WORDS, MOST_WORDS = 30, 38, 72
+MIN_LABEL_WIDTH, DEFAULT_LABEL_WIDTH, MAX_LABEL_WIDTH = 30, 38, 72
 
 GAP: Final = 5
 """Cells between the last column and the labels."""
 
-ROOMY: Final = 100
+WIDE: Final = 100
 """Minimum width for showing times with three decimals."""
 
 
@@ -35,17 +36,17 @@ class Columns:
         hidden: the nodes that do not fit.
     """
 
-    places: dict[str, int]
+    positions: dict[str, int]
     step: int
-    words: int
+    label_x: int
     width: int
-    folded: tuple[str, ...] = ()
+    hidden: tuple[str, ...] = ()
 
     @property
     def ends(self) -> tuple[int, int]:
         """The x positions of the first and the last column."""
-        places = [*self.places.values()]
-        return places[0], places[-1]
+        positions = [*self.positions.values()]
+        return positions[0], positions[-1]
 
 
 def ordered(header: Header, senders: Iterable[str]) -> list[str]:
@@ -55,14 +56,14 @@ def ordered(header: Header, senders: Iterable[str]) -> list[str]:
     return [*sorted(clients, key=lambda name: (len(name), name)), *known]
 
 
-def busy_in(rungs: Iterable[Rung], nodes: Sequence[str]) -> list[str]:
+def active_nodes(rows: Iterable[Row], nodes: Sequence[str]) -> list[str]:
     """Return the nodes that appear in `rows`: senders first, then those that only receive."""
-    speak: set[str] = set()
-    hear: set[str] = set()
-    for rung in rungs:
-        speak |= {rung.node, *(letter.sender for letter in rung.letters)}
-        hear |= {letter.to for letter in rung.letters}
-    return [name for those in (speak, hear - speak) for name in nodes if name in those]
+    senders: set[str] = set()
+    receivers: set[str] = set()
+    for row in rows:
+        senders |= {row.node, *(message.sender for message in row.letters)}
+        receivers |= {message.to for message in row.letters}
+    return [name for group in (senders, receivers - senders) for name in nodes if name in group]
 
 
 def lay_out(nodes: Sequence[str], width: int, busy: Iterable[str] = ()) -> Columns:
@@ -73,17 +74,17 @@ def lay_out(nodes: Sequence[str], width: int, busy: Iterable[str] = ()) -> Colum
         width: the total width, in cells.
         busy: the nodes to keep if some must be hidden, most important first.
     """
-    first = 11 if width >= ROOMY else 8
-    words = min(MOST_WORDS, max(USUAL_WORDS, int(width * WORDS)))
+    first = 11 if width >= WIDE else 8
+    label_width = min(MAX_LABEL_WIDTH, max(DEFAULT_LABEL_WIDTH, int(width * LABEL_SHARE)))
     narrowest = max(NARROWEST, 1 + max(map(len, nodes), default=0))  # names do not run together
-    most = 1 + max(narrowest, width - first - GAP - LEAST_WORDS) // narrowest
+    max_columns = 1 + max(narrowest, width - first - GAP - MIN_LABEL_WIDTH) // narrowest
     shown = [*nodes]
-    if len(shown) > most:
-        kept = {*[*dict.fromkeys([*busy, *nodes])][:most]}
+    if len(shown) > max_columns:
+        kept = {*[*dict.fromkeys([*busy, *nodes])][:max_columns]}
         shown = [name for name in nodes if name in kept]
     others = max(1, len(shown) - 1)
-    least = NARROW if others * NARROW <= width - first - GAP - LEAST_WORDS else NARROWEST
-    step = max(least, narrowest, min(WIDEST, (width - first - GAP - words) // others))
-    places = {name: first + at * step for at, name in enumerate(shown)}
-    folded = tuple(name for name in nodes if name not in places)
-    return Columns(places, step, [*places.values()][-1] + GAP, width, folded)
+    min_step = NARROW if others * NARROW <= width - first - GAP - MIN_LABEL_WIDTH else NARROWEST
+    step = max(min_step, narrowest, min(WIDEST, (width - first - GAP - label_width) // others))
+    positions = {name: first + at * step for at, name in enumerate(shown)}
+    hidden = tuple(name for name in nodes if name not in positions)
+    return Columns(positions, step, [*positions.values()][-1] + GAP, width, hidden)

@@ -10,25 +10,25 @@ from typing import Final
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import SIGNS, Canvas, Part, Signs
-from paxos_tui.telling.text import counted
+from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.text import counted
 
-WITH_SIDES: Final = 3
+MIN_ROWS_FOR_SIDES: Final = 3
 """Minimum header height at which partition sides get their own line."""
 
 CUT_OFF: Final = (("cut off", "cut"), "fault")
 """The labels and style for a node outside the partition side with the most acceptors."""
 
-WITH_MOST: Final = ("quorum", "most", "in")
+MAJORITY_LABELS: Final = ("quorum", "most", "in")
 """The labels for a node on the partition side with the most acceptors."""
 
-LATE: Final = 3.0
+LATE_FACTOR: Final = 3.0
 """A heartbeat is shown as late after this many median heartbeat intervals."""
 
-LEAST_LATE: Final = 0.25
+MIN_LATE_SECONDS: Final = 0.25
 """A heartbeat is never shown as late before this many seconds."""
 
-STANDINGS: Final = {
+STATUS_LABELS: Final = {
     "failed": ("DOWN", "OFF"),
     "crashed": ("CRASHED", "DOWN", "OFF"),
     "power cut": ("NO POWER", "DOWN", "OFF"),
@@ -48,7 +48,7 @@ PHASES: Final = {
 
 
 def heads(
-    view: ClusterView, columns: Columns, focus: str = "", rows: int = 4, signs: Signs = SIGNS
+    view: ClusterView, columns: Columns, focus: str = "", rows: int = 4, glyphs: Glyphs = GLYPHS
 ) -> list[list[Part]]:
     """Return the header lines, most important first.
 
@@ -59,37 +59,39 @@ def heads(
         rows: the maximum number of lines.
         glyphs: the glyph set to draw with.
     """
-    names, standing = _line("", columns), _line("state", columns)
+    names, status = _line("", columns), _line("state", columns)
     beat, number = _line("beat", columns), _line("number", columns)
-    _, *others = cut_off(view) or [[]]
-    away = {name for side in others for name in side} if rows < WITH_SIDES else set()
-    for name, x in columns.places.items():
+    _, *others = partition_sides(view) or [[]]
+    isolated = {name for side in others for name in side} if rows < MIN_ROWS_FOR_SIDES else set()
+    for name, x in columns.positions.items():
         node = view.nodes.get(name)
-        star = signs.leads if node is not None and node.leads else ""
+        star = glyphs.leads if node is not None and node.leads else ""
         paint = "strong" if node is None or node.status == "up" else "down"
         names.centre(x, f"{name}{star}", "primary" if star else paint)
         if name == focus:
-            names.put(x - (len(name + star) - 1) // 2 - 1, signs.focus, "primary")
+            names.put(x - (len(name + star) - 1) // 2 - 1, glyphs.focus, "primary")
         if node is None or node.role == "client":
-            standing.centre(x, _fitting(columns, "client"), "dim")
+            status.centre(x, _fitting(columns, "client"), "dim")
             continue
-        words, paint = _stands(node) if name not in away or node.status != "up" else CUT_OFF
-        standing.centre(x, _fitting(columns, *words), paint)
-        words, paint = _beat(node, view.now, signs)
-        beat.centre(x, _fitting(columns, *words), paint)
+        labels, paint = (
+            _status_labels(node) if name not in isolated or node.status != "up" else CUT_OFF
+        )
+        status.centre(x, _fitting(columns, *labels), paint)
+        labels, paint = _heartbeat_labels(node, view.now, glyphs)
+        beat.centre(x, _fitting(columns, *labels), paint)
         proposal = "-" if node.number in (None, ZERO) else str(node.number)
         number.centre(x, proposal, "plain" if node.status == "up" else "dim")
-    lines = [names, standing]
+    lines = [names, status]
     sides = _sides(view, columns)
     lines += [sides] if sides is not None else []
     fits = all(len(str(node.number)) < columns.step for node in view.nodes.values())
     lines += [beat, number] if fits else [beat]
-    if columns.folded:
-        names.write(columns.words, f"and {counted(len(columns.folded), 'more node')}", "dim")
+    if columns.hidden:
+        names.write(columns.label_x, f"and {counted(len(columns.hidden), 'more node')}", "dim")
     return [line.parts() for line in lines[:rows]]
 
 
-def cut_off(view: ClusterView) -> list[list[str]]:
+def partition_sides(view: ClusterView) -> list[list[str]]:
     """Return the sides of the partition, most acceptors first; empty if there is none.
 
     Clients that no group names reach every side, and are omitted.
@@ -111,50 +113,50 @@ def _line(label: str, columns: Columns) -> Canvas:
     return canvas
 
 
-def _fitting(columns: Columns, *words: str) -> str:
+def _fitting(columns: Columns, *labels: str) -> str:
     """Return the first of `labels` (longest first) that fits a column, or ""."""
-    return next((word for word in words if len(word) < columns.step), "")
+    return next((word for word in labels if len(word) < columns.step), "")
 
 
-def _stands(node: NodeView) -> tuple[tuple[str, ...], str]:
+def _status_labels(node: NodeView) -> tuple[tuple[str, ...], str]:
     if not node.status_seen:
         return ("not seen", "?"), "dim"
     if node.status != "up":
-        return STANDINGS[node.standing], "down"
+        return STATUS_LABELS[node.standing], "down"
     if node.role == "leader":
         return PHASES[node.phase], "primary" if node.leads else "dim"
     return ("up",), "dim"
 
 
-def _beat(node: NodeView, now: float, signs: Signs) -> tuple[tuple[str, ...], str]:
+def _heartbeat_labels(node: NodeView, now: float, glyphs: Glyphs) -> tuple[tuple[str, ...], str]:
     """Return a heart while heartbeats come on time, or else the time since the last one."""
     if node.heartbeat_at is None or node.status != "up":
         return ("-",), "dim"
     silent = now - node.heartbeat_at
-    if silent <= max(LEAST_LATE, LATE * _usual(node.heartbeats)):
-        return (signs.beat,), "dim"
+    if silent <= max(MIN_LATE_SECONDS, LATE_FACTOR * _median_interval(node.heartbeats)):
+        return (glyphs.beat,), "dim"
     exact, seconds, minutes = f"{silent:.1f}s", f"{silent:.0f}s", f"{silent / 60:.0f}m"
-    said = (f"{exact} ago", exact, seconds, minutes, f"{silent / 3600:.0f}h")
-    return said, "fault"
+    labels = (f"{exact} ago", exact, seconds, minutes, f"{silent / 3600:.0f}h")
+    return labels, "fault"
 
 
-def _usual(beats: Iterable[float]) -> float:
+def _median_interval(beats: Iterable[float]) -> float:
     """Return the median interval between recent heartbeats, in seconds."""
     gaps = [later - earlier for earlier, later in pairwise([*beats][-8:])]
     return statistics.median(gaps) if gaps else 0.0
 
 
 def _sides(view: ClusterView, columns: Columns) -> Canvas | None:
-    sides = cut_off(view)
+    sides = partition_sides(view)
     if not sides:
         return None
-    line, most = _line("side", columns), sides[0]
-    here = sum(acceptor.name in most for acceptor in view.acceptors)
+    line, majority_side = _line("side", columns), sides[0]
+    here = sum(acceptor.name in majority_side for acceptor in view.acceptors)
     if view.header is not None and here < max(view.header.quorum):
-        most = []  # no side has a quorum
-    for name, x in columns.places.items():
-        if name in most:
-            line.centre(x, _fitting(columns, *WITH_MOST), "plain")
+        majority_side = []  # no side has a quorum
+    for name, x in columns.positions.items():
+        if name in majority_side:
+            line.centre(x, _fitting(columns, *MAJORITY_LABELS), "plain")
         elif any(name in side for side in sides):
             line.centre(x, _fitting(columns, *CUT_OFF[0]), CUT_OFF[1])
     return line

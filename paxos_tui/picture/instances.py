@@ -8,8 +8,8 @@ from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, Command, NoOp, Value, words
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import SIGNS, Canvas, Part, Signs
-from paxos_tui.telling.text import Quoted, fit, visible
+from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.text import Quoted, fit, visible
 
 HOLDS: Final = frozenset({CellState.ACCEPTED, CellState.CHOSEN, CellState.NOOP})
 """The cell states in which a node has accepted or learned a value."""
@@ -19,7 +19,7 @@ GONE = "no longer kept: go back to see it"
 
 
 def instance_row(
-    view: ClusterView, instance: int, columns: Columns, signs: Signs = SIGNS, which: int = 0
+    view: ClusterView, instance: int, columns: Columns, glyphs: Glyphs = GLYPHS, which: int = 0
 ) -> list[Part]:
     """Render the row of one instance.
 
@@ -30,28 +30,28 @@ def instance_row(
         glyphs: the glyph set to draw with.
         which: the index of the chosen value; there are several only after a safety violation.
     """
-    canvas = Canvas(columns.words)
+    canvas = Canvas(columns.label_x)
     name, free = f"#{instance}", columns.ends[0] - 2
     if len(name) > free:  # keep the last digits, which distinguish neighbouring rows
         name = f"…{name[1 - free :]}"
     canvas.write(1, name.rjust(free - 1), "plain")
-    room = columns.width - columns.words
+    width = columns.width - columns.label_x
     value = view.chosen_value(instance)
     if value is None and instance <= view.before_trace:
-        return [*canvas.parts(), Part(fit(NOT_SEEN, room), "dim")]
+        return [*canvas.parts(), Part(fit(NOT_SEEN, width), "dim")]
     if not view.is_kept(instance):
-        return [*canvas.parts(), Part(fit(GONE, room), "dim")]
-    shown = _shown(view, instance, which)
+        return [*canvas.parts(), Part(fit(GONE, width), "dim")]
+    shown = _row_value(view, instance, which)
     is_disputed = len(view.chosen_values(instance)) > 1
-    for name, x in columns.places.items():
+    for name, x in columns.positions.items():
         if name in view.nodes and view.nodes[name].role != "client":
-            sign, paint = cell_sign(view, name, instance, signs, shown)
-            canvas.put(x, sign, "fault" if is_disputed else paint)
-    return [*canvas.parts(), *_words(view, instance, which, room)]
+            glyph, paint = cell_glyph(view, name, instance, glyphs, shown)
+            canvas.put(x, glyph, "fault" if is_disputed else paint)
+    return [*canvas.parts(), *_label(view, instance, which, width)]
 
 
-def cell_sign(
-    view: ClusterView, node: str, instance: int, signs: Signs, shown: Value | None = None
+def cell_glyph(
+    view: ClusterView, node: str, instance: int, glyphs: Glyphs, shown: Value | None = None
 ) -> tuple[str, str]:
     """Return the glyph and style name for a node's state in an instance.
 
@@ -64,41 +64,41 @@ def cell_sign(
     """
     cell = view.cell(node, instance)
     state = cell.state
-    knows = view.nodes[node].role == "leader"
-    if not knows and state is not CellState.PROMISED and view.is_unsynced(node, instance):
-        return signs.unsynced, "fault"
+    is_leader = view.nodes[node].role == "leader"
+    if not is_leader and state is not CellState.PROMISED and view.is_unsynced(node, instance):
+        return glyphs.unsynced, "fault"
     if state in HOLDS and shown is not None and cell.value != shown:
-        return signs.differs, "accepted"
+        return glyphs.differs, "accepted"
     match state:
         case CellState.CHOSEN | CellState.NOOP:
-            return signs.knows if knows else signs.accepted, "chosen"
+            return glyphs.knows if is_leader else glyphs.accepted, "chosen"
         case CellState.ACCEPTED:
-            return signs.accepted, "accepted"
+            return glyphs.accepted, "accepted"
         case CellState.PROPOSED:
-            return signs.proposed, "accepted"
+            return glyphs.proposed, "accepted"
         case CellState.GAP:
-            return signs.gap, "gap"
+            return glyphs.gap, "gap"
         case CellState.UNSEEN:
             return " ", "dim"
-    return signs.nothing, "dim"
+    return glyphs.nothing, "dim"
 
 
-def _shown(view: ClusterView, instance: int, which: int) -> Value | None:
+def _row_value(view: ClusterView, instance: int, which: int) -> Value | None:
     """Return the row's value: the chosen one, or else the leading candidate."""
     chosen = view.chosen_values(instance)
     return chosen[which][1] if chosen else view.candidate(instance)
 
 
-def _words(view: ClusterView, instance: int, which: int, room: int) -> list[Part]:
+def _label(view: ClusterView, instance: int, which: int, width: int) -> list[Part]:
     value, remark, paint = view.chosen_value(instance), "", "dim"
     if len(view.chosen_values(instance)) > 1:
         number, value = view.chosen_values(instance)[which]
-        return _said(_text(value), "fault", f"chosen under {number}", "fault", room)
+        return _value_with_remark(_text(value), "fault", f"chosen under {number}", "fault", width)
     if value is None:
         candidate = view.candidate(instance)
-        said = Quoted(f"{_text(candidate)}?" if candidate is not None else "")
+        text = Quoted(f"{_text(candidate)}?" if candidate is not None else "")
         remark = "outcome not seen" if view.is_incomplete(instance) else "open"
-        return _said(said, "accepted", remark, "gap", room)
+        return _value_with_remark(text, "accepted", remark, "gap", width)
     under = view.chosen_number(instance)
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark, paint = "chosen, but no leader knows it", "fault"
@@ -108,7 +108,7 @@ def _words(view: ClusterView, instance: int, which: int, room: int) -> list[Part
         remark = "a duplicate: does nothing"
     elif under is not None and isinstance(value, NoOp):
         remark = "fills a gap"
-    return _said(_text(value), "strong", remark, paint, room)
+    return _value_with_remark(_text(value), "strong", remark, paint, width)
 
 
 def _found_by(view: ClusterView, instance: int) -> str:
@@ -122,13 +122,15 @@ def _found_by(view: ClusterView, instance: int) -> str:
     return max(later).leader if later else ""
 
 
-def _said(said: str, paint: str, remark: str, of_remark: str, room: int) -> list[Part]:
+def _value_with_remark(
+    text: str, paint: str, remark: str, remark_paint: str, width: int
+) -> list[Part]:
     """Fit a value and a remark into `width`; truncate the value before dropping the remark."""
-    free = room - (cell_len(remark) + 2 if remark else 0)
-    if free < min(12, cell_len(said)):
-        remark, free = "", room
-    said = said if cell_len(said) <= free else fit(said, free)
-    return [Part(said, paint), Part("  " if said and remark else ""), Part(remark, of_remark)]
+    free = width - (cell_len(remark) + 2 if remark else 0)
+    if free < min(12, cell_len(text)):
+        remark, free = "", width
+    text = text if cell_len(text) <= free else fit(text, free)
+    return [Part(text, paint), Part("  " if text and remark else ""), Part(remark, remark_paint)]
 
 
 def _text(value: Value) -> str:

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from paxos_engine import meaning
-from paxos_tui.picture.heads import CUT_OFF, PHASES, STANDINGS, WITH_MOST
-from paxos_tui.picture.parts import SIGNS, Signs
+from paxos_tui.picture.heads import CUT_OFF, MAJORITY_LABELS, PHASES, STATUS_LABELS
+from paxos_tui.picture.parts import GLYPHS, Glyphs
 
 LEGEND: Final = {
-    "says": ("primary", "sends a message; the line leads to the receiver"),
+    "sender": ("primary", "sends a message; the line leads to the receiver"),
     "right": ("primary", "receives it"),
     "flying_right": ("primary", "the message is in flight: it has not arrived in this row"),
     "sent_earlier": ("primary", "this node sent the message in an earlier row; it arrives now"),
@@ -34,7 +34,7 @@ LEGEND: Final = {
 }
 """Glyph name -> (style name, meaning)."""
 
-WORDS: Final = {
+NOTATION: Final = {
     "#4": "the fourth instance of the history",
     "1.L2": "a proposal number: round 1 of leader L2. The higher one wins",
     "3 of 5": "how many acceptors had accepted or promised it by then",
@@ -63,28 +63,29 @@ STATUS: Final = {
 }
 """The meaning of each status label in the column headers."""
 
-SHORTER: Final = {
-    full: rest for full, *rest in (*STANDINGS.values(), *PHASES.values(), WITH_MOST, CUT_OFF[0])
+ABBREVIATIONS: Final = {
+    full: rest
+    for full, *rest in (*STATUS_LABELS.values(), *PHASES.values(), MAJORITY_LABELS, CUT_OFF[0])
 }
 """The abbreviations of each status label, used in narrow columns."""
 
 
 def status(word: str) -> str:
     """Return the meaning of a status label, with its abbreviations."""
-    shorter = SHORTER.get(word)
+    shorter = ABBREVIATIONS.get(word)
     return STATUS[word] + (f"; in narrow columns: {', '.join(shorter)}" if shorter else "")
 
 
-def signs_in(text: str, signs: Signs) -> Iterator[tuple[str, str]]:
+def glyphs_in(text: str, glyphs: Glyphs) -> Iterator[tuple[str, str]]:
     """Yield (glyph, meaning) for each glyph in `text`, except the common ones."""
-    text = text.replace(signs.flying_left, signs.flying_right)
-    for name, (_, said) in LEGEND.items():
-        sign = getattr(signs, name)
-        if sign in text and name not in USUAL:
-            yield sign, said
+    text = text.replace(glyphs.flying_left, glyphs.flying_right)
+    for name, (_, label) in LEGEND.items():
+        glyph = getattr(glyphs, name)
+        if glyph in text and name not in COMMON_GLYPHS:
+            yield glyph, label
 
 
-USUAL: Final = frozenset({"alive", "nothing"})
+COMMON_GLYPHS: Final = frozenset({"alive", "nothing"})
 """Glyphs that appear in nearly every line, and are omitted from an explanation's legend."""
 
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
@@ -156,13 +157,13 @@ def meanings(word: str) -> list[str]:
     """Return all meanings of a term, heading or glyph; they may differ between panes."""
     if known := meaning(word):
         return [known]
-    signs = {getattr(SIGNS, name): said for name, (_, said) in LEGEND.items()}
-    signs |= {SIGNS.left: signs[SIGNS.right], SIGNS.flying_left: signs[SIGNS.flying_right]}
-    found = [signs.get(word), WORDS.get(word)]
+    glyphs = {getattr(GLYPHS, name): text for name, (_, text) in LEGEND.items()}
+    glyphs |= {GLYPHS.left: glyphs[GLYPHS.right], GLYPHS.flying_left: glyphs[GLYPHS.flying_right]}
+    found = [glyphs.get(word), NOTATION.get(word)]
     found += [pane.get(word.lower()) for pane in HEADINGS.values()]
     for full in STATUS:
         if word.lower() == full.lower():
             found.append(status(full))
-        elif word.lower() in map(str.lower, SHORTER.get(full, ())):
+        elif word.lower() in map(str.lower, ABBREVIATIONS.get(full, ())):
             found.append(f"{full}: {STATUS[full]}")
-    return [*dict.fromkeys(said for said in found if said)]
+    return [*dict.fromkeys(text for text in found if text)]

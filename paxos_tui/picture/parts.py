@@ -16,14 +16,14 @@ class Part(NamedTuple):
     paint: str = "plain"
 
 
-class Signs(NamedTuple):
+class Glyphs(NamedTuple):
     """A glyph set. The defaults are Unicode; `ASCII` is the fallback."""
 
     alive: str = "│"
     down: str = "╎"
     cut_off: str = "┊"
     line: str = "─"
-    says: str = "●"
+    sender: str = "●"
     right: str = "▶"
     left: str = "◀"
     lost: str = "✗"
@@ -45,9 +45,9 @@ class Signs(NamedTuple):
     sent_earlier: str = "○"
 
 
-SIGNS: Final = Signs()
+GLYPHS: Final = Glyphs()
 
-ASCII: Final = Signs(
+ASCII: Final = Glyphs(
     *("|", ":", ".", "-", "o", ">", "<", "x", "X", "*", "!", "="),
     *("#", "+", "%", "o", ".", "_", "~", "*", ">"),
     *("}", "{", "^"),
@@ -55,28 +55,28 @@ ASCII: Final = Signs(
 """For terminals that cannot draw the Unicode glyphs, or draw them two cells wide."""
 
 
-def signs_for(*, plain: bool) -> Signs:
+def glyphs_for(*, plain: bool) -> Glyphs:
     """Return the Unicode glyphs, or `ASCII` if `plain` is set or the locale is not UTF-8."""
     can_draw = locale.getpreferredencoding().lower().replace("-", "") == "utf8"
-    return SIGNS if can_draw and not plain else ASCII
+    return GLYPHS if can_draw and not plain else ASCII
 
 
 class Canvas:
     """One line of cells, each with a glyph and a style name."""
 
     def __init__(self, width: int) -> None:
-        self._signs = [" "] * width
+        self._glyphs = [" "] * width
         self._paints = ["plain"] * width
 
-    def put(self, x: int, sign: str, paint: str) -> None:
+    def put(self, x: int, glyph: str, paint: str) -> None:
         """Draw `glyph` at `x`; positions outside the line are ignored."""
-        if 0 <= x < len(self._signs):
-            self._signs[x], self._paints[x] = sign, paint
+        if 0 <= x < len(self._glyphs):
+            self._glyphs[x], self._paints[x] = glyph, paint
 
     def write(self, x: int, text: str, paint: str) -> None:
         """Write `text` starting at `x`; every character must be one cell wide."""
-        for at, sign in enumerate(text, x):
-            self.put(at, sign, paint)
+        for at, glyph in enumerate(text, x):
+            self.put(at, glyph, paint)
 
     def centre(self, x: int, text: str, paint: str) -> None:
         """Write `text` centred on `x`."""
@@ -87,7 +87,7 @@ class Canvas:
         parts, end = [], 0
         for paint, run in groupby(self._paints):
             start, end = end, end + len([*run])
-            parts.append(Part("".join(self._signs[start:end]), paint))
+            parts.append(Part("".join(self._glyphs[start:end]), paint))
         return parts
 
 

@@ -6,19 +6,20 @@ from collections.abc import Collection, Iterable, Iterator
 from itertools import chain, islice
 from typing import Final
 
-from paxos_engine import Entry, Header, Ladder, Recording, Rung, SafetyChecker
-from paxos_tui.picture.ascii import in_ascii
-from paxos_tui.picture.columns import Columns, busy_in, lay_out, ordered
-from paxos_tui.picture.parts import ASCII, SIGNS, Canvas, Signs, text_of
-from paxos_tui.picture.rows import draw, draw_letter
+from paxos_engine import Entry, Header, Ladder, Recording, SafetyChecker
+from paxos_engine.ladder.rows import Row
+from paxos_tui.picture.ascii import to_ascii
+from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
+from paxos_tui.picture.parts import ASCII, GLYPHS, Canvas, Glyphs, text_of
+from paxos_tui.picture.rows import draw, draw_message
 
-SETTLED: Final = 1_000
+BUFFERED_ROWS: Final = 1_000
 """A row is considered final once this many newer rows exist."""
 
 
-def rows_of(entries: Iterable[Entry]) -> Iterator[Rung]:
+def rows_of(entries: Iterable[Entry]) -> Iterator[Row]:
     """Stream the ladder rows of a run of any length, marking invariant violations."""
-    ladder = Ladder(2 * SETTLED)
+    ladder = Ladder(2 * BUFFERED_ROWS)
     checker: SafetyChecker | None = None
     for entry in entries.with_skips() if isinstance(entries, Recording) else entries:
         ladder.apply(entry)
@@ -26,31 +27,31 @@ def rows_of(entries: Iterable[Entry]) -> Iterator[Rung]:
             checker = SafetyChecker.of(entry.event)
         if checker is not None and (found := checker.observe(entry)) is not None:
             ladder.mark(entry, found)
-        while len(ladder.rungs) > SETTLED:
+        while len(ladder.rungs) > BUFFERED_ROWS:
             yield ladder.rungs.popleft()
     yield from ladder.rungs
 
 
-def nodes_of(header: Header, rungs: Iterable[Rung]) -> list[str]:
+def nodes_of(header: Header, rows: Iterable[Row]) -> list[str]:
     """Return the node names in column order, including the clients that appear in `rows`."""
-    return ordered(header, (letter.sender for rung in rungs for letter in rung.letters))
+    return ordered(header, (message.sender for row in rows for message in row.letters))
 
 
 def heading(columns: Columns) -> str:
     """Return the heading line with the node names."""
-    canvas = Canvas(columns.words)
-    for name, x in columns.places.items():
+    canvas = Canvas(columns.label_x)
+    for name, x in columns.positions.items():
         canvas.centre(x, name, "strong")
-    folded = f"not shown: {', '.join(columns.folded)}" if columns.folded else ""
-    return f"{text_of(canvas.parts()):{columns.words}}{folded}".rstrip()
+    folded = f"not shown: {', '.join(columns.hidden)}" if columns.hidden else ""
+    return f"{text_of(canvas.parts()):{columns.label_x}}{folded}".rstrip()
 
 
 def lines(
     header: Header,
-    rungs: Iterable[Rung],
+    rows: Iterable[Row],
     width: int,
-    signs: Signs = SIGNS,
-    opened: Collection[int] = (),
+    glyphs: Glyphs = GLYPHS,
+    expanded: Collection[int] = (),
 ) -> Iterator[str]:
     """Yield a heading with the node names, then the rows as lines of text.
 
@@ -63,15 +64,15 @@ def lines(
         glyphs: the glyph set to draw with.
         expanded: the `seq` of each row whose messages are listed individually.
     """
-    rest = iter(rungs)
-    first = [*islice(rest, SETTLED)]
+    rest = iter(rows)
+    first = [*islice(rest, BUFFERED_ROWS)]
     nodes = nodes_of(header, first)
-    columns = lay_out(nodes, width, busy_in(first, nodes))
-    told = in_ascii if signs is ASCII else str
-    yield told(heading(columns))
-    for rung in chain(first, rest):
-        drawn = [draw(rung, columns, len(header.acceptors), signs=signs)]
-        if rung.seq in opened:
-            drawn += [draw_letter(rung, letter, columns, signs=signs) for letter in rung.letters]
+    columns = lay_out(nodes, width, active_nodes(first, nodes))
+    convert = to_ascii if glyphs is ASCII else str
+    yield convert(heading(columns))
+    for row in chain(first, rest):
+        drawn = [draw(row, columns, len(header.acceptors), glyphs=glyphs)]
+        if row.seq in expanded:
+            drawn += [draw_message(row, message, columns, glyphs=glyphs) for message in row.letters]
         for parts in drawn:
-            yield "".join(told(part.text) for part in parts).rstrip()
+            yield "".join(convert(part.text) for part in parts).rstrip()

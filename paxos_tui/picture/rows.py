@@ -8,10 +8,11 @@ from typing import Final
 
 from rich.cells import cell_len
 
-from paxos_engine import Letter, Piece, Rung, tell_letter, tell_rung
+from paxos_engine.ladder.labels import LabelPart, message_label, row_label
+from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import SIGNS, Canvas, Part, Signs
-from paxos_tui.telling.text import fit, visible
+from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.text import fit, visible
 
 NOW: Final = 1 << 62
 
@@ -38,85 +39,85 @@ TONES: Final = {
     "wrong": "fault",
 }
 
-LEAST_VALUE: Final = 6
+MIN_VALUE_WIDTH: Final = 6
 """A value is truncated to no fewer cells than this before other label parts are cut."""
 
 
 def draw(
-    rung: Rung, columns: Columns, acceptors: int, at: int = NOW, signs: Signs = SIGNS
+    row: Row, columns: Columns, acceptors: int, at: int = NOW, glyphs: Glyphs = GLYPHS
 ) -> list[Part]:
     """Render `row` as it was after event `at`."""
-    if rung.what == "violation":
-        return _across(rung, columns)
-    canvas = Canvas(columns.words)
-    _lifelines(canvas, rung, columns, signs)
-    paint = _paint(rung)
-    if rung.what == "network":
+    if row.what == "violation":
+        return _draw_full_width(row, columns)
+    canvas = Canvas(columns.label_x)
+    _lifelines(canvas, row, columns, glyphs)
+    paint = _paint(row)
+    if row.what == "network":
         first, last = columns.ends
         for x in range(first - 1, last + 2):
-            canvas.put(x, signs.across, "fault")
-    elif rung.is_round:
-        _messages(canvas, rung, at, columns, signs)
-    elif rung.node in columns.places:
-        mark = signs.leads if rung.what == "leads" else signs.other
-        sign = (signs.fails, "down") if rung.goes_down else (mark, "primary")
-        canvas.put(columns.places[rung.node], *sign)
-    _time(canvas, rung.t, columns)
-    words = tell_rung(rung, acceptors, at)
-    return [*canvas.parts(), *say(words, columns.width - columns.words, paint)]
+            canvas.put(x, glyphs.across, "fault")
+    elif row.is_round:
+        _messages(canvas, row, at, columns, glyphs)
+    elif row.node in columns.positions:
+        mark = glyphs.leads if row.what == "leads" else glyphs.other
+        sign = (glyphs.fails, "down") if row.goes_down else (mark, "primary")
+        canvas.put(columns.positions[row.node], *sign)
+    _time(canvas, row.t, columns)
+    label = row_label(row, acceptors, at)
+    return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x, paint)]
 
 
-def _paint(rung: Rung) -> str:
-    return "down" if rung.goes_down else PAINTS.get(rung.kind or rung.what, "plain")
+def _paint(row: Row) -> str:
+    return "down" if row.goes_down else PAINTS.get(row.kind or row.what, "plain")
 
 
-def _across(rung: Rung, columns: Columns) -> list[Part]:
+def _draw_full_width(row: Row, columns: Columns) -> list[Part]:
     """Render a row whose label spans all columns, because it is long and must stand out."""
     start = columns.ends[0]
     canvas = Canvas(start)
-    _time(canvas, rung.t, columns)
-    return [*canvas.parts(), *say(tell_rung(rung), columns.width - start, "fault")]
+    _time(canvas, row.t, columns)
+    return [*canvas.parts(), *fit_label(row_label(row), columns.width - start, "fault")]
 
 
-def draw_letter(
-    rung: Rung, letter: Letter, columns: Columns, at: int = NOW, signs: Signs = SIGNS
+def draw_message(
+    row: Row, message: RowMessage, columns: Columns, at: int = NOW, glyphs: Glyphs = GLYPHS
 ) -> list[Part]:
     """Render one message of an expanded row on its own line."""
-    canvas = Canvas(columns.words)
-    _lifelines(canvas, rung, columns, signs)
-    _messages(canvas, replace(rung, letters=[letter]), at, columns, signs)
-    if letter.fate_at(at):
-        _time(canvas, letter.ended, columns)
-    words = tell_letter(letter, at)
-    return [*canvas.parts(), *say(words, columns.width - columns.words, "dim")]
+    canvas = Canvas(columns.label_x)
+    _lifelines(canvas, row, columns, glyphs)
+    _messages(canvas, replace(row, letters=[message]), at, columns, glyphs)
+    if message.fate_at(at):
+        _time(canvas, message.ended, columns)
+    label = message_label(message, at)
+    return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x, "dim")]
 
 
-def say(pieces: Sequence[Piece], room: int, paint: str) -> list[Part]:
+def fit_label(pieces: Sequence[LabelPart], width: int, paint: str) -> list[Part]:
     """Fit a label into `width` cells, dropping or shortening the least important parts."""
-    shown = _shortened(pieces, room)
-    over = _cells(shown) - room
+    shown = _shortened(pieces, width)
+    over = _cells(shown) - width
     for at, piece in enumerate(shown):
         if over > 0 and piece.tone == "value":
             wide = cell_len(piece.text)
-            shown[at] = piece._replace(text=_cut(piece.text, max(LEAST_VALUE, wide - over)))
+            shown[at] = piece._replace(text=_cut(piece.text, max(MIN_VALUE_WIDTH, wide - over)))
             over -= wide - cell_len(shown[at].text)
     if over > 0 and shown[-1].tone == "why":  # drop a reason rather than truncate it
-        return say(pieces[:-1], room, paint)
+        return fit_label(pieces[:-1], width, paint)
     parts: list[Part] = []
-    spare = room - _cells(shown)
+    spare = width - _cells(shown)
     for piece in shown:
-        if piece.text and room > 0:
+        if piece.text and width > 0:
             if parts and piece.tone in ("why", "wrong") and spare > 0:  # gap before a reason
                 parts.append(Part(" "))
-                spare, room = spare - 1, room - 1
-            text = _cut(piece.text, room)
+                spare, width = spare - 1, width - 1
+            text = _cut(piece.text, width)
             parts.append(Part(text, TONES.get(piece.tone, paint)))
             parts.append(Part(" "))
-            room -= cell_len(text) + 1
+            width -= cell_len(text) + 1
     return parts
 
 
-def _shortened(pieces: Sequence[Piece], room: int) -> list[Piece]:
+def _shortened(pieces: Sequence[LabelPart], room: int) -> list[LabelPart]:
     """Leave out optional pieces, then shorten others, until they fit; restore what fits again."""
     full = [piece._replace(text=visible(piece.text)) for piece in pieces]
     shown, changed = [*full], []
@@ -132,55 +133,55 @@ def _shortened(pieces: Sequence[Piece], room: int) -> list[Piece]:
     return shown
 
 
-def _cells(pieces: Iterable[Piece]) -> int:
+def _cells(pieces: Iterable[LabelPart]) -> int:
     return sum(cell_len(piece.text) + 1 for piece in pieces if piece.text) - 1
 
 
-def _cut(text: str, room: int) -> str:
-    return text if cell_len(text) <= room else fit(text, room)
+def _cut(text: str, width: int) -> str:
+    return text if cell_len(text) <= width else fit(text, width)
 
 
 def _time(canvas: Canvas, t: float, columns: Columns) -> None:
-    room = columns.ends[0] - 3
-    digits = max(0, min(3, room - len(f"{t:.0f}.")))
-    canvas.write(1, f"{t:>{room}.{digits}f}", "dim")
+    width = columns.ends[0] - 3
+    digits = max(0, min(3, width - len(f"{t:.0f}.")))
+    canvas.write(1, f"{t:>{width}.{digits}f}", "dim")
 
 
-def _lifelines(canvas: Canvas, rung: Rung, columns: Columns, signs: Signs) -> None:
-    for name, x in columns.places.items():
-        if name in rung.setting.down:
-            canvas.put(x, signs.down, "down")
-        elif name in rung.setting.cut_off:
-            canvas.put(x, signs.cut_off, "dim")
+def _lifelines(canvas: Canvas, row: Row, columns: Columns, glyphs: Glyphs) -> None:
+    for name, x in columns.positions.items():
+        if name in row.setting.down:
+            canvas.put(x, glyphs.down, "down")
+        elif name in row.setting.cut_off:
+            canvas.put(x, glyphs.cut_off, "dim")
         else:
-            canvas.put(x, signs.alive, "dim")
+            canvas.put(x, glyphs.alive, "dim")
 
 
-def _messages(canvas: Canvas, rung: Rung, at: int, columns: Columns, signs: Signs) -> None:
+def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyphs) -> None:
     """Draw each link once. Only what a node sends or receives in this row touches its column."""
-    places, paint = columns.places, _paint(rung)
+    positions, paint = columns.positions, _paint(row)
     links = [
-        (places[letter.sender], places[letter.to], letter.fate_in_row(at))
-        for letter in rung.links(at)
-        if letter.sender in places and letter.to in places
+        (positions[message.sender], positions[message.to], message.fate_in_row(at))
+        for message in row.links(at)
+        if message.sender in positions and message.to in positions
     ]
-    taken = {*places.values()}
+    taken = {*positions.values()}
     for start, end, _ in links:
         for x in range(min(start, end) + 1, max(start, end)):
             if x not in taken:
-                canvas.put(x, signs.line, paint)
-    if rung.what != "arrival":  # also those whose receivers are down, or have no column
-        for sender in {letter.sender for letter in rung.until(at)} & places.keys():
-            canvas.put(places[sender], signs.says, paint)
+                canvas.put(x, glyphs.line, paint)
+    if row.what != "arrival":  # also those whose receivers are down, or have no column
+        for sender in {message.sender for message in row.until(at)} & positions.keys():
+            canvas.put(positions[sender], glyphs.sender, paint)
     for start, end, fate in reversed(links):  # the first sender keeps its dot, whatever came back
         step = 1 if end > start else -1
         if fate == "lost":
-            canvas.put(end - step, signs.lost, "lost")
+            canvas.put(end - step, glyphs.lost, "lost")
         elif fate:
-            canvas.put(end, signs.right if step > 0 else signs.left, paint)
+            canvas.put(end, glyphs.right if step > 0 else glyphs.left, paint)
         else:
-            canvas.put(end - step, signs.flying_right if step > 0 else signs.flying_left, paint)
-        if rung.what == "arrival":
-            canvas.put(start + step, signs.sent_earlier, paint)
+            canvas.put(end - step, glyphs.flying_right if step > 0 else glyphs.flying_left, paint)
+        if row.what == "arrival":
+            canvas.put(start + step, glyphs.sent_earlier, paint)
         else:
-            canvas.put(start, signs.says, paint)
+            canvas.put(start, glyphs.sender, paint)

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
-from paxos_engine import Rung
-from paxos_engine.ladder.rounds import asked_by
+from paxos_engine.ladder.rounds import requested_keys
+from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.messages import Accept, Accepts, Prepare, Promise
 from paxos_engine.roles.values import Batch, Command, Value
 
@@ -40,51 +40,51 @@ def parse_span(text: str) -> Span:
     return Span(first, last)
 
 
-def select_events(rungs: Iterable[Rung], events: Span) -> Iterator[Rung]:
+def select_events(rows: Iterable[Row], events: Span) -> Iterator[Row]:
     """Yield the rows that are in progress during these events."""
-    for rung in rungs:
-        if rung.seq > events.last:
+    for row in rows:
+        if row.seq > events.last:
             return
-        if rung.end >= events.first:
-            yield rung
+        if row.end >= events.first:
+            yield row
 
 
-def select_instances(rungs: Iterable[Rung], instances: Span) -> list[Rung]:
+def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
     """Return the rows about these instances, and the rows that explain them.
 
     Those are the requests for their commands, each phase 1 that led to a proposal or came in
     between, and what happened to nodes and network in between.
     """
 
-    def is_about(rung: Rung) -> bool:
-        return any(instances.overlaps(*span) for span in rung.instances)
+    def is_about(row: Row) -> bool:
+        return any(instances.overlaps(*span) for span in row.instances)
 
-    def is_phase_one(rung: Rung) -> bool:
-        body = rung.letters[0].body if rung.letters else None
+    def is_phase_one(row: Row) -> bool:
+        body = row.letters[0].body if row.letters else None
         return isinstance(body, Prepare | Promise) and instances.overlaps(body.first, body.last)
 
-    rows = [rung for rung in rungs if not rung.instances or is_about(rung) or is_phase_one(rung)]
+    rows = [row for row in all_rows if not row.instances or is_about(row) or is_phase_one(row)]
     about = [*filter(is_about, rows)]
     if not about:
         return []
-    numbers = {rung.number for rung in about}
-    commands = {key for rung in about for key in _proposed_commands(rung, instances)}
+    numbers = {row.number for row in about}
+    commands = {key for row in about for key in _proposed_commands(row, instances)}
     first, last = about[0].seq, about[-1].end
 
-    def explains(rung: Rung) -> bool:
-        if is_phase_one(rung):
-            return rung.number in numbers or first <= rung.seq <= last
-        if not rung.letters:
-            return first <= rung.seq <= last
-        return any(commands.intersection(asked_by(letter.body)) for letter in rung.letters)
+    def explains(row: Row) -> bool:
+        if is_phase_one(row):
+            return row.number in numbers or first <= row.seq <= last
+        if not row.letters:
+            return first <= row.seq <= last
+        return any(commands.intersection(requested_keys(letter.body)) for letter in row.letters)
 
-    return [rung for rung in rows if is_about(rung) or explains(rung)]
+    return [row for row in rows if is_about(row) or explains(row)]
 
 
-def _proposed_commands(rung: Rung, instances: Span) -> Iterator[tuple[str, int]]:
+def _proposed_commands(row: Row, instances: Span) -> Iterator[tuple[str, int]]:
     """Yield client and sequence number of the commands that a row proposes for these instances."""
     values: dict[int, Value] = {}
-    for letter in rung.letters:
+    for letter in row.letters:
         if isinstance(letter.body, Accept):
             values[letter.body.instance] = letter.body.value
         elif isinstance(letter.body, Accepts):

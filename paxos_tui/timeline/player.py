@@ -9,17 +9,17 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from paxos_tui.timeline.playback import Playback
+from paxos_tui.timeline.cursor import Cursor
 
 SPEEDS: Final = (0.001, 0.01, 0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 64.0, 256.0)
 """Playback speeds, in recorded seconds per real second."""
 
-READ_AT_LEAST: Final = 1.5
-READ_A_LETTER: Final = 0.04
+MIN_PAUSE: Final = 1.5
+PAUSE_PER_CHARACTER: Final = 0.04
 """Playback pauses at a narration line for `MIN_PAUSE` plus this many seconds per character."""
 
 
-class Line(NamedTuple):
+class NarrationLine(NamedTuple):
     """A line of narration, shown from entry `seq` on."""
 
     seq: int
@@ -33,29 +33,29 @@ class Narration:
         lines: (seq, text) pairs in order; texts with the same `seq` are joined.
     """
 
-    def __init__(self, told: Sequence[tuple[int, str]] = ()) -> None:
+    def __init__(self, lines: Sequence[tuple[int, str]] = ()) -> None:
         joined: dict[int, str] = {}
-        for seq, text in told:
+        for seq, text in lines:
             joined[seq] = f"{joined[seq]} {text}" if seq in joined else text
-        self.lines = [Line(seq, " ".join(text.split())) for seq, text in joined.items()]
+        self.lines = [NarrationLine(seq, " ".join(text.split())) for seq, text in joined.items()]
         self._seqs = [line.seq for line in self.lines]
 
     def at(self, seq: int) -> int:
         """Return the number of lines up to and including entry `seq`."""
         return bisect_right(self._seqs, seq)
 
-    def following(self, seq: int) -> Line | None:
+    def following(self, seq: int) -> NarrationLine | None:
         """Return the first line after entry `seq`, if any."""
         at = self.at(seq)
         return self.lines[at] if at < len(self.lines) else None
 
-    def before(self, seq: int) -> Line | None:
+    def before(self, seq: int) -> NarrationLine | None:
         """Return the last line before entry `seq`, if any."""
         at = bisect_left(self._seqs, seq)
         return self.lines[at - 1] if at else None
 
 
-class Player:
+class TimelinePlayer:
     """Advances a cursor as time passes.
 
     Args:
@@ -64,27 +64,27 @@ class Player:
         speed: the initial speed, one of `SPEEDS`.
     """
 
-    def __init__(self, playback: Playback, narration: Narration, speed: float = 1.0) -> None:
-        self.playback = playback
+    def __init__(self, cursor: Cursor, narration: Narration, speed: float = 1.0) -> None:
+        self.cursor = cursor
         self.narration = narration
         self.speed = speed
         self.playing = False
         self.stop_at: int | None = None  # the line of a violation, where playback stops
         self._clock = 0.0
-        self._reading = 0.0  # seconds left of the current reading pause
+        self._pause_left = 0.0  # seconds left of the current reading pause
 
     def toggle(self) -> None:
         """Play, or pause."""
         self.playing = not self.playing
-        self._clock = self.playback.view.now
-        self._reading = 0.0
+        self._clock = self.cursor.view.now
+        self._pause_left = 0.0
 
     def change_speed(self, steps: int) -> None:
         """Go to the next higher speed, or the next lower one."""
         at = SPEEDS.index(self.speed) + steps
         self.speed = SPEEDS[max(0, min(len(SPEEDS) - 1, at))]
 
-    def advance(self, seconds: float, most: int) -> bool:
+    def advance(self, seconds: float, max_entries: int) -> bool:
         """Advance the playback clock and apply the entries that are due.
 
         Args:
@@ -94,43 +94,43 @@ class Player:
         Returns:
             Whether more entries may be due.
         """
-        seconds = self._read(seconds)
+        seconds = self._consume_pause(seconds)
         self._clock += seconds * self.speed
-        for _ in range(most):
-            following = self.playback.peek()
+        for _ in range(max_entries):
+            following = self.cursor.peek()
             if following is None:
                 self._wait_at_end()
                 return False
-            if not self.playing or self._reading > 0:
+            if not self.playing or self._pause_left > 0:
                 return False
             if following.entry.t > self._clock:
-                self.playback.view.advance(self._clock)
+                self.cursor.view.advance(self._clock)
                 return False
-            self.playback.step()
-            self._look_at(following.line, following.entry.seq)
+            self.cursor.step()
+            self._pause_if_needed(following.line, following.entry.seq)
         return True
 
-    def catch_up(self) -> None:
+    def drop_lag(self) -> None:
         """Set the playback clock back to the cursor's time when playback cannot keep up."""
-        self._clock = min(self._clock, self.playback.view.now)
+        self._clock = min(self._clock, self.cursor.view.now)
 
-    def _read(self, seconds: float) -> float:
+    def _consume_pause(self, seconds: float) -> float:
         """Deduct the reading pause from `seconds` and return the remainder."""
-        spent = min(seconds, self._reading)
-        self._reading -= spent
+        spent = min(seconds, self._pause_left)
+        self._pause_left -= spent
         return seconds - spent
 
-    def _look_at(self, line: int, seq: int) -> None:
+    def _pause_if_needed(self, line: int, seq: int) -> None:
         if line == self.stop_at:
             self.playing = False
-        told = self.narration.at(seq)
-        if told and self.narration.lines[told - 1].seq == seq:
-            letters = len(self.narration.lines[told - 1].text)
-            self._reading = READ_AT_LEAST + letters * READ_A_LETTER
-            self._clock = self.playback.view.now
+        count = self.narration.at(seq)
+        if count and self.narration.lines[count - 1].seq == seq:
+            characters = len(self.narration.lines[count - 1].text)
+            self._pause_left = MIN_PAUSE + characters * PAUSE_PER_CHARACTER
+            self._clock = self.cursor.view.now
 
     def _wait_at_end(self) -> None:
         """Stop playing, unless the source is still growing."""
-        if not self.playback.source.is_growing:
+        if not self.cursor.source.is_growing:
             self.playing = False
-        self._clock = min(self._clock, self.playback.view.now)
+        self._clock = min(self._clock, self.cursor.view.now)

@@ -14,7 +14,7 @@ RECENT: Final = 16_384
 """Number of a live cluster's entries that are cached; older ones come from its journal."""
 
 
-class Reading(Protocol):
+class SourceReader(Protocol):
     """An iterator over entries that tracks its line number, such as `EntryReader`."""
 
     line: int
@@ -45,11 +45,11 @@ class Source(Protocol):
     def look(self) -> bool:
         """Poll for new lines; return whether there were any."""
 
-    def read(self, place: Place) -> Reading:
+    def read(self, place: Place) -> SourceReader:
         """Return the entries that follow `place`."""
 
 
-class ListedTrace:
+class MemorySource:
     """A trace in memory, as a source.
 
     Args:
@@ -70,12 +70,12 @@ class ListedTrace:
         """Return False: a list of entries never grows."""
         return False
 
-    def read(self, place: Place) -> Reading:
+    def read(self, place: Place) -> SourceReader:
         """Return the entries that follow `place`."""
-        return _Passed(islice(self._entries, place.line, None), place.line)
+        return _SequentialReader(islice(self._entries, place.line, None), place.line)
 
 
-class LivePast:
+class LiveSource:
     """A source over a running cluster's events. An entry's line is its `seq` plus 1.
 
     Args:
@@ -93,7 +93,7 @@ class LivePast:
         self._past = past
         self._recent: deque[Entry] = deque(maxlen=RECENT)
 
-    def take(self, entries: Sequence[Entry]) -> None:
+    def extend(self, entries: Sequence[Entry]) -> None:
         """Append new entries to the cache."""
         self._recent.extend(entries)
         self.lines = self._recent[-1].seq + 1
@@ -102,9 +102,9 @@ class LivePast:
         """Return False: new entries arrive through `extend`, not by polling."""
         return False
 
-    def read(self, place: Place) -> Reading:
+    def read(self, place: Place) -> SourceReader:
         """Return the entries that follow `place`."""
-        return _Numbered(self._after(_last_of(place.entry)), place.line)
+        return _SparseReader(self._after(_last_seq(place.entry)), place.line)
 
     def _after(self, seq: int) -> Iterator[Entry]:
         """Yield the entries after `seq`; `extend` may be called during the iteration."""
@@ -114,7 +114,7 @@ class LivePast:
             if seq < last:
                 for entry in self._past.entries(seq + 1, last) if self._past is not None else ():
                     yield entry
-                    seq = _last_of(entry)
+                    seq = _last_seq(entry)
                 if seq < last:
                     yield Entry(seq + 1, recent[0].t, "trace", Skipped(last - seq))
                 seq = last
@@ -122,10 +122,10 @@ class LivePast:
                 at = bisect_right(recent, seq, key=lambda entry: entry.seq)
                 for entry in [*islice(recent, at, None)]:
                     yield entry
-                    seq = _last_of(entry)
+                    seq = _last_seq(entry)
 
 
-class _Passed:
+class _SequentialReader:
     """A reader that counts one line per entry."""
 
     damage: Damage | None = None
@@ -141,7 +141,7 @@ class _Passed:
         return entry
 
 
-class _Numbered(_Passed):
+class _SparseReader(_SequentialReader):
     """A reader that derives line numbers from `seq`, because entries may be missing."""
 
     def __next__(self) -> Entry:
@@ -150,7 +150,7 @@ class _Numbered(_Passed):
         return entry
 
 
-def _last_of(entry: Entry) -> int:
+def _last_seq(entry: Entry) -> int:
     """Return the last `seq` that `entry` covers; a `Skipped` event covers several."""
     event = entry.event
     return entry.seq + (max(0, event.count - 1) if isinstance(event, Skipped) else 0)

@@ -10,13 +10,13 @@ from typing import Final
 
 from paxos_engine.scenarios import WRONG_RULES, Performance, Scenario, perform
 from paxos_tui.timeline.player import SPEEDS, Narration
-from paxos_tui.timeline.verdict import wrong_in
+from paxos_tui.timeline.verdict import describe_violation
 
 PLAY_SECONDS: Final = 5.0
 
 
 @dataclass(frozen=True)
-class Story:
+class NarratedScenario:
     """A completed scenario run with its narration.
 
     Args:
@@ -39,15 +39,20 @@ class Story:
         synced and sent.
         """
         lines = self.performance.narration
-        next_seqs = [*(told.seq for told in lines[1:]), self.performance.entries[-1].seq + 1]
+        next_seqs = [*(line.seq for line in lines[1:]), self.performance.entries[-1].seq + 1]
         return Narration(
             [
-                (max(told.seq, min(max(told.done, self._sent(told.seq)), following - 1)), told.text)
-                for told, following in zip(lines, next_seqs, strict=True)
+                (
+                    max(
+                        line.seq, min(max(line.done, self._vote_sent_seq(line.seq)), following - 1)
+                    ),
+                    line.text,
+                )
+                for line, following in zip(lines, next_seqs, strict=True)
             ]
         )
 
-    def _sent(self, seq: int) -> int:
+    def _vote_sent_seq(self, seq: int) -> int:
         """Return the last `seq` of the turn if entry `seq` is a vote, else `seq` itself."""
         entries = self.performance.entries
         at = bisect_left(entries, seq, key=lambda entry: entry.seq)
@@ -88,10 +93,10 @@ class Story:
         if performance.violation is None:
             harm = f", but {performance.stuck}" if performance.stuck else ""
             return f"The wrong rule breaks nothing here{harm}."
-        return f"The wrong rule breaks it: {wrong_in(performance.violation)}."
+        return f"The wrong rule breaks it: {describe_violation(performance.violation)}."
 
     @property
-    def broken_at(self) -> int | None:
+    def violation_seq(self) -> int | None:
         """The `seq` of the violation's last evidence entry, or None without a violation.
 
         Client histories are checked only at the end, so no check reports an exact position.
@@ -106,16 +111,16 @@ class Story:
         """The highest speed at which playback lasts `PLAY_SECONDS`, excluding pauses."""
         begins = self.performance.begins
         play = [entry.t for entry in self.performance.entries if entry.seq >= begins]
-        taking = [speed for speed in SPEEDS if play[-1] - play[0] >= speed * PLAY_SECONDS]
-        return max(taking, default=SPEEDS[0])
+        slow_enough = [speed for speed in SPEEDS if play[-1] - play[0] >= speed * PLAY_SECONDS]
+        return max(slow_enough, default=SPEEDS[0])
 
-    def told_at(self, seq: int) -> tuple[int, str]:
+    def narration_at(self, seq: int) -> tuple[int, str]:
         """Return the count of lines up to entry `seq`, and the last one (or the question)."""
         count = self.narration.at(seq)
         return count, self.narration.lines[count - 1].text if count else self.scenario.question
 
-    def under_other_rules(self) -> Story | None:
+    def under_other_rules(self) -> NarratedScenario | None:
         """Rerun the scenario with its wrong rule toggled; return None if it has none."""
         if not self.scenario.wrong_rule:
             return None
-        return Story(perform(self.scenario, not self.performance.wrong))
+        return NarratedScenario(perform(self.scenario, not self.performance.wrong))

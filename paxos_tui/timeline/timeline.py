@@ -10,13 +10,14 @@ from bisect import bisect_right
 from collections.abc import Callable
 from typing import Final
 
-from paxos_engine import Cluster, ClusterView, Rung, Violation
-from paxos_tui.timeline.playback import AHEAD, Playback
-from paxos_tui.timeline.player import Narration, Player
-from paxos_tui.timeline.sources import ListedTrace, Source
-from paxos_tui.timeline.story import Story
-from paxos_tui.timeline.survey import LiveSurvey, ReadSurvey, Survey
-from paxos_tui.timeline.verdict import Verdict
+from paxos_engine import Cluster, ClusterView, Violation
+from paxos_engine.ladder.rows import Row
+from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
+from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
+from paxos_tui.timeline.player import Narration, TimelinePlayer
+from paxos_tui.timeline.sources import MemorySource, Source
+from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.verdict import SafetyVerdict
 
 CHUNK: Final = 200
 """Entries processed between two checks of the clock."""
@@ -35,12 +36,12 @@ class Timeline:
     """
 
     is_live = False
-    story: Story | None = None
+    story: NarratedScenario | None = None
 
     def __init__(
         self,
         source: Source,
-        survey: Survey,
+        index: TraceIndex,
         title: str,
         narration: Narration | None = None,
         speed: float = 1.0,
@@ -48,8 +49,8 @@ class Timeline:
         follows: bool = False,
     ) -> None:
         self.title = title
-        self.playback = Playback(source, survey, follows=follows)
-        self.player = Player(self.playback, narration or Narration(), speed)
+        self.cursor = Cursor(source, index, follows=follows)
+        self.player = TimelinePlayer(self.cursor, narration or Narration(), speed)
         self.is_opening = not follows  # until the initial seek starts, or the user moves
         self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
 
@@ -58,20 +59,20 @@ class Timeline:
     @property
     def view(self) -> ClusterView:
         """The cluster's state at the cursor."""
-        return self.playback.view
+        return self.cursor.view
 
     @property
     def latest(self) -> ClusterView:
         """The cluster's state after the newest event, which actions always apply to."""
-        return self.playback.survey.view
+        return self.cursor.index.view
 
     @property
     def seq(self) -> int:
         """The sequence number of the event at the cursor."""
-        return self.playback.place.entry.seq
+        return self.cursor.place.entry.seq
 
     @property
-    def cursor(self) -> int:
+    def selected_seq(self) -> int:
         """A `seq` that identifies the selected row; two rows may share a cursor position."""
         row, moment = self._picked
         return row if moment == self.seq else self.seq
@@ -79,7 +80,7 @@ class Timeline:
     @property
     def is_now(self) -> bool:
         """Whether the cursor follows the newest event or is at the end of the recording."""
-        return self.playback.follows or (not self.is_live and self.playback.is_at_end)
+        return self.cursor.follows or (not self.is_live and self.cursor.is_at_end)
 
     @property
     def seconds_back(self) -> float:
@@ -89,42 +90,42 @@ class Timeline:
     @property
     def violation(self) -> Violation | None:
         """The first violation found so far, anywhere in the run."""
-        return self.playback.survey.violation
+        return self.cursor.index.violation
 
     @property
     def explanation(self) -> list[str]:
         """The lines that explain `violation`."""
-        return self.playback.survey.explanation
+        return self.cursor.index.explanation
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> SafetyVerdict:
         """The safety verdict for the events up to the cursor."""
-        playback, survey = self.playback, self.playback.survey
-        line = playback.place.line
-        first = min(survey.broken.values(), default=None)
+        cursor, index = self.cursor, self.cursor.index
+        line = cursor.place.line
+        first = min(index.violation_lines.values(), default=None)
         if first is not None and line >= first:
-            return Verdict(broken=survey.violation)
-        is_missing = survey.missed_at is not None and line >= survey.missed_at
-        unchecked = survey.unchecked if is_missing else ""
-        if playback.damage and playback.is_at_end:
-            unchecked = playback.damage
-        return Verdict(unchecked, rules=survey.rules)
+            return SafetyVerdict(violation=index.violation)
+        is_missing = index.unchecked_from is not None and line >= index.unchecked_from
+        unchecked = index.unchecked if is_missing else ""
+        if cursor.damage and cursor.is_at_end:
+            unchecked = cursor.damage
+        return SafetyVerdict(unchecked, rules=index.rules)
 
     @property
     def notes(self) -> list[str]:
         """Status notes on seeking, indexing and trace damage, most important first."""
-        playback, survey = self.playback, self.playback.survey
-        passed = f"{100 * survey.place.line // max(1, playback.source.lines)} %"
+        cursor, index = self.cursor, self.cursor.index
+        percent = f"{100 * index.place.line // max(1, cursor.source.lines)} %"
         notes = []
-        if playback.goal is not None:
-            notes.append(f"going to {playback.goal.words} ({passed} read)")
-        elif self.is_opening and not playback.is_surveyed:
-            notes.append(f"looking for a violation ({passed} read)")
-        elif not playback.is_surveyed:
-            notes.append(f"checked {passed}")
-        if playback.damage:
-            notes.append(playback.damage)
-        if survey.has_unknown_events:
+        if cursor.target is not None:
+            notes.append(f"going to {cursor.target.label} ({percent} read)")
+        elif self.is_opening and not cursor.is_indexed:
+            notes.append(f"looking for a violation ({percent} read)")
+        elif not cursor.is_indexed:
+            notes.append(f"checked {percent}")
+        if cursor.damage:
+            notes.append(cursor.damage)
+        if index.has_unknown_events:
             notes.append("unknown events are left out")
         return notes
 
@@ -138,20 +139,20 @@ class Timeline:
 
     def go_to_now(self) -> None:
         """Go to the present, or to the end of what is recorded."""
-        if self.playback.source.is_growing:
-            self.playback.follow()
+        if self.cursor.source.is_growing:
+            self.cursor.follow()
         else:
-            self.playback.go_to_end()
+            self.cursor.go_to_end()
 
     def go_to_event_of_interest(self, step: int) -> None:
         """Go to the next notable event, or the previous one if `step` is negative."""
-        self.playback.go_to_milestone(step)
+        self.cursor.go_to_milestone(step)
 
     def go_to_violation(self) -> None:
         """Go to the first violation."""
-        self.playback.go_to_violation()
+        self.cursor.go_to_violation()
 
-    def move(self, rows: int, shown: Callable[[Rung], bool] = lambda rung: True) -> bool:
+    def move(self, rows: int, shown: Callable[[Row], bool] = lambda rung: True) -> bool:
         """Move the cursor by ladder rows; return whether it moved.
 
         The cursor lands on the row's last message, or just before the next row begins, so a promise
@@ -162,77 +163,77 @@ class Timeline:
             rows: the number of rows; negative moves up.
             shown: a predicate that selects the rows to count.
         """
-        playback = self.playback
-        if moved := playback.follows and rows < 0:
-            playback.stand_still()
-        rungs = [*playback.rows().rungs]
-        at = self.row_here(rungs)
-        if moved and at >= 0 and shown(rungs[at]):
+        cursor = self.cursor
+        if moved := cursor.follows and rows < 0:
+            cursor.stop_following()
+        ladder_rows = [*cursor.rows().rungs]
+        at = self.selected_row(ladder_rows)
+        if moved and at >= 0 and shown(ladder_rows[at]):
             rows += 1  # the first step is onto the last row
         while rows:
             step = 1 if rows > 0 else -1
             following = at + step
-            while 0 <= following < len(rungs) and not shown(rungs[following]):
+            while 0 <= following < len(ladder_rows) and not shown(ladder_rows[following]):
                 following += step
-            if not 0 <= following < len(rungs):
+            if not 0 <= following < len(ladder_rows):
                 break
             at, moved, rows = following, True, rows - step
         if rows > 0:  # past the last row
             self.go_to_now()
-            return moved or not playback.is_at_end
-        if moved and rungs:
-            self._go_to(rungs, at)
+            return moved or not cursor.is_at_end
+        if moved and ladder_rows:
+            self._go_to(ladder_rows, at)
         return moved
 
     def go_to_row(self, seq: int) -> None:
         """Go to the row that begins with event `seq`."""
-        rungs = [*self.playback.rows().rungs]
-        self._go_to(rungs, row_at(rungs, seq))
+        rows = [*self.cursor.rows().rungs]
+        self._go_to(rows, row_at(rows, seq))
 
     def go_to_row_of_instance(self, instance: int) -> None:
         """Move from the first event of an instance to the row that proposes it, or names it."""
-        self.playback.survey.go(AHEAD)
-        rungs = [*self.playback.rows().rungs]
+        self.cursor.index.advance(LOOKAHEAD_ENTRIES)
+        rows = [*self.cursor.rows().rungs]
         found = [
             at
-            for at, row in enumerate(rungs)
+            for at, row in enumerate(rows)
             if any(low <= instance <= high for low, high in row.instances) and row.end >= self.seq
         ]
         if found:
-            at = next((at for at in found if rungs[at].what == "accept"), found[0])
-            self._go_to(rungs, at, earliest=self.seq)
+            at = next((at for at in found if rows[at].what == "accept"), found[0])
+            self._go_to(rows, at, earliest=self.seq)
 
-    def row_here(self, rungs: list[Rung]) -> int:
+    def selected_row(self, rows: list[Row]) -> int:
         """Return the index of the selected row, or -1 before the first."""
-        return row_at(rungs, self.cursor)
+        return row_at(rows, self.selected_seq)
 
-    def _go_to(self, rungs: list[Rung], at: int, earliest: int = 0) -> None:
-        row = rungs[at]
+    def _go_to(self, rows: list[Row], at: int, earliest: int = 0) -> None:
+        row = rows[at]
         moment = row.end
-        if at + 1 < len(rungs):
-            moment = max(row.settled, min(moment, rungs[at + 1].seq - 1))
+        if at + 1 < len(rows):
+            moment = max(row.settled, min(moment, rows[at + 1].seq - 1))
         if row.violation is not None and at:  # it may fall between the previous row's votes
-            moment = max(moment, rungs[at - 1].chosen)
+            moment = max(moment, rows[at - 1].chosen)
         moment = max(moment, earliest)
         self._picked = row.seq, moment
-        self.playback.go_to_event(moment)
+        self.cursor.go_to_event(moment)
 
     # --- time ----------------------------------------------------------------------------
 
-    def begin(self) -> bool:
+    def seek_initial(self) -> bool:
         """Seek to the initial position; return True if more indexing is needed first."""
         if self.violation is not None:
             self.go_to_violation()
             return False
-        return not self.playback.is_surveyed
+        return not self.cursor.is_indexed
 
     def work_once(self) -> bool:
         """Seek or index one chunk; return whether work may remain."""
-        if self.is_opening and self.playback.goal is None:
-            self.is_opening = self.begin()
-        return self.playback.work(CHUNK) or self.is_opening
+        if self.is_opening and self.cursor.target is None:
+            self.is_opening = self.seek_initial()
+        return self.cursor.work(CHUNK) or self.is_opening
 
-    def play(self, passed: float, seconds: float) -> None:
+    def play(self, elapsed: float, budget: float) -> None:
         """Advance playback, unless it is paused.
 
         Args:
@@ -242,17 +243,17 @@ class Timeline:
         if not self.player.playing:
             return
         self.player.stop_at = self._stop_at()
-        end = time.monotonic() + seconds
-        while self.player.advance(passed, CHUNK):
-            passed = 0.0
+        end = time.monotonic() + budget
+        while self.player.advance(elapsed, CHUNK):
+            elapsed = 0.0
             if time.monotonic() > end:
-                self.player.catch_up()
+                self.player.drop_lag()
                 return
 
     def _stop_at(self) -> int | None:
         """Return the line of the first violation if it is still ahead; playback stops there."""
-        line = min(self.playback.survey.broken.values(), default=None)
-        return line if line is not None and line > self.playback.place.line else None
+        line = min(self.cursor.index.violation_lines.values(), default=None)
+        return line if line is not None and line > self.cursor.place.line else None
 
 
 class LiveTimeline(Timeline):
@@ -265,29 +266,29 @@ class LiveTimeline(Timeline):
     is_live = True
 
     def __init__(self, cluster: Cluster) -> None:
-        self.survey = LiveSurvey(cluster)
-        super().__init__(self.survey.source, self.survey, "paxos-tui", follows=True)
+        self.index = LiveIndex(cluster)
+        super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> SafetyVerdict:
         """The verdict of the cluster's own checker, up to the cursor."""
-        survey = self.survey
-        first = min(survey.broken.values(), default=None)
-        if first is not None and self.playback.place.line >= first:
-            return Verdict(broken=survey.violation)
-        return Verdict(survey.unchecked, rules=survey.rules)
+        index = self.index
+        first = min(index.violation_lines.values(), default=None)
+        if first is not None and self.cursor.place.line >= first:
+            return SafetyVerdict(violation=index.violation)
+        return SafetyVerdict(index.unchecked, rules=index.rules)
 
     @property
     def notes(self) -> list[str]:
         """Status notes on a pending seek and on display lag."""
-        playback = self.playback
-        notes = [f"going to {playback.goal.words}"] if playback.goal is not None else []
-        if self.survey.behind >= 0.5:
-            notes.append(f"screen {self.survey.behind:.1f} s behind")
+        cursor = self.cursor
+        notes = [f"going to {cursor.target.label}"] if cursor.target is not None else []
+        if self.index.lag >= 0.5:
+            notes.append(f"screen {self.index.lag:.1f} s behind")
         return notes
 
 
-class Recorded(Timeline):
+class RecordedTimeline(Timeline):
     """The timeline of a recording.
 
     Args:
@@ -296,23 +297,23 @@ class Recorded(Timeline):
     """
 
     def __init__(self, source: Source, title: str) -> None:
-        super().__init__(source, ReadSurvey(source), title)
+        super().__init__(source, RecordedIndex(source), title)
 
 
-class Told(Timeline):
+class ScenarioTimeline(Timeline):
     """The timeline of a completed scenario run.
 
     Args:
         story: the scenario.
     """
 
-    story: Story
+    story: NarratedScenario
 
-    def __init__(self, story: Story) -> None:
-        source = ListedTrace(story.performance.entries)
+    def __init__(self, story: NarratedScenario) -> None:
+        source = MemorySource(story.performance.entries)
         wrong = " --wrong" if story.performance.wrong else ""
         title = f"paxos-tui play {story.scenario.id}{wrong}"
-        super().__init__(source, ReadSurvey(source), title, story.narration, story.speed)
+        super().__init__(source, RecordedIndex(source), title, story.narration, story.speed)
         self.story = story
 
     @property
@@ -326,60 +327,60 @@ class Told(Timeline):
         return [*self.story.performance.explanation] or super().explanation
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> SafetyVerdict:
         """The safety verdict up to the cursor, including the final checks.
 
         The violation that the scenario demonstrates takes precedence once the cursor reaches it.
         """
         violation = self.violation
         if violation is not None and self._has_passed(violation):
-            return Verdict(broken=violation)
+            return SafetyVerdict(violation=violation)
         return super().verdict
 
     def go_to_event_of_interest(self, step: int) -> None:
         """Go to the next narration line, or the previous one if `step` is negative."""
-        narration, playback = self.story.narration, self.playback
+        narration, cursor = self.story.narration, self.cursor
         if step > 0:
             line = narration.following(self.seq)
         else:
-            told = narration.at(self.seq)
-            line = narration.before(narration.lines[told - 1].seq) if told else None
+            count = narration.at(self.seq)
+            line = narration.before(narration.lines[count - 1].seq) if count else None
         if line is not None:
-            playback.go_to_event(line.seq)
+            cursor.go_to_event(line.seq)
         elif step > 0:
-            playback.go_to_end()
+            cursor.go_to_end()
         else:
-            playback.go_to_event(self.story.performance.begins)
+            cursor.go_to_event(self.story.performance.begins)
 
     def go_to_violation(self) -> None:
         """Go to the violation that the scenario demonstrates."""
         violation = self.violation
-        if violation is not None and violation.rule in self.playback.survey.broken:
-            self.playback.go_to_violation(violation.rule)
-        elif self.story.broken_at is not None:
-            self.playback.go_to_event(self.story.broken_at)
+        if violation is not None and violation.rule in self.cursor.index.violation_lines:
+            self.cursor.go_to_violation(violation.rule)
+        elif self.story.violation_seq is not None:
+            self.cursor.go_to_event(self.story.violation_seq)
         else:
-            self.playback.go_to_violation()
+            self.cursor.go_to_violation()
 
-    def begin(self) -> bool:
+    def seek_initial(self) -> bool:
         """Seek to the first event after the scenario's setup."""
-        self.playback.go_to_event(self.story.performance.begins)
+        self.cursor.go_to_event(self.story.performance.begins)
         return False
 
     def _has_passed(self, violation: Violation) -> bool:
         """Return whether the cursor has reached the violation, or else its last evidence."""
-        line = self.playback.survey.broken.get(violation.rule)
+        line = self.cursor.index.violation_lines.get(violation.rule)
         if line is not None:
-            return self.playback.place.line >= line
-        shown = self.story.broken_at
+            return self.cursor.place.line >= line
+        shown = self.story.violation_seq
         return shown is not None and self.seq >= shown
 
     def _stop_at(self) -> int | None:
         violation = self.violation
-        line = self.playback.survey.broken.get(violation.rule) if violation else None
-        return line if line is not None and line > self.playback.place.line else None
+        line = self.cursor.index.violation_lines.get(violation.rule) if violation else None
+        return line if line is not None and line > self.cursor.place.line else None
 
 
-def row_at(rungs: list[Rung], seq: int) -> int:
+def row_at(rows: list[Row], seq: int) -> int:
     """Return the index of the last row that begins at or before `seq`, or -1."""
-    return bisect_right(rungs, seq, key=lambda rung: rung.seq) - 1
+    return bisect_right(rows, seq, key=lambda row: row.seq) - 1

@@ -8,11 +8,11 @@ from typing import Final
 from paxos_engine import SafetyChecker, Violation
 
 ONE_VALUE: Final = SafetyChecker.INVARIANTS[0].name
-EVERY: Final = len(SafetyChecker.INVARIANTS)
+INVARIANT_COUNT: Final = len(SafetyChecker.INVARIANTS)
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class SafetyVerdict:
     """The result of the safety checks up to some event.
 
     Args:
@@ -22,25 +22,29 @@ class Verdict:
     """
 
     unchecked: str = ""
-    broken: Violation | None = None
-    rules: int = EVERY
+    violation: Violation | None = None
+    rules: int = INVARIANT_COUNT
 
     @property
     def is_good(self) -> bool:
         """Whether every event was checked and no invariant was violated."""
-        return self.broken is None and not self.unchecked
+        return self.violation is None and not self.unchecked
 
     @property
-    def words(self) -> str:
+    def label(self) -> str:
         """The verdict as text, with the number of invariants if not all were checked."""
-        if self.broken is not None:
-            return f"NOT SAFE: {wrong_in(self.broken)}"
+        if self.violation is not None:
+            return f"NOT SAFE: {describe_violation(self.violation)}"
         if self.unchecked:
             return f"NOT CHECKED: {self.unchecked}"
-        return "SAFE" if self.rules == EVERY else f"SAFE: {self.rules} of {EVERY} invariants"
+        return (
+            "SAFE"
+            if self.rules == INVARIANT_COUNT
+            else f"SAFE: {self.rules} of {INVARIANT_COUNT} invariants"
+        )
 
 
-def wrong_in(violation: Violation) -> str:
+def describe_violation(violation: Violation) -> str:
     """Describe the failure itself; an invariant's name would state the opposite."""
     where, _, _ = violation.text.partition(":")
     if violation.rule == ONE_VALUE and where.startswith("instance "):

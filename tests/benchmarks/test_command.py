@@ -65,7 +65,7 @@ def test_an_unknown_name_gives_a_one_line_error() -> None:
 
 
 def test_outside_a_checkout_it_says_what_it_needs(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(bench, "HOME", Path("/nowhere/benchmarks"))
+    monkeypatch.setattr(bench, "BENCHMARKS_DIR", Path("/nowhere/benchmarks"))
     done = CliRunner().invoke(bench.bench, ["--list"])
     assert done.exit_code == 1
     assert done.output.strip() == (

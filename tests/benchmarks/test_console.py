@@ -8,7 +8,7 @@ import pytest
 
 from benchmarks import console, terminal
 from paxos_engine import ClusterConfig
-from paxos_tui.console.submitting import Submitting
+from paxos_tui.console.handlers.submit import SubmitHandler
 
 
 class Cluster:
@@ -69,7 +69,7 @@ def test_no_workload_is_beyond_what_the_console_takes() -> None:
 @pytest.mark.parametrize("events", [0, 17, 1_234_567])
 def test_events_are_read_off_what_the_console_says_of_its_workload(events: int) -> None:
     cluster = SimpleNamespace(checked_events=events, config=ClusterConfig())
-    submitting = Submitting(SimpleNamespace(talk=None), cluster)
+    submitting = SubmitHandler(SimpleNamespace(dialogs=None), cluster)
     submitting.workload()
     (text,) = submitting.notes()
     assert console.EVENTS.findall(text) == [f"{events:,}"]

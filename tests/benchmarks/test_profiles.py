@@ -81,7 +81,11 @@ def test_what_a_command_takes_is_grouped_by_parts_that_are_known(sampler: Sample
 
 
 def test_what_modules_made_is_all_that_was_made() -> None:
-    made = {"paxos_engine/checks/holdings.py": 600.0, "paxos_engine/roles/log.py": 395.0, "x": 5.0}
+    made = {
+        "paxos_engine/checks/acceptor_state.py": 600.0,
+        "paxos_engine/roles/log.py": 395.0,
+        "x": 5.0,
+    }
     rows = {row.name: row for row in memory_profile.rows(made)}
     assert [row.case for row in rows.values()] == [
         "paxos_engine/checks",

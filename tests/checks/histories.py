@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from paxos_engine.checks.base import Check
+from paxos_engine.checks.base import InvariantCheck
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import (
     AcceptedValue,
@@ -54,7 +54,7 @@ class History:
         self._ids: dict[str, int] = {}
         self._quorum: dict[ProposalNumber, list[str]] = {}  # the promises that have arrived
 
-    def say(self, node: str, event: Event) -> History:
+    def emit(self, node: str, event: Event) -> History:
         """Add an event."""
         seq = len(self.entries) + 1
         self.entries.append(Entry(seq, seq / 1000, node, event))
@@ -62,7 +62,7 @@ class History:
 
     def prepare(self, leader: str, number: ProposalNumber, first: int = 1) -> History:
         """Let a leader begin phase 1 for everything from `first` on."""
-        return self.say(leader, Prepared(number, first, None, "takeover"))
+        return self.emit(leader, Prepared(number, first, None, "takeover"))
 
     def promise(
         self,
@@ -76,7 +76,7 @@ class History:
     ) -> History:
         """Let an acceptor promise, durably unless `sync` is False."""
         mark = self._mark(acceptor)
-        self.say(acceptor, Promised(number, first, last, reported, compacted, mark))
+        self.emit(acceptor, Promised(number, first, last, reported, compacted, mark))
         return self.sync(acceptor) if sync else self
 
     def page(
@@ -120,14 +120,14 @@ class History:
     ) -> History:
         """Let a leader propose, citing `promises` or by default all that were sent to it."""
         named = self._quorum.get(number, ()) if promises is None else promises
-        return self.say(leader, Proposed(instance, number, value, tuple(named)))
+        return self.emit(leader, Proposed(instance, number, value, tuple(named)))
 
     def send(self, node: str, to: str, body: Message, after: int | None = None) -> History:
         """Send a message that depends on mark `after`, by default the node's latest."""
         rests_on = self._marks.get(node, 0) if after is None else after
         message = self._next_id(node)
         self._ids[node] = self._ids.get(node, 0) + 1
-        return self.say(node, Sent(message, to, body, rests_on))
+        return self.emit(node, Sent(message, to, body, rests_on))
 
     def acknowledge(
         self, acceptor: str, number: ProposalNumber, instance: int, after: int | None = None
@@ -137,7 +137,7 @@ class History:
 
     def deliver(self, message: str, to: str) -> History:
         """Let a message arrive."""
-        return self.say(to, Delivered(message, message.split(".", maxsplit=1)[0]))
+        return self.emit(to, Delivered(message, message.split(".", maxsplit=1)[0]))
 
     def restart(
         self,
@@ -149,7 +149,7 @@ class History:
     ) -> History:
         """Restart a node, which reports the given recovered state."""
         self._marks[node] = mark
-        return self.say(node, Restarted(promised, accepted, applied, mark))
+        return self.emit(node, Restarted(promised, accepted, applied, mark))
 
     def vote(
         self,
@@ -160,12 +160,12 @@ class History:
         sync: bool = True,
     ) -> History:
         """Let an acceptor accept, durably unless `sync` is False."""
-        self.say(acceptor, AcceptedValue(instance, number, value, self._mark(acceptor)))
+        self.emit(acceptor, AcceptedValue(instance, number, value, self._mark(acceptor)))
         return self.sync(acceptor) if sync else self
 
     def sync(self, acceptor: str) -> History:
         """Sync all records that an acceptor has written."""
-        return self.say(acceptor, Synced(self._marks.get(acceptor, 0), 1, 10))
+        return self.emit(acceptor, Synced(self._marks.get(acceptor, 0), 1, 10))
 
     def choose(self, instance: int, value: Value) -> History:
         """Let A1 and A2 accept under 1.L1: the value is chosen."""
@@ -180,7 +180,7 @@ class History:
         source: str = "votes",
     ) -> History:
         """Let a leader learn what was decided under 1.L1."""
-        return self.say(leader, Learned(instance, n(1), value, source, voters))
+        return self.emit(leader, Learned(instance, n(1), value, source, voters))
 
     def apply(
         self,
@@ -198,18 +198,18 @@ class History:
         """
         result = result if command else None
         event = Applied(instance, command, result, state or f"s{instance}", duplicate_of, more=more)
-        return self.say(leader, event)
+        return self.emit(leader, event)
 
     def submit(self, command: Command) -> History:
         """Submit a command at its client."""
-        return self.say(command.client, Submitted(command.client, command.sequence, command))
+        return self.emit(command.client, Submitted(command.client, command.sequence, command))
 
     def answer(
         self, command: Command, instance: int, result: str = "ok", outcome: str = "chosen"
     ) -> History:
         """Let a client get an answer."""
         event = Answered(command.client, command.sequence, instance, result, outcome, 0.1)
-        return self.say(command.client, event)
+        return self.emit(command.client, event)
 
     def _next_id(self, node: str) -> str:
         return f"{node}.{self._ids.get(node, 0) + 1}"
@@ -219,7 +219,7 @@ class History:
         return self._marks[node]
 
 
-def verdicts(checks: Iterable[Check], history: History) -> list[Violation]:
+def find_violations(checks: Iterable[InvariantCheck], history: History) -> list[Violation]:
     """Feed each check the entries that it watches; return the violations."""
     together = list(checks)
     found = [
@@ -231,12 +231,12 @@ def verdicts(checks: Iterable[Check], history: History) -> list[Violation]:
     return [violation for violation in found if violation is not None]
 
 
-def rules(checks: Iterable[Check], history: History) -> set[str]:
+def rules(checks: Iterable[InvariantCheck], history: History) -> set[str]:
     """Return the rules that a history breaks."""
-    return {violation.rule for violation in verdicts(checks, history)}
+    return {violation.rule for violation in find_violations(checks, history)}
 
 
-def judge(history: History) -> SafetyChecker:
+def check_all(history: History) -> SafetyChecker:
     """Return a `SafetyChecker` that has observed the history."""
     checker = SafetyChecker(QUORUMS)
     for entry in history.entries:

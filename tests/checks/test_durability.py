@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from paxos_engine.checks.durability import DURABLE_FIRST, RECORDED, DurableBeforeSent
-from paxos_engine.checks.holdings import OVERTAKEN_KEPT, Holdings
+from paxos_engine.checks.acceptor_state import MAX_SUPERSEDED_VOTES, AcceptorTracker
+from paxos_engine.checks.durability import DURABLE_FIRST, RECORDED, WriteAheadCheck
 from paxos_engine.roles.events import Crashed, Dropped
 from paxos_engine.roles.messages import Accepted, Heartbeat, Promise
-from tests.checks.histories import History, cmd, n, report, rules, verdicts
+from tests.checks.histories import History, cmd, find_violations, n, report, rules
 
 X = cmd("x")
 
 
 def broken(history: History) -> set[str]:
-    holdings = Holdings()
-    return rules([holdings, DurableBeforeSent(holdings)], history)
+    holdings = AcceptorTracker()
+    return rules([holdings, WriteAheadCheck(holdings)], history)
 
 
 def test_an_answer_after_the_sync_of_its_record_is_right() -> None:
@@ -23,8 +23,8 @@ def test_an_answer_after_the_sync_of_its_record_is_right() -> None:
 
 def test_an_answer_before_the_sync_of_its_record_is_caught() -> None:
     history = History().vote("A1", n(1), 1, X, sync=False).acknowledge("A1", n(1), 1)
-    holdings = Holdings()
-    [violation] = verdicts([holdings, DurableBeforeSent(holdings)], history)
+    holdings = AcceptorTracker()
+    [violation] = find_violations([holdings, WriteAheadCheck(holdings)], history)
     assert violation.rule == DURABLE_FIRST
     assert "before record 1 is on disk (message A1.1, 0 synced)" in violation.text
     assert broken(History().promise("A1", n(1), sync=False).page("A1", n(1))) == {DURABLE_FIRST}
@@ -92,7 +92,7 @@ def test_a_vote_that_was_overtaken_may_still_be_told() -> None:
 
 def test_a_vote_that_was_overtaken_often_may_be_told_though_its_record_is_forgotten() -> None:
     history = History()
-    for round_ in range(1, OVERTAKEN_KEPT + 3):
+    for round_ in range(1, MAX_SUPERSEDED_VOTES + 3):
         history.vote("A1", n(round_), 1, X)
     assert not broken(history.acknowledge("A1", n(1), 1))
     assert broken(history.acknowledge("A1", n(1), 2)) == {RECORDED}  # there it never voted
@@ -100,7 +100,7 @@ def test_a_vote_that_was_overtaken_often_may_be_told_though_its_record_is_forgot
 
 def test_a_number_without_a_vote_is_caught_though_many_votes_were_overtaken() -> None:
     history = History()
-    for round_ in range(1, 2 * OVERTAKEN_KEPT, 2):
+    for round_ in range(1, 2 * MAX_SUPERSEDED_VOTES, 2):
         history.vote("A1", n(round_), 1, X)
     assert broken(history.acknowledge("A1", n(4), 1)) == {RECORDED}
 
@@ -116,27 +116,27 @@ def test_a_promise_rests_on_the_first_record_that_covers_its_range() -> None:
     assert not broken(history.send("A1", "L1", again, after=1))
 
 
-def test_what_a_power_cut_left_counts_with_all_that_came_before_it() -> None:
+def test_a_record_that_survived_a_power_cut_counts_with_all_earlier_ones() -> None:
     history = History().vote("A1", n(1), 1, X)
     history.vote("A1", n(2), 1, X, sync=False).vote("A1", n(3), 1, X, sync=False)
-    history.say("A1", Crashed("power cut", "1 vote")).restart("A1", n(2), 1, mark=2)
+    history.emit("A1", Crashed("power cut", "1 vote")).restart("A1", n(2), 1, mark=2)
     assert not broken(history.acknowledge("A1", n(2), 1, after=2))
     assert not broken(history.acknowledge("A1", n(1), 1, after=2))
 
 
 def test_a_vote_that_was_compacted_meanwhile_may_still_be_told() -> None:
-    history = History().vote("A1", n(1), 1, X).say("A1", Dropped(1))
+    history = History().vote("A1", n(1), 1, X).emit("A1", Dropped(1))
     assert not broken(history.acknowledge("A1", n(1), 1))
 
 
 def test_a_power_cut_takes_back_the_right_to_answer() -> None:
     history = History().vote("A1", n(1), 1, X, sync=False)
-    history.say("A1", Crashed("power cut", "1 vote")).restart("A1", n(0, 0))
+    history.emit("A1", Crashed("power cut", "1 vote")).restart("A1", n(0, 0))
     assert broken(history.acknowledge("A1", n(1), 1)) == {RECORDED}
 
 
 def test_a_wiped_disk_vouches_for_nothing() -> None:
-    history = History().vote("A1", n(1), 1, X).say("A1", Crashed("wipe", "everything"))
+    history = History().vote("A1", n(1), 1, X).emit("A1", Crashed("wipe", "everything"))
     assert broken(history.send("A1", "L1", Heartbeat(n(1), 0), after=1)) == {DURABLE_FIRST}
 
 
@@ -146,6 +146,6 @@ def test_a_number_that_was_never_accepted_is_caught_beside_a_vote_that_was_overt
     assert broken(history.acknowledge("A1", n(2), 1)) == {RECORDED}
 
 
-def test_what_was_accepted_before_the_trace_began_may_be_told() -> None:
+def test_a_vote_from_before_the_trace_may_be_acknowledged() -> None:
     history = History().restart("A1", n(1), accepted=1, mark=3)
     assert not broken(history.acknowledge("A1", n(1), 1))

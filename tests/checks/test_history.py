@@ -13,9 +13,9 @@ from paxos_engine.checks.history import (
     ONE_ANSWER,
     SAME_PREFIX,
     VOTERS_ARE_QUORUM,
-    AnsweredOnce,
-    AppliedInOrder,
-    LearnedIsChosen,
+    ApplyOrderCheck,
+    LearnerCheck,
+    ReplyOnceCheck,
 )
 from paxos_engine.roles.events import Applied, Crashed, Restarted
 from paxos_engine.roles.values import Batch
@@ -26,16 +26,16 @@ X, Y, Z = cmd("x", 1), cmd("y", 2), cmd("z", 3)
 
 def learning(history: History) -> set[str]:
     agreement = AgreementChecker(QUORUMS)
-    return rules([agreement, LearnedIsChosen(QUORUMS, agreement)], history)
+    return rules([agreement, LearnerCheck(QUORUMS, agreement)], history)
 
 
 def applying(history: History) -> set[str]:
-    return rules([AppliedInOrder()], history)
+    return rules([ApplyOrderCheck()], history)
 
 
 def answering(history: History) -> set[str]:
     agreement = AgreementChecker(QUORUMS)
-    return rules([agreement, AnsweredOnce(agreement)], history)
+    return rules([agreement, ReplyOnceCheck(agreement)], history)
 
 
 def test_learning_what_was_chosen_is_right() -> None:
@@ -66,7 +66,7 @@ def test_a_quorum_is_made_of_distinct_acceptors() -> None:
     assert learning(strangers) == {VOTERS_ARE_QUORUM}
 
 
-def test_what_comes_from_a_peer_needs_no_voters() -> None:
+def test_a_value_learned_from_a_peer_needs_no_voters() -> None:
     assert not learning(History().choose(1, X).learn("L2", 1, X, source="catch-up"))
 
 
@@ -85,10 +85,12 @@ def test_leaders_apply_in_order_each_at_its_own_pace() -> None:
 
 
 def test_a_leader_that_crashed_goes_on_from_wherever_its_disk_is() -> None:
-    history = History().apply("L1", 1, X).apply("L1", 2, Y).say("L1", Crashed("kill", "memory"))
-    history.say("L1", Restarted(None, 0, 1, 1))
+    history = History().apply("L1", 1, X).apply("L1", 2, Y).emit("L1", Crashed("kill", "memory"))
+    history.emit("L1", Restarted(None, 0, 1, 1))
     assert not applying(history.apply("L1", 2, Y).apply("L1", 3, None))
-    assert applying(history.say("L1", Crashed("kill", "memory")).apply("L1", 3, None)) == {IN_ORDER}
+    assert applying(history.emit("L1", Crashed("kill", "memory")).apply("L1", 3, None)) == {
+        IN_ORDER
+    }
 
 
 def test_two_leaders_that_apply_different_commands_in_one_instance_are_caught() -> None:
@@ -114,7 +116,7 @@ def test_a_command_that_is_chosen_twice_is_applied_as_a_duplicate() -> None:
 def test_a_command_whose_session_had_expired_is_not_applied() -> None:
     history = History().apply("L1", 1, X)
     expired = Applied(2, X, "session expired, outcome unknown", "s2", expired=True)
-    assert not applying(history.say("L1", expired))
+    assert not applying(history.emit("L1", expired))
 
 
 def batch(leader: str, history: History, *, instance: int = 1, state: str = "") -> History:
@@ -123,7 +125,7 @@ def batch(leader: str, history: History, *, instance: int = 1, state: str = "") 
     return history.apply(leader, instance, Y, state)
 
 
-def test_the_commands_of_an_instance_come_one_by_one_and_leaders_between_each_other() -> None:
+def test_leaders_may_interleave_the_commands_of_a_batch() -> None:
     history = History().apply("L1", 1, X, more=True).apply("L2", 1, X, more=True)
     history.apply("L1", 1, Y).apply("L2", 1, Y).apply("L1", 2, None)
     assert not applying(history.apply("L2", 2, None))
@@ -152,9 +154,9 @@ def test_a_command_that_is_applied_twice_within_one_instance_is_caught() -> None
     assert applying(History().apply("L1", 1, X, more=True).apply("L1", 1, X)) == {APPLIED_ONCE}
 
 
-def test_what_a_leader_had_begun_when_it_crashed_is_forgotten() -> None:
-    history = History().apply("L1", 1, X, more=True).say("L1", Crashed("kill", "memory"))
-    history.say("L1", Restarted(None, 0, 0, 0))
+def test_a_crash_discards_a_partly_applied_instance() -> None:
+    history = History().apply("L1", 1, X, more=True).emit("L1", Crashed("kill", "memory"))
+    history.emit("L1", Restarted(None, 0, 0, 0))
     assert not applying(batch("L2", batch("L1", history)))
 
 

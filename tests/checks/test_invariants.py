@@ -11,7 +11,7 @@ import paxos_engine.checks as room
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.invariants import INVARIANTS, all_checks
-from paxos_engine.checks.linear import LINEARIZABLE
+from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.checks.safety import SafetyChecker
 from tests.checks.histories import QUORUMS
 

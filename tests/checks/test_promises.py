@@ -4,21 +4,21 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromisesKept
+from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
 from paxos_engine.roles.events import Crashed, Dropped, Failed
-from tests.checks.histories import History, cmd, n, rules, verdicts
+from tests.checks.histories import History, cmd, find_violations, n, rules
 
 X = cmd("x")
 POWER_CUT = Crashed("power cut", "what was not synced")
 
 
 def broken(history: History) -> set[str]:
-    return rules([PromisesKept()], history)
+    return rules([PromiseCheck()], history)
 
 
 def test_a_lower_promise_after_a_higher_one_is_caught() -> None:
     history = History().promise("A1", n(2)).promise("A1", n(1, 2))
-    [violation] = verdicts([PromisesKept()], history)
+    [violation] = find_violations([PromiseCheck()], history)
     assert violation.rule == NEVER_LESS
     assert violation.evidence == (1, 3)
     assert violation.text == "A1 promised 1.L2 for #1 and later, although it had promised 2.L1"
@@ -67,44 +67,44 @@ def test_a_vote_raises_the_promise_of_its_instance_only() -> None:
 
 
 def test_a_promise_is_kept_over_a_crash_if_it_was_synced() -> None:
-    history = History().promise("A1", n(2)).say("A1", POWER_CUT)
+    history = History().promise("A1", n(2)).emit("A1", POWER_CUT)
     assert broken(history.promise("A1", n(1))) == {NEVER_LESS}
 
 
 @pytest.mark.parametrize("end", [POWER_CUT, Failed("power cut")])
 def test_a_promise_that_a_power_cut_took_back_binds_nobody(end: Crashed | Failed) -> None:
-    history = History().promise("A1", n(2), sync=False).say("A1", end)
+    history = History().promise("A1", n(2), sync=False).emit("A1", end)
     assert not broken(history.promise("A1", n(1)))
 
 
 def test_a_failure_that_keeps_the_memory_keeps_the_promise() -> None:
-    history = History().promise("A1", n(2), sync=False).say("A1", Failed())
+    history = History().promise("A1", n(2), sync=False).emit("A1", Failed())
     assert broken(history.promise("A1", n(1))) == {NEVER_LESS}
 
 
 def test_votes_for_many_instances_under_one_number_take_the_memory_of_one_run() -> None:
-    check = PromisesKept()
+    check = PromiseCheck()
     history = History()
     for instance in range(1, 1001):
         history.vote("A1", n(1), instance, X)
-    assert not verdicts([check], history)
-    assert check._durable["A1"]._points[n(1)].runs == 1
+    assert not find_violations([check], history)
+    assert check._durable["A1"]._singles[n(1)].runs == 1
 
 
 def test_a_vote_in_an_instance_that_was_compacted_binds_no_promise_for_others() -> None:
     """Found by the simulator: the instance is decided, and forgotten by its acceptor."""
     history = History().vote("A1", n(6), 4, X)
     assert broken(history.promise("A1", n(5, 2), first=2)) == {NEVER_LESS}
-    compacted = History().vote("A1", n(6), 4, X).say("A1", Dropped(4))
+    compacted = History().vote("A1", n(6), 4, X).emit("A1", Dropped(4))
     assert not broken(compacted.promise("A1", n(5, 2), first=2))
 
 
 def test_a_wiped_acceptor_has_promised_nothing() -> None:
-    history = History().promise("A1", n(2)).say("A1", Crashed("wipe", "its disk"))
+    history = History().promise("A1", n(2)).emit("A1", Crashed("wipe", "its disk"))
     assert not broken(history.promise("A1", n(1)))
     assert broken(History().promise("A1", n(2)).promise("A1", n(1))) == {NEVER_LESS}
 
 
-def test_what_a_power_cut_left_on_the_disk_after_all_binds() -> None:
-    history = History().promise("A1", n(2), sync=False).say("A1", POWER_CUT)
+def test_an_unsynced_promise_that_survives_a_power_cut_is_binding() -> None:
+    history = History().promise("A1", n(2), sync=False).emit("A1", POWER_CUT)
     assert broken(history.restart("A1", n(2), mark=1).promise("A1", n(1))) == {NEVER_LESS}

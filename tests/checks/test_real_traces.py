@@ -7,25 +7,27 @@ import random
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paxos_engine.checks.linear import check_linearizable
+from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.promises import NOT_BELOW
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.events import Entry, Header
 from paxos_engine.scenarios import wrong_rules
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import play
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import run_plan
 from tests.checks.traced_stage import TracedStage
-from tests.roles.test_properties import ACTS, tell
-from tests.work import seeds
+from tests.roles.test_properties import ACTIONS, run_actions
+from tests.work_budget import seeds
 
-MORE_ACTS = (*ACTS, "restart")
+ACTIONS_WITH_RESTART = (*ACTIONS, "restart")
 stories = st.lists(
-    st.tuples(st.sampled_from(MORE_ACTS), st.integers(0, 10**6)), min_size=20, max_size=150
+    st.tuples(st.sampled_from(ACTIONS_WITH_RESTART), st.integers(0, 10**6)),
+    min_size=20,
+    max_size=150,
 )
 
 
-def judge(entries: list[Entry]) -> SafetyChecker:
+def check_entries(entries: list[Entry]) -> SafetyChecker:
     header = entries[0].event
     assert isinstance(header, Header)
     checker = SafetyChecker.of(header)
@@ -34,7 +36,7 @@ def judge(entries: list[Entry]) -> SafetyChecker:
     return checker
 
 
-def tell_with_restarts(stage: TracedStage, story: list[tuple[str, int]]) -> None:
+def run_with_restarts(stage: TracedStage, story: list[tuple[str, int]]) -> None:
     """Run actions that include restarting nodes from their records."""
     for act, pick in story:
         servers = [*stage.leaders, *stage.acceptors]
@@ -42,7 +44,7 @@ def tell_with_restarts(stage: TracedStage, story: list[tuple[str, int]]) -> None
         if act == "submit":  # and let the client be sent on: messages keep their addressee here
             stage.submit(f"v{pick}")
         elif act != "restart":
-            tell(stage, [(act, pick)])
+            run_actions(stage, [(act, pick)])
         elif node not in stage.failed:
             stage.restart(node)
 
@@ -52,9 +54,9 @@ def test_no_story_of_the_right_roles_breaks_a_rule(
     story: list[tuple[str, int]], classic: bool, snapshot_every: int
 ) -> None:
     stage = TracedStage(classic=classic, snapshot_every=snapshot_every, page_bytes=100)
-    tell_with_restarts(stage, story)
+    run_with_restarts(stage, story)
     stage.run(3.0, step=0.05)
-    checker = judge(stage.entries)
+    checker = check_entries(stage.entries)
     assert checker.violations == [], "\n".join(checker.explanation)
     assert checker.agreed == len(stage.chosen)
 
@@ -63,8 +65,8 @@ def test_no_story_of_the_right_roles_breaks_a_rule(
 def test_no_simulated_run_of_the_right_roles_breaks_a_rule(seeds: range) -> None:
     for seed in seeds:
         entries: list[Entry] = []
-        assert play(draw(seed), [entries.append]).violation is None, seed
-        assert judge(entries).violations == [], seed
+        assert run_plan(generate_plan(seed), [entries.append]).violation is None, seed
+        assert check_entries(entries).violations == [], seed
         assert check_linearizable(entries) is None, seed
 
 
@@ -75,8 +77,8 @@ def test_the_stage_catches_a_wrong_rule_before_agreement_is_lost() -> None:
     )
     rng = random.Random(2)
     acts = ("deliver", "deliver", "lead", "submit", "wait")
-    tell_with_restarts(stage, [(rng.choice(acts), rng.randrange(10**6)) for _ in range(400)])
-    violation = judge(stage.entries).violation
+    run_with_restarts(stage, [(rng.choice(acts), rng.randrange(10**6)) for _ in range(400)])
+    violation = check_entries(stage.entries).violation
     assert violation is not None
     assert violation.rule == NOT_BELOW
 
@@ -94,27 +96,27 @@ def test_the_memory_of_all_checks_stays_bounded_over_many_commands() -> None:
             if number % 10 == 0:
                 stage.run(0.3, step=0.1)
         stage.run(1.0, step=0.1)
-        checker = judge(stage.entries)
+        checker = check_entries(stage.entries)
         assert checker.violations == []
         assert checker.agreed >= commands
-        sizes.append(remembered(checker))
+        sizes.append(retained_entries(checker))
     assert sizes[1] < sizes[0] * 1.1 + 50
 
 
-def remembered(checker: SafetyChecker) -> int:
+def retained_entries(checker: SafetyChecker) -> int:
     """Count the entries that the checks retain, apart from their fixed-size ring buffers."""
     agreement = checker.agreement
     total = len(agreement._decided) + len(agreement._open)
     for check in checker.checks:
         match type(check).__name__:
-            case "Holdings":
-                total += sum(len(holding.votes) for holding in check._of.values())  # type: ignore[attr-defined]
-            case "ProposedIsDemanded":
+            case "AcceptorTracker":
+                total += sum(len(holding.votes) for holding in check._states.values())  # type: ignore[attr-defined]
+            case "ProposalValueCheck":
                 total += sum(len(kept.pages) for kept in check._numbers.values())  # type: ignore[attr-defined]
-            case "AnsweredRight":
+            case "ReplyResultCheck":
                 total += len(check._results)  # type: ignore[attr-defined]
-            case "ChosenWasSubmitted":
-                total += len(check._contents)  # type: ignore[attr-defined]
-            case "AnsweredOnce":
-                total += len(check._waiting)  # type: ignore[attr-defined]
+            case "ValidityCheck":
+                total += len(check._digests)  # type: ignore[attr-defined]
+            case "ReplyOnceCheck":
+                total += len(check._pending)  # type: ignore[attr-defined]
     return total

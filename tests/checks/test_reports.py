@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.checks.holdings import Holdings
-from paxos_engine.checks.reports import TRUE_REPORT, ReportsTrue
+from paxos_engine.checks.acceptor_state import AcceptorTracker
+from paxos_engine.checks.reports import TRUE_REPORT, PromiseReportCheck
 from paxos_engine.roles.events import Crashed, Dropped
-from tests.checks.histories import History, cmd, n, report, rules, verdicts
+from tests.checks.histories import History, cmd, find_violations, n, report, rules
 
 X, Y = cmd("x", 1), cmd("y", 2)
 WIPE = Crashed("wipe", "its disk")
@@ -15,8 +15,8 @@ POWER_CUT = Crashed("power cut", "what was not synced")
 
 
 def broken(history: History) -> set[str]:
-    holdings = Holdings()
-    return rules([holdings, ReportsTrue(holdings)], history)
+    holdings = AcceptorTracker()
+    return rules([holdings, PromiseReportCheck(holdings)], history)
 
 
 def voted() -> History:
@@ -25,13 +25,17 @@ def voted() -> History:
 
 
 def test_a_promise_that_reports_what_was_accepted_is_right() -> None:
-    told = report(1, n(1), X)
-    assert not broken(voted().promise("A1", n(2), reported=(told,)).page("A1", n(2), told))
+    vote_report = report(1, n(1), X)
+    assert not broken(
+        voted().promise("A1", n(2), reported=(vote_report,)).page("A1", n(2), vote_report)
+    )
 
 
 def test_a_promise_that_hides_a_vote_is_caught_in_the_event_and_in_the_message() -> None:
-    holdings = Holdings()
-    [violation] = verdicts([holdings, ReportsTrue(holdings)], voted().promise("A1", n(2)))
+    holdings = AcceptorTracker()
+    [violation] = find_violations(
+        [holdings, PromiseReportCheck(holdings)], voted().promise("A1", n(2))
+    )
     assert violation.rule == TRUE_REPORT
     assert violation.evidence == (1, 3)
     assert violation.text == (
@@ -57,11 +61,11 @@ def test_a_report_of_an_older_vote_than_the_last_one_is_caught() -> None:
     assert not broken(again.page("A1", n(3), report(1, n(2), Y)))
 
 
-def test_what_lies_outside_of_the_promised_range_need_not_be_told() -> None:
+def test_votes_outside_the_promised_range_need_not_be_reported() -> None:
     assert not broken(voted().page("A1", n(2), first=2))
 
 
-def test_each_page_tells_what_lies_in_it() -> None:
+def test_each_page_reports_the_votes_in_its_range() -> None:
     history = voted().vote("A1", n(1), 9, Y)
     first = report(1, n(1), X)
     assert not broken(
@@ -73,16 +77,16 @@ def test_each_page_tells_what_lies_in_it() -> None:
     assert broken(short.page("A1", n(2), first, covers_to=9, final=False)) == {TRUE_REPORT}
 
 
-def test_what_was_accepted_under_the_number_itself_or_above_may_be_told_or_not() -> None:
+def test_reporting_votes_at_or_above_the_promised_number_is_optional() -> None:
     """A promise that waits for a slow disk may leave after a later vote of the same node."""
     assert not broken(History().vote("A1", n(5), 1, X).page("A1", n(5)))
     assert not broken(voted().vote("A1", n(5), 1, Y).page("A1", n(2), report(1, n(1), X)))
 
 
-def test_what_was_compacted_need_not_be_told() -> None:
-    history = voted().say("A1", Dropped(1)).page("A1", n(2), compacted=1)
+def test_compacted_votes_need_not_be_reported() -> None:
+    history = voted().emit("A1", Dropped(1)).page("A1", n(2), compacted=1)
     assert not broken(history)
-    assert not broken(voted().say("A1", Dropped(1)).page("A1", n(2), report(1, n(1), X)))
+    assert not broken(voted().emit("A1", Dropped(1)).page("A1", n(2), report(1, n(1), X)))
 
 
 def test_compaction_is_no_excuse_where_there_was_none() -> None:
@@ -90,32 +94,32 @@ def test_compaction_is_no_excuse_where_there_was_none() -> None:
 
 
 def test_a_vote_that_a_power_cut_took_back_is_not_reported() -> None:
-    lost = History().vote("A1", n(1), 1, X, sync=False).say("A1", POWER_CUT)
+    lost = History().vote("A1", n(1), 1, X, sync=False).emit("A1", POWER_CUT)
     assert not broken(lost.restart("A1", n(0, 0)).page("A1", n(2)))
-    kept = History().vote("A1", n(1), 1, X).say("A1", POWER_CUT).restart("A1", n(1), 1, mark=1)
+    kept = History().vote("A1", n(1), 1, X).emit("A1", POWER_CUT).restart("A1", n(1), 1, mark=1)
     assert broken(kept.page("A1", n(2))) == {TRUE_REPORT}
 
 
 def test_the_vote_before_one_that_a_power_cut_took_back_is_reported_again() -> None:
-    history = voted().vote("A1", n(2), 1, Y, sync=False).say("A1", POWER_CUT)
+    history = voted().vote("A1", n(2), 1, Y, sync=False).emit("A1", POWER_CUT)
     history.restart("A1", n(1), 1, mark=1)
     assert not broken(history.page("A1", n(3), report(1, n(1), X)))
     assert broken(history.page("A1", n(4))) == {TRUE_REPORT}
 
 
 def test_a_wiped_acceptor_has_nothing_to_tell() -> None:
-    assert not broken(voted().say("A1", WIPE).restart("A1", n(0, 0)).page("A1", n(2)))
+    assert not broken(voted().emit("A1", WIPE).restart("A1", n(0, 0)).page("A1", n(2)))
 
 
 @pytest.mark.parametrize("number", [1, 2])
-def test_what_was_accepted_before_the_trace_began_may_be_reported(number: int) -> None:
-    told = report(1, n(number), X)
+def test_votes_from_before_the_trace_may_be_reported(number: int) -> None:
+    vote_report = report(1, n(number), X)
     history = History().restart("A1", n(2), accepted=1, mark=4)
-    history.promise("A1", n(3), reported=(told,)).page("A1", n(3), told)
+    history.promise("A1", n(3), reported=(vote_report,)).page("A1", n(3), vote_report)
     assert not broken(history)
 
 
-def test_once_reported_it_is_known_and_cannot_be_hidden_or_changed() -> None:
+def test_a_vote_once_reported_cannot_be_hidden_or_changed() -> None:
     history = History().restart("A1", n(1), accepted=1, mark=4)
     history.promise("A1", n(3), reported=(report(1, n(1), X),))
     assert broken(history.page("A1", n(4))) == {TRUE_REPORT}
@@ -126,10 +130,10 @@ def test_once_reported_it_is_known_and_cannot_be_hidden_or_changed() -> None:
 
 def test_a_promise_has_to_say_that_instances_are_dropped():
     def dropped():
-        return voted().say("A1", Dropped(1))
+        return voted().emit("A1", Dropped(1))
 
     assert broken(dropped().promise("A1", n(2))) == {TRUE_REPORT}
     assert not broken(dropped().promise("A1", n(2), compacted=1))
     assert not broken(dropped().promise("A1", n(2), first=2))
-    taken_back = dropped().say("A1", POWER_CUT)
+    taken_back = dropped().emit("A1", POWER_CUT)
     assert not broken(taken_back.promise("A1", n(2), reported=(report(1, n(1), X),)))

@@ -11,14 +11,14 @@ from paxos_engine.checks.base import IntSet
 from paxos_engine.checks.promises import NOT_BELOW
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Header, Skipped
-from paxos_engine.why.violation import MOST_LINES
-from tests.checks.histories import QUORUMS, History, cmd, judge, n
+from paxos_engine.why.violation import MAX_LINES
+from tests.checks.histories import QUORUMS, History, check_all, cmd, n
 from tests.trace.entries import entries_of
 
 X, Y = cmd("x", 1), cmd("y", 2)
 
 
-def whole_story() -> History:
+def complete_history() -> History:
     history = History().submit(X).lead(n(1))
     history.propose("L1", n(1), 1, X).choose(1, X)
     history.learn("L1", 1, X, "A1", "A2").apply("L1", 1, X)
@@ -26,7 +26,7 @@ def whole_story() -> History:
 
 
 def test_a_command_that_goes_the_right_way_breaks_no_rule() -> None:
-    checker = judge(whole_story())
+    checker = check_all(complete_history())
     assert (checker.violations, checker.agreed, checker.checked) == ([], 1, True)
 
 
@@ -35,17 +35,17 @@ def test_an_acceptor_that_breaks_its_promise_is_named_before_agreement_is_lost()
     history.lead(n(2, 2), "A2", "A3").propose("L2", n(2, 2), 1, Y)
     history.vote("A2", n(2, 2), 1, Y).vote("A3", n(2, 2), 1, Y)
     history.vote("A1", n(1), 1, X).vote("A2", n(1), 1, X)  # A2 has promised 2.L2
-    checker = judge(history)
+    checker = check_all(history)
     assert [violation.rule for violation in checker.violations] == [NOT_BELOW, ONE_VALUE]
     assert checker.violation == checker.violations[0]
 
 
 def test_after_a_hole_only_agreement_is_watched_and_nothing_is_called_safe() -> None:
-    history = History().say("trace", Skipped(100)).apply("L1", 7, X).answer(X, 7)
+    history = History().emit("trace", Skipped(100)).apply("L1", 7, X).answer(X, 7)
     history.choose(1, X)
-    checker = judge(history)
+    checker = check_all(history)
     assert (checker.violations, checker.checked, checker.agreed) == ([], False, 1)
-    judged = judge(history.vote("A2", n(2), 1, Y).vote("A3", n(2), 1, Y))
+    judged = check_all(history.vote("A2", n(2), 1, Y).vote("A3", n(2), 1, Y))
     assert [violation.rule for violation in judged.violations] == [ONE_VALUE]
 
 
@@ -62,7 +62,7 @@ def test_a_trace_that_makes_no_sense_is_borne_and_never_raises(nonsense: list[En
     checker = SafetyChecker(QUORUMS)
     for seq, entry in enumerate(nonsense, 1):
         checker.observe(replace(entry, seq=seq, node=("A1", "L1", "C1")[seq % 3]))
-    assert len(checker.explanation) <= MOST_LINES
+    assert len(checker.explanation) <= MAX_LINES
 
 
 @given(st.lists(st.integers(0, 30)))
@@ -74,5 +74,5 @@ def test_a_compact_set_of_numbers_answers_like_a_plain_set(numbers: list[int]) -
         plain.add(number)
     assert [i for i in range(32) if i in compact] == sorted(plain)
     assert len(compact) == len(plain)
-    assert all(compact.reaches(i) == any(m >= i for m in plain) for i in range(32))
+    assert all(compact.has_at_least(i) == any(m >= i for m in plain) for i in range(32))
     assert compact.runs == sum(m - 1 not in plain for m in plain)

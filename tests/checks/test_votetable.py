@@ -5,17 +5,17 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paxos_engine.checks.votetable import Vote, VoteTable
+from paxos_engine.checks.votetable import VoteRow, VoteTable
 
 instances = st.integers(-2, 12) | st.integers(2**63 - 2, 2**63 - 1)
 numbers = st.integers(-(2**63), 2**63 - 1)
-votes = st.builds(Vote, numbers, numbers, numbers, numbers, numbers)
+votes = st.builds(VoteRow, numbers, numbers, numbers, numbers, numbers)
 steps = st.lists(st.tuples(st.sampled_from(["put", "put", "remove", "drop"]), instances, votes))
 
 
 @given(steps)
-def test_they_are_what_a_table_of_them_would_be(steps: list[tuple[str, int, Vote]]) -> None:
-    rows, table = VoteTable(), dict[int, Vote]()
+def test_the_vote_table_matches_a_dict(steps: list[tuple[str, int, VoteRow]]) -> None:
+    rows, table = VoteTable(), dict[int, VoteRow]()
     for what, instance, vote in steps:
         match what:
             case "put":

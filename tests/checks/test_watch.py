@@ -14,14 +14,14 @@ HEADER = Header(QUORUMS.acceptors, ("L1", "L2"), (2, 2), "multi", 0, {})
 
 
 def watched(history: History) -> tuple[SafetyWatch, list[Violation]]:
-    told: list[Violation] = []
+    reported: list[Violation] = []
     trace = Trace(HEADER, lambda: 0.0)
-    watch = SafetyWatch(trace.reader(), SafetyChecker(QUORUMS), told.append)
+    watch = SafetyWatch(trace.reader(), SafetyChecker(QUORUMS), reported.append)
     watch.start()
     for entry in history.entries:
         trace.publish(entry.node, entry.event)
     watch.stop()
-    return watch, told
+    return watch, reported
 
 
 def test_everything_published_before_the_stop_is_looked_at() -> None:
@@ -29,16 +29,16 @@ def test_everything_published_before_the_stop_is_looked_at() -> None:
     for instance in range(1, 201):
         value = cmd("x", instance)
         history.submit(value).propose("L1", n(1), instance, value).choose(instance, value)
-    watch, told = watched(history)
-    assert (watch.agreed, watch.backlog, watch.unchecked, told) == (200, 0, "", [])
+    watch, reported = watched(history)
+    assert (watch.agreed, watch.backlog, watch.unchecked, reported) == (200, 0, "", [])
     assert watch.events == 1 + len(history.entries), "the header, and everything after it"
     assert watch.explanation == []
 
 
 def test_a_violation_is_told_once_with_its_evidence() -> None:
     lower = History().promise("A1", n(2)).promise("A1", n(1)).promise("A1", n(1))
-    watch, told = watched(lower)
-    assert [violation.evidence for violation in told] == [(1, 3)]
+    watch, reported = watched(lower)
+    assert [violation.evidence for violation in reported] == [(1, 3)]
     assert watch.explanation[2:] == [
         "Here, A1 promised 1.L1 for #1 and later, although it had promised 2.L1.",
         "Event 1, 0.000 s: A1 promises 2.L1 for every instance from 1 on, and reports nothing",
@@ -53,7 +53,7 @@ def test_a_watch_that_ended_leaves_no_thread_and_may_be_stopped_again() -> None:
     assert set(threading.enumerate()) <= before
 
 
-class Breaks(SafetyChecker):
+class FailingChecker(SafetyChecker):
     """A checker with a defect that shows at the second entry."""
 
     def observe(self, entry: Entry) -> Violation | None:
@@ -63,9 +63,9 @@ class Breaks(SafetyChecker):
         return super().observe(entry)
 
 
-def test_a_checker_that_breaks_says_no_more_that_all_is_checked_and_holds_nothing_up() -> None:
+def test_a_crashed_checker_reports_incomplete_checking_and_blocks_nothing() -> None:
     trace = Trace(HEADER, lambda: 0.0)
-    watch = SafetyWatch(trace.reader(), Breaks(QUORUMS), lambda violation: None)
+    watch = SafetyWatch(trace.reader(), FailingChecker(QUORUMS), lambda violation: None)
     watch.start()
     for _ in range(100):
         trace.publish("A1", Failed())

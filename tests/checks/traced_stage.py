@@ -26,58 +26,58 @@ from tests.roles.stage import Stage
 class TracedStage(Stage):
     """A stage whose `entries` are what a cluster would have recorded."""
 
-    def __init__(self, acceptors: int = 3, leaders: int = 2, **how: Any) -> None:
+    def __init__(self, acceptors: int = 3, leaders: int = 2, **options: Any) -> None:
         self.entries: list[Entry] = []
         self.now = 0.0
-        super().__init__(acceptors, leaders, **how)
+        super().__init__(acceptors, leaders, **options)
         quorum = (self.quorums.phase1, self.quorums.phase2)
-        mode = "classic" if how.get("classic") else "multi"
+        mode = "classic" if options.get("classic") else "multi"
         header = Header(tuple(self.acceptors), tuple(self.leaders), quorum, mode, 0, {})
         self.entries.insert(0, Entry(0, 0.0, "cluster", header))
 
-    def hand_over(self, envelope: Envelope) -> None:
+    def deliver_envelope(self, envelope: Envelope) -> None:
         """Deliver one message now."""
         if envelope.to not in self.failed and envelope.sender not in self.failed:
-            self._tell(envelope.to, Delivered(envelope.id, envelope.sender))
-        super().hand_over(envelope)
+            self._emit(envelope.to, Delivered(envelope.id, envelope.sender))
+        super().deliver_envelope(envelope)
 
     def fail(self, name: str) -> None:
         """Stop a node's timers, and drop messages to and from it."""
-        self._tell(name, Failed())
+        self._emit(name, Failed())
         super().fail(name)
 
     def recover(self, name: str) -> None:
         """Resume a failed node."""
-        self._tell(name, Recovered())
+        self._emit(name, Recovered())
         super().recover(name)
 
     def restart(self, name: str, forget: bool = False) -> None:
         """Restart a node from its records, or with no state if `forget` is set."""
-        self._tell(name, Crashed("wipe" if forget else "crash", "its memory"))
+        self._emit(name, Crashed("wipe" if forget else "crash", "its memory"))
         super().restart(name, forget)
 
-    def _carry_out(self, name: str, effects: Effects) -> None:
-        self._tell_restart(name)
+    def _apply_effects(self, name: str, effects: Effects) -> None:
+        self._emit_restart(name)
         for event in effects.events:
-            self._tell(name, event)
+            self._emit(name, event)
         if effects.records:
-            self._tell(name, Synced(effects.mark, len(effects.records), 0))
+            self._emit(name, Synced(effects.mark, len(effects.records), 0))
         before = len(self.in_flight)
-        super()._carry_out(name, effects)
+        super()._apply_effects(name, effects)
         sent = zip(self.in_flight[before:], effects.messages, strict=True)
         for envelope, outgoing in sent:
-            self._tell(name, Sent(envelope.id, envelope.to, envelope.message, outgoing.after))
+            self._emit(name, Sent(envelope.id, envelope.to, envelope.message, outgoing.after))
 
-    def _tell_restart(self, name: str) -> None:
+    def _emit_restart(self, name: str) -> None:
         """Emit `Restarted` with the recovered state, if the node has just crashed."""
         last = next((e.event for e in reversed(self.entries) if e.node == name), None)
         if not isinstance(last, Crashed):
             return
         role, mark = self.roles[name], len(self.records[name])
         if isinstance(role, PaxosAcceptor):
-            self._tell(name, Restarted(role.highest, role.votes, 0, mark))
+            self._emit(name, Restarted(role.highest, role.votes, 0, mark))
         elif isinstance(role, PaxosLeader):
-            self._tell(name, Restarted(None, 0, role.log.applied_up_to, mark))
+            self._emit(name, Restarted(None, 0, role.log.applied_up_to, mark))
 
-    def _tell(self, node: str, event: Event) -> None:
+    def _emit(self, node: str, event: Event) -> None:
         self.entries.append(Entry(len(self.entries) + 1, self.now, node, event))

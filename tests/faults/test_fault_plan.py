@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paxos_engine.faults.plan import UNTOUCHED, Copy, Fate, FaultPlan
+from paxos_engine.faults.plan import UNTOUCHED, DatagramCopy, Fate, FaultPlan
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
 
 NODES = ("L1", "L2", "A1", "A2", "A3")
@@ -51,19 +51,19 @@ def test_loss_takes_about_the_share_it_names() -> None:
 def test_a_duplicate_is_two_copies() -> None:
     plan = FaultPlan(1)
     plan.set_everywhere(LinkFaults(duplicate=1))
-    assert plan.fate("L1", "A1") == Fate("", (Copy(0.0), Copy(0.0)))
+    assert plan.fate("L1", "A1") == Fate("", (DatagramCopy(0.0), DatagramCopy(0.0)))
 
 
 def test_a_fixed_delay_is_the_delay_itself_however_long() -> None:
     plan = FaultPlan(1)
     plan.set_everywhere(LinkFaults(delay=2.5))
-    assert plan.fate("L1", "A1") == Fate("", (Copy(2.5, "delay"),))
+    assert plan.fate("L1", "A1") == Fate("", (DatagramCopy(2.5, "delay"),))
 
 
 def test_a_reordered_datagram_waits_for_the_gap() -> None:
     plan = FaultPlan(1)
     plan.set_everywhere(LinkFaults(reorder=1, gap=0.07))
-    assert plan.fate("L1", "A1") == Fate("", (Copy(0.07, "reorder"),))
+    assert plan.fate("L1", "A1") == Fate("", (DatagramCopy(0.07, "reorder"),))
 
 
 # --- composition: cut, loss, duplicate, delay, reorder -----------------------------------------
@@ -79,7 +79,7 @@ def test_faults_compose_as_cut_loss_duplicate_delay_reorder() -> None:
     plan.heal()
     assert plan.fate("L1", "A1").lost == "loss"
     plan.set_everywhere(LinkFaults(delay=0.5, duplicate=1, reorder=1, gap=0.25))
-    assert plan.fate("L1", "A1") == Fate("", (Copy(0.75, "reorder"),) * 2)
+    assert plan.fate("L1", "A1") == Fate("", (DatagramCopy(0.75, "reorder"),) * 2)
 
 
 def test_each_copy_of_a_duplicate_draws_its_own_delay() -> None:

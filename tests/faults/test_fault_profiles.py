@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from paxos_engine.faults.profiles import DISTRIBUTIONS, LONGEST_DELAY, PROFILES, LinkFaults
+from paxos_engine.faults.profiles import DISTRIBUTIONS, MAX_DELAY, PROFILES, LinkFaults
 
 
 def draws(faults: LinkFaults, count: int = 5_000) -> list[float]:
@@ -54,7 +54,7 @@ def test_without_a_delay_nothing_waits(distribution: str) -> None:
         ({"reorder": math.nan}, "reorder is nan"),
         ({"loss": "much"}, "loss is 'much'"),
         ({"loss": True}, "loss is True"),
-        ({"delay": LONGEST_DELAY + 1}, "delay is 61.0: give seconds, 0 to 60"),
+        ({"delay": MAX_DELAY + 1}, "delay is 61.0: give seconds, 0 to 60"),
         ({"delay": math.inf}, "delay is inf"),
         ({"gap": -1}, "gap is -1"),
         ({"longest": None}, "longest is None"),

@@ -11,12 +11,12 @@ import pytest
 
 from paxos_engine import Hole, JournalError, Skipped, read_past, read_trace
 from paxos_engine.journal import past as past_module
-from paxos_engine.journal.reel import Reel
-from paxos_engine.journal.setting import Setting
+from paxos_engine.journal.block_store import BlockStore
+from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.roles import election
-from paxos_engine.roles.assembly import Shape
-from paxos_engine.simulation.swarm import draw
-from tests.journal.again import simulate
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.simulation.swarm import generate_plan
+from tests.journal.journaled_runs import simulate
 from tests.journal.test_past import without_turns
 
 RECORDING = Path(__file__).parent.parent / "released/d9ca36d/trace.jsonl.gz"
@@ -27,7 +27,7 @@ CACHED = 10
 
 @pytest.fixture(autouse=True)
 def _small_cache(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(past_module, "AT_HAND", CACHED)
+    monkeypatch.setattr(past_module, "CACHED_ENTRIES", CACHED)
 
 
 def saved(folder: Path, lines: list[bytes]) -> Path:
@@ -38,15 +38,15 @@ def saved(folder: Path, lines: list[bytes]) -> Path:
 
 @pytest.mark.parametrize("lost", [0, 2])
 def test_a_failed_write_leaves_a_marked_hole(monkeypatch: pytest.MonkeyPatch, lost: int) -> None:
-    write = Reel._write
+    write = BlockStore._write
 
-    def full_once(reel: Reel, block: bytes) -> object:
+    def full_once(reel: BlockStore, block: bytes) -> object:
         if len(reel) == lost:
             raise OSError(errno.ENOSPC, "No space left on device")
         return write(reel, block)
 
-    monkeypatch.setattr(Reel, "_write", full_once)
-    entries, past = simulate(draw(1))
+    monkeypatch.setattr(BlockStore, "_write", full_once)
+    entries, past = simulate(generate_plan(1))
     found = [*past.entries(0, past.newest)]
     (hole,) = [entry for entry in found if isinstance(entry.event, Skipped)]
     assert found == [*entries[: hole.seq], hole, *entries[-CACHED:]]
@@ -93,7 +93,7 @@ def test_another_version_is_named_and_the_events_stay_readable(
 
 
 def test_fields_that_an_older_recording_lacks_get_their_defaults() -> None:
-    setting = Setting(Shape(leaders=3))
+    setting = RunConfig(ProtocolConfig(leaders=3))
     plain = json.loads(json.dumps(setting.to_plain()))
     del plain["allow_empty"], plain["shape"]["phase2"], plain["shape"]["timing"]
-    assert Setting.from_plain(plain) == setting
+    assert RunConfig.from_plain(plain) == setting

@@ -10,30 +10,30 @@ import pytest
 from paxos_engine import ClusterConfig, ClusterView, Entry, JournalError, read_past, read_trace
 from paxos_engine.inputs import Turn
 from paxos_engine.journal import past as module
+from paxos_engine.journal.input_queue import InputQueue
 from paxos_engine.journal.past import Past
-from paxos_engine.journal.rerun import Hole
-from paxos_engine.journal.scribe import Scribe
-from paxos_engine.journal.setting import Setting
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.journal.replay import Hole
+from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Failed, Skipped, TurnsTaken
 from paxos_engine.roles.leader import PaxosLeader
-from paxos_engine.runtime import memory
-from paxos_engine.simulation.rolestate import frozen
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.trace.jsonform import to_line
-from tests.journal.again import ROOM, run, simulate
+from paxos_engine.runtime import journal_writer
+from paxos_engine.simulation.exhaustive.rolestate import frozen
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.trace.json_codec import to_line
+from tests.journal.journaled_runs import JOURNAL_BYTES, run, simulate
 
 
 @pytest.fixture(scope="module")
 def real() -> tuple[list[Entry], Past]:
     """Return the trace and the journal of a real run with faults."""
-    return run(ClusterConfig(profile="lossy", past_bytes=ROOM, seed=5), 110)
+    return run(ClusterConfig(profile="lossy", past_bytes=JOURNAL_BYTES, seed=5), 110)
 
 
 @pytest.fixture(autouse=True)
 def _nothing_at_hand(monkeypatch: pytest.MonkeyPatch) -> None:
     """Disable the entry cache, so that every read replays the journal."""
-    monkeypatch.setattr(module, "AT_HAND", 0)
+    monkeypatch.setattr(module, "CACHED_ENTRIES", 0)
 
 
 def lines(entries: list[Entry]) -> list[bytes]:
@@ -45,19 +45,19 @@ def without_turns(entries: Iterable[Entry]) -> list[Entry]:
     return [entry for entry in entries if not isinstance(entry.event, TurnsTaken)]
 
 
-def test_any_stretch_of_a_run_is_had_again(real: tuple[list[Entry], Past]) -> None:
+def test_any_range_of_entries_can_be_replayed(real: tuple[list[Entry], Past]) -> None:
     entries, past = real
-    past._newest.clear()
+    past._cache.clear()
     last = entries[-1].seq
     for first, end in ((0, 40), (last // 3, last // 3 + 50), (last - 30, last), (last, last + 9)):
         assert lines([*past.entries(first, end)]) == lines(entries[first : end + 1])
 
 
-def test_what_is_newest_is_had_without_playing_anything(real: tuple[list[Entry], Past]) -> None:
+def test_the_newest_entries_are_read_without_replay(real: tuple[list[Entry], Past]) -> None:
     entries, past = real
-    past._newest.extend(entries[-100:])
+    past._cache.extend(entries[-100:])
     assert [*past.entries(entries[-50].seq, entries[-1].seq)] == entries[-50:]
-    past._newest.clear()
+    past._cache.clear()
 
 
 def test_the_view_of_a_moment_is_what_a_reader_would_have_had_then(
@@ -77,7 +77,7 @@ def test_the_view_of_a_moment_is_what_a_reader_would_have_had_then(
 
 def test_a_role_of_the_past_is_what_it_was() -> None:
     for seed in range(3):
-        plan = draw(seed)
+        plan = generate_plan(seed)
         entries, past = simulate(plan)
         early = past.roles(entries[len(entries) // 2].seq)
         late = past.roles(entries[-1].seq)
@@ -92,7 +92,7 @@ def test_a_role_of_the_past_is_what_it_was() -> None:
 
 
 def test_roles_go_on_from_a_moment_without_touching_the_past() -> None:
-    entries, past = simulate(draw(1))
+    entries, past = simulate(generate_plan(1))
     seq = entries[len(entries) // 2].seq
     first = past.roles(seq)
     before = {name: frozen(role) for name, role in first.items()}
@@ -102,28 +102,30 @@ def test_roles_go_on_from_a_moment_without_touching_the_past() -> None:
     assert {name: frozen(role) for name, role in past.roles(seq).items()} == before
 
 
-def test_a_record_beyond_its_room_forgets_its_beginning_and_says_where_it_begins(
+def test_a_full_journal_drops_its_oldest_part_and_reports_its_new_start(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(memory, "POLL_SECONDS", 0.005)
-    for part in (memory, module):
-        monkeypatch.setattr(part, "SPACING", 256)
-        monkeypatch.setattr(part, "RARELY", 0)  # copies are left, however busy the machine is
+    monkeypatch.setattr(journal_writer, "POLL_SECONDS", 0.005)
+    for part in (journal_writer, module):
+        monkeypatch.setattr(part, "CHECKPOINT_SPACING", 256)
+        monkeypatch.setattr(
+            part, "CHECKPOINT_TIME_RATIO", 0
+        )  # copies are left, however busy the machine is
     entries, past = run(ClusterConfig(past_bytes=100_000, seed=2), 1_000)
     assert 0 < past.oldest < entries[-1].seq
     kept = [*past.entries(past.oldest, entries[-1].seq)]
     assert lines(kept) == lines([entry for entry in entries if entry.seq >= past.oldest])
 
 
-def test_inputs_that_could_not_be_followed_are_a_hole_and_said_to_be() -> None:
-    setting = Setting(Shape(leaders=1, acceptors=1), "simulated", None)
-    past = Past(setting, ROOM)
-    scribe = Scribe(setting.nodes, most=1)
-    write = scribe.writer("A1")
+def test_input_queue_overflow_is_reported_as_a_gap() -> None:
+    run_config = RunConfig(ProtocolConfig(leaders=1, acceptors=1), "simulated", None)
+    past = Past(run_config, JOURNAL_BYTES)
+    queue = InputQueue(run_config.nodes, max_items=1)
+    write = queue.writer("A1")
     for _ in range(3):
         write(Turn(0.0))
-    past.take(scribe.drain(), [Entry(n, 0.0, "A1", Failed()) for n in range(4)])
-    past._newest.clear()
+    past.take(queue.drain(), [Entry(n, 0.0, "A1", Failed()) for n in range(4)])
+    past._cache.clear()
     (missing,) = past.entries(0, 3)
     assert missing.event == Skipped(4)
     with pytest.raises(Hole):
@@ -134,9 +136,9 @@ def test_a_recording_carries_the_nodes_and_an_older_one_says_that_it_does_not(
     tmp_path: Path,
 ) -> None:
     path = tmp_path / "run.jsonl.gz"
-    entries, _ = run(ClusterConfig(record=path, past_bytes=ROOM, seed=3), 60)
+    entries, _ = run(ClusterConfig(record=path, past_bytes=JOURNAL_BYTES, seed=3), 60)
     past = read_past(path)
-    past._newest.clear()
+    past._cache.clear()
     assert lines(without_turns(past.entries(0, entries[-1].seq))) == lines(without_turns(entries))
     roles = past.roles(entries[-1].seq)
     assert isinstance(roles["L1"], PaxosLeader)
@@ -148,9 +150,9 @@ def test_a_recording_carries_the_nodes_and_an_older_one_says_that_it_does_not(
             read_past(name)
 
 
-def test_nodes_that_did_something_else_than_ours_would_are_noticed(tmp_path: Path) -> None:
+def test_a_diverging_replay_is_detected(tmp_path: Path) -> None:
     path, other = tmp_path / "run.jsonl", tmp_path / "other.jsonl"
-    run(ClusterConfig(record=path, past_bytes=ROOM), 20)
+    run(ClusterConfig(record=path, past_bytes=JOURNAL_BYTES), 20)
     text = path.read_text(encoding="utf-8")
     other.write_text(text.replace('"reason": "takeover"', '"reason": "whim"'), encoding="utf-8")
     past = read_past(other)

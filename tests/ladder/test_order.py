@@ -10,15 +10,15 @@ import pytest
 
 from paxos_engine import Entry, Ladder, Violation, read_trace
 from paxos_engine.ladder.order import MAX_OPEN_ROWS
-from paxos_engine.ladder.rounds import LETTERS_KEPT, TOGETHER, instances_of
+from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP, MAX_MESSAGES_PER_ROW, instances_of
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.plain import lines, rows_of
-from tests.canon import CANON, played
-from tests.ladder.test_rows import TRACES, ladder_of, said, shape, storm
-from tests.work import seeds
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.ladder.test_rows import TRACES, label_text, ladder_of, row_contents, storm
+from tests.work_budget import seeds
 
 HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
 FIRST, SECOND = ProposalNumber(1, 1), ProposalNumber(2, 2)
@@ -36,7 +36,7 @@ def text(entries, width=120):
 
 def is_harmless(letter, reaction):
     """Exceptions at leaders: answers beyond a quorum, and a backup's copy of an accept."""
-    if not letter.to.startswith("L") or letter.delayed or letter.ended > letter.t + TOGETHER:
+    if not letter.to.startswith("L") or letter.delayed or letter.ended > letter.t + MAX_MESSAGE_GAP:
         return False
     if isinstance(letter.body, msg.Accepted):
         return isinstance(reaction, msg.Reply | msg.Replies | msg.Decision)
@@ -70,7 +70,7 @@ def assert_truthful(entries):
             for instance in (at for low, high in spans for at in range(low, high + 1)):
                 for node, seq in marks:
                     columns[node, instance].append((seq, y, letter))
-    if all(len(row.letters) < LETTERS_KEPT for row in rows):
+    if all(len(row.letters) < MAX_MESSAGES_PER_ROW for row in rows):
         assert shown == sent & arrived.keys()
     for where, marks in columns.items():
         earlier, lowest = {}, 0
@@ -79,8 +79,8 @@ def assert_truthful(entries):
                 assert where[0] == letter.to
                 assert is_harmless(letter, earlier[below]), (
                     where,
-                    said(rows[y]),
-                    said(rows[below]),
+                    label_text(rows[y]),
+                    label_text(rows[below]),
                 )
             earlier[y], lowest = letter.body, max(lowest, y)
     assert_no_quorum_is_counted_above_its_choice(rows, entries[0].event.quorum[1])
@@ -89,13 +89,15 @@ def assert_truthful(entries):
 def assert_no_quorum_is_counted_above_its_choice(rows, quorum):
     counted = set()
     for row in rows:
-        assert not counted & {(row.number, instance) for _, instance in row.choices}, said(row)
+        assert not counted & {(row.number, instance) for _, instance in row.choices}, label_text(
+            row
+        )
         if row.what == "accepted" and min(it.until(row.told) for it in row.tallies) >= quorum:
             counted |= {(row.number, instance) for span in row.instances for instance in span}
 
 
 def test_columns_are_in_order_in_every_scenario_under_both_rules():
-    for name, scenario in CANON.items():
+    for name, scenario in BUNDLED_SCENARIOS.items():
         for wrong in {False, bool(scenario.wrong_rule)}:
             assert_truthful(played(name, wrong).entries)
 
@@ -169,7 +171,7 @@ def test_a_classic_prepare_and_its_promise_name_one_instance():
         ("L1", ev.Sent("m1", "A1", msg.Prepare(FIRST, 2, 2, 2), 0)),
         ("A1", ev.Sent("m2", "L1", msg.Promise(FIRST, 2, 2, 2, None, True, 0, ()), 0)),
     )
-    assert [*map(said, ladder_of(entries).rungs)] == [
+    assert [*map(label_text, ladder_of(entries).rungs)] == [
         "prepare 1.L1 asks what was accepted in #2",
         "promise 1 of 3 nothing accepted in #2",
     ]
@@ -216,8 +218,8 @@ def test_a_ladder_and_its_copy_do_not_change_each_other(seeds):
             kept = ladder.copy()
             ladder.apply_all(entries[at : at + 500])
             assert kept.rungs == before
-            assert [*map(shape, ladder.rungs)] == [
-                *map(shape, ladder_of(entries[: at + 500]).rungs)
+            assert [*map(row_contents, ladder.rungs)] == [
+                *map(row_contents, ladder_of(entries[: at + 500]).rungs)
             ]
 
 

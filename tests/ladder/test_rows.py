@@ -11,15 +11,17 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import ClusterView, Entry, Ladder, Rung, read_trace, tell_letter, tell_rung
-from paxos_engine.ladder.rounds import TOGETHER
+from paxos_engine import ClusterView, Entry, Ladder, read_trace
+from paxos_engine.ladder.labels import message_label, row_label
+from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
+from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply
 from paxos_engine.roles.values import NOOP, ProposalNumber
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import play
-from tests.canon import CANON, played
-from tests.work import seeds
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import run_plan
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.work_budget import seeds
 
 TRACES = Path(__file__).parents[1] / "tui/traces"
 
@@ -30,21 +32,21 @@ def ladder_of(entries: Iterable[Entry]) -> Ladder:
     return ladder
 
 
-def said(rung: Rung, at: int = 1 << 62) -> str:
+def label_text(row: Row, at: int = 1 << 62) -> str:
     """Return a row's label as plain text, for a cluster of three acceptors."""
-    return " ".join(piece.text for piece in tell_rung(rung, 3, at))
+    return " ".join(part.text for part in row_label(row, 3, at))
 
 
 @cache
 def storm(seed: int) -> tuple[Entry, ...]:
     """Return a simulated run with faults of every kind."""
     entries: list[Entry] = []
-    play(draw(seed), (entries.append,))
+    run_plan(generate_plan(seed), (entries.append,))
     return tuple(entries)
 
 
 def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
-    rows = [said(rung) for rung in ladder_of(played("S04").entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S04").entries).rungs]
     begins = rows.index("request X")
     assert rows[begins : begins + 11] == [
         "request X",
@@ -62,7 +64,7 @@ def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
 
 
 def test_of_two_reported_values_the_row_of_the_promises_says_which_one_counts() -> None:
-    rows = [said(rung) for rung in ladder_of(played("S05").entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S05").entries).rungs]
     assert "promise 3 of 3 #3 Y 2.L2 from A2 outranks X 1.L1 from A1, A3" in rows
 
 
@@ -74,37 +76,37 @@ def test_a_promise_names_who_had_accepted_in_the_order_of_the_columns() -> None:
         promise = Promise(number, 1, None, 1, None, True, 0, reported)
         entries.append(Entry(seq, 0.0, name, ev.Sent(f"{name}.1", "L1", promise, 0)))
     (row,) = ladder_of(entries).rungs
-    assert "A9, A10 had accepted #3" in said(row)
+    assert "A9, A10 had accepted #3" in label_text(row)
 
 
 def test_a_client_that_asks_again_is_told_what_becomes_of_its_command() -> None:
-    rows = [said(rung) for rung in ladder_of(storm(942)).rungs]
-    told = " ".join(row for row in rows if row.startswith("request"))
+    rows = [label_text(rung) for rung in ladder_of(storm(942)).rungs]
+    shown = " ".join(row for row in rows if row.startswith("request"))
     assert "L1 redirects to L2" in " ".join(rows)
-    assert "knows no primary" in told
-    rows = [said(rung) for rung in ladder_of(played("S02").entries).rungs]
+    assert "knows no primary" in shown
+    rows = [label_text(rung) for rung in ladder_of(played("S02").entries).rungs]
     assert "request again c 9 tries L1 is working on it" in rows
 
 
 def test_a_leader_that_proposes_against_the_reports_is_called_wrong() -> None:
-    rows = [said(rung) for rung in ladder_of(played("S04", wrong=True).entries).rungs]
+    rows = [label_text(rung) for rung in ladder_of(played("S04", wrong=True).entries).rungs]
     assert any("WRONG: " in row and "had reported X" in row for row in rows), rows
     assert any("[A SECOND VALUE IS CHOSEN]" in row for row in rows), rows
 
 
-def test_what_is_chosen_is_said_in_exactly_one_row() -> None:
+def test_each_chosen_instance_appears_in_exactly_one_row() -> None:
     for name in ("gap", "two_primaries", "adversarial", "load"):
         ladder, view = Ladder(), ClusterView()
         for entry in read_trace(TRACES / f"{name}.jsonl"):
             ladder.apply(entry)
             view.apply(entry)
-        told = [instance for rung in ladder.rungs for _, instance in rung.choices]
-        told += [rung.instances[0][0] for rung in ladder.rungs if rung.what == "chosen"]
-        assert len(told) == len({*told}) == view.chosen_count, name
-        for rung in ladder.rungs:
-            about = sum(high - low + 1 for low, high in rung.instances)
-            some = f"[{len(rung.choices)} CHOSEN]" if len(rung.choices) < about else "[CHOSEN]"
-            assert not rung.choices or some in said(rung)
+        shown = [instance for row in ladder.rungs for _, instance in row.choices]
+        shown += [row.instances[0][0] for row in ladder.rungs if row.what == "chosen"]
+        assert len(shown) == len({*shown}) == view.chosen_count, name
+        for row in ladder.rungs:
+            about = sum(high - low + 1 for low, high in row.instances)
+            some = f"[{len(row.choices)} CHOSEN]" if len(row.choices) < about else "[CHOSEN]"
+            assert not row.choices or some in label_text(row)
 
 
 def test_a_node_that_comes_back_votes_in_a_row_of_its_own() -> None:
@@ -117,37 +119,37 @@ def test_a_node_that_comes_back_votes_in_a_row_of_its_own() -> None:
         ("A3", ev.Sent("A3.1", "L1", vote, 0)),
     ]
     ladder = ladder_of(Entry(seq, 0.0, node, event) for seq, (node, event) in enumerate(happens))
-    assert [rung.what for rung in ladder.rungs] == ["fails", "accepted", "is back", "accepted"]
+    assert [row.what for row in ladder.rungs] == ["fails", "accepted", "is back", "accepted"]
 
 
-def test_a_partition_parts_who_is_cut_off_from_who_is_not() -> None:
-    rungs = ladder_of(read_trace(TRACES / "two_primaries.jsonl")).rungs
-    split = next(rung for rung in rungs if rung.what == "network")
-    assert said(split) == "network splits  L2 A1 A2 | L1 A3 A4 A5"
+def test_a_partition_separates_isolated_nodes_from_the_rest() -> None:
+    rows = ladder_of(read_trace(TRACES / "two_primaries.jsonl")).rungs
+    split = next(row for row in rows if row.what == "network")
+    assert label_text(split) == "network splits  L2 A1 A2 | L1 A3 A4 A5"
     assert split.setting.cut_off == {"L2", "A1", "A2"}
 
 
 def test_promises_that_come_late_are_counted_on_and_one_that_comes_twice_is_one() -> None:
     counts: dict[object, list[int]] = {}
     for seed in range(6):
-        for rung in ladder_of(storm(seed)).rungs:
-            if rung.what == "promise":
-                (tally,) = rung.tallies
-                topic = (seed, rung.number, rung.letters[0].body.first)  # type: ignore[attr-defined]
-                counts.setdefault(topic, []).append(tally.until(rung.told))
+        for row in ladder_of(storm(seed)).rungs:
+            if row.what == "promise":
+                (tally,) = row.tallies
+                topic = (seed, row.number, row.letters[0].body.first)  # type: ignore[attr-defined]
+                counts.setdefault(topic, []).append(tally.until(row.told))
     assert any(each[0] < each[-1] for each in counts.values())
     assert all(each == sorted(each) for each in counts.values())
     assert max(each[-1] for each in counts.values()) <= 7
 
 
 def test_a_row_knows_nothing_of_what_came_after_the_moment_it_is_told_of() -> None:
-    rungs = ladder_of(played("S04").entries).rungs
-    promise = next(rung for rung in rungs if said(rung).startswith("promise 2 of 3 A1 had"))
+    rows = ladder_of(played("S04").entries).rungs
+    promise = next(row for row in rows if label_text(row).startswith("promise 2 of 3 A1 had"))
     first, second = promise.letters
-    assert said(promise, first.seq).startswith("promise 1 of 3")
-    assert said(promise, second.seq).startswith("promise 2 of 3")
-    assert "in flight" in tell_letter(first, first.seq)[1].text
-    assert "arrived after" in tell_letter(first)[1].text
+    assert label_text(promise, first.seq).startswith("promise 1 of 3")
+    assert label_text(promise, second.seq).startswith("promise 2 of 3")
+    assert "in flight" in message_label(first, first.seq)[1].text
+    assert "arrived after" in message_label(first)[1].text
 
 
 @seeds(6, 300)
@@ -155,83 +157,92 @@ def test_a_row_ends_where_a_node_comes_back_so_that_no_arrow_ends_at_one_that_is
     seeds: range,
 ) -> None:
     for seed in seeds:
-        rungs = [*ladder_of(storm(seed)).rungs]
-        for rung in rungs:
-            for before, letter in pairwise(rung.letters):
-                if letter.to in rung.setting.down and letter.t > before.t + TOGETHER:
-                    now = rungs[bisect_right(rungs, letter.seq, key=attrgetter("seq")) - 1]
-                    assert letter.to in now.setting.down, (seed, said(rung))  # a pause, it waits
+        rows = [*ladder_of(storm(seed)).rungs]
+        for row in rows:
+            for before, message in pairwise(row.letters):
+                if message.to in row.setting.down and message.t > before.t + MAX_MESSAGE_GAP:
+                    now = rows[bisect_right(rows, message.seq, key=attrgetter("seq")) - 1]
+                    assert message.to in now.setting.down, (
+                        seed,
+                        label_text(row),
+                    )  # a pause, it waits
 
 
 def test_many_commands_at_once_are_few_rows() -> None:
     ladder = ladder_of(read_trace(TRACES / "load.jsonl"))
-    commands = sum(rung.count for rung in ladder.rungs if rung.what == "reply")
+    commands = sum(row.count for row in ladder.rungs if row.what == "reply")
     assert commands > 2 * len(ladder.rungs)
 
 
-def shape(rung: Rung) -> object:
+def row_contents(row: Row) -> object:
     """Return everything that a row displays, for comparison."""
-    letters = [(letter.ident, letter.fate, letter.why, letter.end) for letter in rung.letters]
-    return said(rung), rung.seq, rung.setting, letters
+    messages = [(message.ident, message.fate, message.why, message.end) for message in row.letters]
+    return label_text(row), row.seq, row.setting, messages
 
 
 @seeds(6, 300)
 def test_a_copy_goes_on_as_the_ladder_itself_does(seeds: range) -> None:
     for seed in seeds:
         entries = storm(seed)
-        whole = ladder_of(entries)
+        full = ladder_of(entries)
         for part in (5, 2):
             at = len(entries) // part
             ladder = ladder_of(entries[:at])
-            twin = ladder.copy()
+            copied = ladder.copy()
             ladder.apply_all(entries[at:])
-            twin.apply_all(entries[at:])
-            assert [*map(shape, twin.rungs)] == [*map(shape, whole.rungs)], (seed, part)
-            assert [*map(shape, ladder.rungs)] == [*map(shape, whole.rungs)], (seed, part)
+            copied.apply_all(entries[at:])
+            assert [*map(row_contents, copied.rungs)] == [*map(row_contents, full.rungs)], (
+                seed,
+                part,
+            )
+            assert [*map(row_contents, ladder.rungs)] == [*map(row_contents, full.rungs)], (
+                seed,
+                part,
+            )
 
 
 @seeds(6, 300)
-def test_a_row_is_told_as_a_ladder_up_to_that_moment_has_it(seeds: range) -> None:
+def test_a_past_label_matches_a_ladder_built_up_to_that_point(seeds: range) -> None:
     for seed in seeds:
         entries = storm(seed)
-        rungs = [*ladder_of(entries).rungs]
-        for at in range(len(rungs) // 3, len(rungs) - 1, max(1, len(rungs) // 5)):
-            if rungs[at + 1].what == "network":
+        rows = [*ladder_of(entries).rungs]
+        for at in range(len(rows) // 3, len(rows) - 1, max(1, len(rows) // 5)):
+            if rows[at + 1].what == "network":
                 continue  # it tells all that changed at once, from the last change on
-            moment = rungs[at + 1].seq - 1
+            moment = rows[at + 1].seq - 1
             until = [*ladder_of(e for e in entries if e.seq <= moment).rungs]
-            if until[-1].count == rungs[at].count:  # nothing else has joined the row since
-                assert said(until[-1]) == said(rungs[at], moment), (seed, at)
+            if until[-1].count == rows[at].count:  # nothing else has joined the row since
+                assert label_text(until[-1]) == label_text(rows[at], moment), (seed, at)
 
 
-def test_rows_beyond_the_room_go_and_are_counted() -> None:
+def test_rows_beyond_the_limit_are_dropped_and_counted() -> None:
     ladder = Ladder(10)
     ladder.apply_all(played("S04").entries)
-    whole = len(ladder_of(played("S04").entries).rungs)
+    full = len(ladder_of(played("S04").entries).rungs)
     assert len(ladder.rungs) == 10
-    assert ladder.dropped == whole - 10
+    assert ladder.dropped == full - 10
 
 
 @pytest.mark.parametrize("pulse", [False, True])
 def test_heartbeats_have_rows_where_somebody_asks_for_them(pulse: bool) -> None:
     ladder = Ladder(pulse=pulse)
     ladder.apply_all(read_trace(TRACES / "fresh.jsonl"))
-    assert any(rung.what == "heartbeat" for rung in ladder.rungs) is pulse
+    assert any(row.what == "heartbeat" for row in ladder.rungs) is pulse
 
 
 def test_no_row_tells_of_a_vote_before_the_row_of_its_proposal() -> None:
-    runs = [*(played(scenario).entries for scenario in CANON), *map(storm, range(6))]
+    runs = [*(played(scenario).entries for scenario in BUNDLED_SCENARIOS), *map(storm, range(6))]
     for entries in runs:
         proposed: set[int] = set()
-        for rung in ladder_of(entries).rungs:
-            about = {at for low, high in rung.instances for at in range(low, high + 1)}
-            if rung.what == "accept":
+        for row in ladder_of(entries).rungs:
+            about = {at for low, high in row.instances for at in range(low, high + 1)}
+            if row.what == "accept":
                 proposed |= about
-            assert rung.what != "accepted" or about <= proposed, said(rung)
+            assert row.what != "accepted" or about <= proposed, label_text(row)
 
 
 def test_votes_for_two_values_under_one_number_choose_nothing() -> None:
-    rows = [said(rung) for rung in ladder_of(played("S12", wrong=True).entries).rungs]
+    rows = [label_text(rung) for rung in ladder_of(played("S12", wrong=True).entries).rungs]
     assert any("accepted #1 2 of 3 [CHOSEN]" in row for row in rows)
     assert not any("SECOND" in row for row in rows)
     view = ClusterView()
@@ -243,14 +254,14 @@ def test_votes_for_two_values_under_one_number_choose_nothing() -> None:
 def test_a_row_whose_state_is_the_same_says_the_same(seeds: range) -> None:
     for seed in seeds:
         ladder = Ladder()
-        told: dict[tuple[object, ...], list[object]] = {}
+        shown: dict[tuple[object, ...], list[object]] = {}
         for entry in storm(seed)[:3_000]:
             before = ladder.version
             ladder.apply(entry)
-            for rung in [*ladder.rungs][-8:] if ladder.version > before else []:
-                says = [said(rung), *map(tell_letter, rung.letters)]
-                assert told.setdefault((rung.seq, rung.state), says) == says
-        assert len(told) > len(ladder.rungs)
+            for row in [*ladder.rungs][-8:] if ladder.version > before else []:
+                labels = [label_text(row), *map(message_label, row.letters)]
+                assert shown.setdefault((row.seq, row.state), labels) == labels
+        assert len(shown) > len(ladder.rungs)
 
 
 @pytest.mark.parametrize(
@@ -260,14 +271,14 @@ def test_a_row_whose_state_is_the_same_says_the_same(seeds: range) -> None:
 def test_a_promise_does_not_call_dropped_instances_empty(dropped, told):
     promise = Promise(ProposalNumber(2, 1), 3, None, 3, None, True, dropped, ())
     (row,) = ladder_of([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))]).rungs
-    assert said(row) == f"promise 1 of 3 {told}"
+    assert label_text(row) == f"promise 1 of 3 {told}"
 
 
 def test_an_answer_that_is_repeated_says_so():
     sent = [entry for entry in played("S04").entries if isinstance(entry.event, ev.Sent)]
     first = next(entry for entry in sent if isinstance(entry.event.body, Reply))
     second = Entry(first.seq + 1, first.t + 1, first.node, first.event)
-    rows = [said(row) for row in ladder_of([first, second]).rungs]
+    rows = [label_text(row) for row in ladder_of([first, second]).rungs]
     assert rows == ["answer #1 session 1", "answer again #1 session 1"]
 
 
@@ -279,7 +290,7 @@ def test_a_full_count_never_stands_above_the_row_that_says_chosen():
         events.append((name, ev.Synced(last, last, 0)))
         events.append((name, ev.Sent(name, "L1", Accepted(number, ((1, last),)), last)))
     ladder = ladder_of(Entry(seq, seq / 1000, *each) for seq, each in enumerate(events))
-    assert [*map(said, ladder.rungs)] == [
+    assert [*map(label_text, ladder.rungs)] == [
         "accepted #1 1 of 3",
         "accepted #1 to #2 [1 CHOSEN]",
         "accepted #1 3 of 3 already chosen",

@@ -108,7 +108,7 @@ def chunks(draw: st.DrawFn) -> SnapshotChunk:
     )
 
 
-OF_EACH_KIND: dict[type[Message], st.SearchStrategy[Any]] = {
+STRATEGY_BY_TYPE: dict[type[Message], st.SearchStrategy[Any]] = {
     Prepare: prepares(),
     Promise: promises(),
     Accept: st.builds(Accept, numbers, instances, values, counts),
@@ -139,7 +139,7 @@ OF_EACH_KIND: dict[type[Message], st.SearchStrategy[Any]] = {
     Requests: st.builds(Requests, st.lists(commands, min_size=1, max_size=4).map(tuple)),
     Replies: st.builds(Replies, st.lists(replies, min_size=1, max_size=4).map(tuple)),
 }
-any_message: st.SearchStrategy[Message] = st.one_of(*OF_EACH_KIND.values())
+any_message: st.SearchStrategy[Message] = st.one_of(*STRATEGY_BY_TYPE.values())
 
 
 def is_plausible_lie(message: Message) -> bool:

@@ -34,7 +34,7 @@ from paxos_engine.roles.messages import KINDS, Envelope, Message, span
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
 
-QUIET = {"heartbeat", "heartbeat-reply"}
+HIDDEN_KINDS = {"heartbeat", "heartbeat-reply"}
 """Message kinds omitted from the transcript by default, because they repeat constantly."""
 
 SESSION = 1
@@ -75,8 +75,8 @@ class Stage:
     ) -> None:
         self.now = 0.0
         self.in_flight: list[Envelope] = []
-        self.told: list[str] = []
-        self.quiet = set(QUIET)
+        self.transcript: list[str] = []
+        self.quiet = set(HIDDEN_KINDS)
         self.events: list[tuple[str, Event]] = []
         self.failed: set[str] = set()
         self.cut: set[tuple[str, str]] = set()  # links that lose everything: sender, receiver
@@ -131,7 +131,7 @@ class Stage:
         for name, make in self.make.items():
             self.roles[name] = make()
             self.records[name] = []
-            self._carry_out(name, self.roles[name].start(0.0))
+            self._apply_effects(name, self.roles[name].start(0.0))
 
     # --- what a test does ----------------------------------------------------------------
 
@@ -151,7 +151,7 @@ class Stage:
         """Submit a value through the client."""
         client = self.roles["C1"]
         assert isinstance(client, PaxosClient)
-        self._carry_out("C1", client.submit(value, self.now)[1])
+        self._apply_effects("C1", client.submit(value, self.now)[1])
 
     def wait(self, seconds: float) -> None:
         """Advance time and fire timers in order, without delivering messages."""
@@ -166,14 +166,14 @@ class Stage:
             if first[0] is None or first[0] > end:
                 break
             self.now = max(self.now, first[0])
-            self._carry_out(first[1], self.roles[first[1]].tick(self.now))
+            self._apply_effects(first[1], self.roles[first[1]].tick(self.now))
         self.now = end
 
     def lead(self, name: str) -> None:
         """Let `name` suspect the primary at once and begin phase 1."""
         leader = self.leader(name)
         leader.election.suspect_at = self.now
-        self._carry_out(name, leader.tick(self.now))
+        self._apply_effects(name, leader.tick(self.now))
 
     def waiting(
         self, kind: str = "", sender: str = "", to: str = "", instance: int | None = None
@@ -193,7 +193,7 @@ class Stage:
         chosen = self.waiting(kind, sender, to, **more)
         for envelope in chosen:
             self.in_flight.remove(envelope)
-            self.hand_over(envelope)
+            self.deliver_envelope(envelope)
         return len(chosen)
 
     def settle(self, rounds: int = 200) -> None:
@@ -216,7 +216,7 @@ class Stage:
         for envelope in chosen:
             self.in_flight.remove(envelope)
             if KINDS[type(envelope.message)] not in self.quiet:
-                self.told.append(f"{_arrow(envelope)} LOST {envelope.message.describe()}")
+                self.transcript.append(f"{_arrow(envelope)} LOST {envelope.message.describe()}")
         return len(chosen)
 
     def duplicate(self, kind: str = "", sender: str = "", to: str = "") -> int:
@@ -228,18 +228,18 @@ class Stage:
     def inject(self, sender: str, to: str, message: Message) -> None:
         """Deliver a message that nobody sent, as if it had come late."""
         self._count += 1
-        self.hand_over(Envelope(f"{sender}.{self._count}", sender, to, message))
+        self.deliver_envelope(Envelope(f"{sender}.{self._count}", sender, to, message))
 
     def fail(self, name: str) -> None:
         """Stop a node's timers, and drop messages to and from it."""
         self.failed.add(name)
-        self.told.append(f"{name} failed")
+        self.transcript.append(f"{name} failed")
 
     def recover(self, name: str) -> None:
         """Resume a failed node."""
         self.failed.discard(name)
-        self.told.append(f"{name} recovered")
-        self._carry_out(name, self.roles[name].start(self.now))
+        self.transcript.append(f"{name} recovered")
+        self._apply_effects(name, self.roles[name].start(self.now))
 
     def restart(self, name: str, forget: bool = False) -> None:
         """Restart a node from its records, or with no state if `forget` is set."""
@@ -248,14 +248,14 @@ class Stage:
         if isinstance(role, PaxosAcceptor | PaxosLeader):
             role.restore(records, len(records))
         self.roles[name] = role
-        self.told.append(f"{name} restarted with {len(records)} records")
-        self._carry_out(name, role.start(self.now))
+        self.transcript.append(f"{name} restarted with {len(records)} records")
+        self._apply_effects(name, role.start(self.now))
 
     def cut_off(self, node: str, *others: str) -> None:
         """Cut the links between a node and others, both ways."""
         self.cut |= {link for other in others for link in ((node, other), (other, node))}
 
-    def hand_over(self, envelope: Envelope) -> None:
+    def deliver_envelope(self, envelope: Envelope) -> None:
         """Deliver one message now."""
         if envelope.to in self.failed or envelope.sender in self.failed:
             return
@@ -264,9 +264,9 @@ class Stage:
         if envelope.to not in self.roles:
             return  # an answer to a sender that does not exist
         if KINDS[type(envelope.message)] not in self.quiet:
-            self.told.append(f"{_arrow(envelope)} {envelope.message.describe()}")
+            self.transcript.append(f"{_arrow(envelope)} {envelope.message.describe()}")
         role = self.roles[envelope.to]
-        self._carry_out(envelope.to, role.receive(envelope, self.now))
+        self._apply_effects(envelope.to, role.receive(envelope, self.now))
 
     def answers(self) -> list[str]:
         """Return the answers that the client has had."""
@@ -282,27 +282,31 @@ class Stage:
 
     # --- inside --------------------------------------------------------------------------
 
-    def _carry_out(self, name: str, effects: Effects) -> None:
-        self.told += [f"  {name} writes {_written(record)}" for record in effects.records]
+    def _apply_effects(self, name: str, effects: Effects) -> None:
+        self.transcript += [
+            f"  {name} writes {_format_record(record)}" for record in effects.records
+        ]
         self.records[name].extend(effects.records)
         for event in effects.events:
             self.events.append((name, event))
             if event.name not in self.quiet:
-                self.told.append(f"  {name}: {describe(event)}")
-            self._judge(name, event)
-        for said in effects.messages:
+                self.transcript.append(f"  {name}: {describe(event)}")
+            self._check_agreement(name, event)
+        for outgoing in effects.messages:
             self._count += 1
-            self.in_flight.append(Envelope(f"{name}.{self._count}", name, said.to, said.message))
-        self._tell_sent(name, effects)
+            self.in_flight.append(
+                Envelope(f"{name}.{self._count}", name, outgoing.to, outgoing.message)
+            )
+        self._log_sent(name, effects)
 
-    def _tell_sent(self, name: str, effects: Effects) -> None:
+    def _log_sent(self, name: str, effects: Effects) -> None:
         """Log the outgoing messages, with one line for a message sent to several nodes."""
-        loud = [o for o in effects.messages if KINDS[type(o.message)] not in self.quiet]
-        for message, group in groupby(loud, key=lambda outgoing: outgoing.message):
+        visible = [o for o in effects.messages if KINDS[type(o.message)] not in self.quiet]
+        for message, group in groupby(visible, key=lambda outgoing: outgoing.message):
             to = ", ".join(outgoing.to for outgoing in group)
-            self.told.append(f"  {name} sends {message.describe()} to {to}")
+            self.transcript.append(f"  {name} sends {message.describe()} to {to}")
 
-    def _judge(self, node: str, event: Event) -> None:
+    def _check_agreement(self, node: str, event: Event) -> None:
         match event:
             case AcceptedValue(instance=instance, number=number, value=value):
                 votes = self._votes.setdefault((instance, number), {})
@@ -325,7 +329,7 @@ def _arrow(envelope: Envelope) -> str:
     return f"{envelope.sender} -> {envelope.to}"
 
 
-def _written(record: Record) -> str:
+def _format_record(record: Record) -> str:
     match record:
         case PromiseRecord(number, first, last):
             return f"promise {number} {span(first, last)}"

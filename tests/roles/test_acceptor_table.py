@@ -22,7 +22,7 @@ messages = st.one_of(
 
 
 @given(st.lists(messages | st.none(), max_size=25))
-def test_it_holds_the_same_whatever_it_is_told(steps: list[Message | None]) -> None:
+def test_the_acceptor_matches_the_model_for_any_messages(steps: list[Message | None]) -> None:
     acceptor = PaxosAcceptor("A1", ["L1"])
     table = {i: PaxosAcceptorProtocol(i) for i in range(1, LAST + 2)}
     for message in steps:
@@ -43,10 +43,10 @@ def test_it_holds_the_same_whatever_it_is_told(steps: list[Message | None]) -> N
             case Prepare(first=at) | Accept(instance=at):
                 refused = at in table and not table[at].transition(message)
         if message is not None:
-            said = acceptor.receive(Envelope("L1.1", "L1", "A1", message), 0.0).messages
-            assert refused == any(isinstance(o.message, Nack) for o in said)
+            response = acceptor.receive(Envelope("L1.1", "L1", "A1", message), 0.0).messages
+            assert refused == any(isinstance(o.message, Nack) for o in response)
         for i, right in table.items():
-            kept = acceptor._at(i)
+            kept = acceptor._load(i)
             assert (kept.promised, kept.report()) == (right.promised, right.report())
         assert acceptor.votes == sum(p.report() is not None for p in table.values())
         assert all(i in table for i in acceptor._promises)

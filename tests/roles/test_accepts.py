@@ -10,7 +10,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
-from paxos_engine.roles.belief import WINDOW
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.events import AcceptedValue, Event, Learned, Refused, Rejected
@@ -26,6 +25,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber, Value
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 
 LEADERS = ("L1", "L2")
 SEVERAL = tuple(Command("C1", n, f"v{n}", 1, 1) for n in range(1, 6))
@@ -47,7 +47,7 @@ together = st.builds(
 )
 
 
-def hand(role: PaxosAcceptor | PaxosLeader, sender: str, messages: Sequence[Message]) -> Effects:
+def deliver(role: PaxosAcceptor | PaxosLeader, sender: str, messages: Sequence[Message]) -> Effects:
     """Deliver messages to a role in order; return the combined effects."""
     effects = Effects()
     for number, message in enumerate(messages):
@@ -60,10 +60,10 @@ def hand(role: PaxosAcceptor | PaxosLeader, sender: str, messages: Sequence[Mess
 def acknowledged(effects: Effects, to: str) -> list[tuple[ProposalNumber, int]]:
     """Return the votes acknowledged to leader `to`."""
     return [
-        (said.message.number, instance)
-        for said in effects.messages
-        if said.to == to and isinstance(said.message, Accepted)
-        for low, high in said.message.intervals
+        (outgoing.message.number, instance)
+        for outgoing in effects.messages
+        if outgoing.to == to and isinstance(outgoing.message, Accepted)
+        for low, high in outgoing.message.intervals
         for instance in range(low, high + 1)
     ]
 
@@ -81,9 +81,9 @@ def test_an_acceptor_votes_on_each_as_if_it_had_come_alone(
     before: list[Message], accepts: Accepts
 ) -> None:
     one, other = PaxosAcceptor("A1", LEADERS), PaxosAcceptor("A1", LEADERS)
-    hand(one, "L1", before)
-    hand(other, "L1", before)
-    joined, apart = hand(one, "L1", [accepts]), hand(other, "L1", [*accepts.each()])
+    deliver(one, "L1", before)
+    deliver(other, "L1", before)
+    joined, apart = deliver(one, "L1", [accepts]), deliver(other, "L1", [*accepts.each()])
     assert verdicts(joined) == verdicts(apart)
     assert nacks(joined) == nacks(apart)
     for leader in LEADERS:
@@ -93,19 +93,19 @@ def test_an_acceptor_votes_on_each_as_if_it_had_come_alone(
 
 def test_an_acceptor_acknowledges_at_once_what_it_voted_for_and_nothing_between() -> None:
     acceptor = PaxosAcceptor("A1", LEADERS)
-    hand(acceptor, "L2", [Prepare(ProposalNumber(2, 2), 3, 3, 3)])
-    effects = hand(acceptor, "L1", [Accepts(ProposalNumber(1, 1), 1, SEVERAL, 0)])
+    deliver(acceptor, "L2", [Prepare(ProposalNumber(2, 2), 3, 3, 3)])
+    effects = deliver(acceptor, "L1", [Accepts(ProposalNumber(1, 1), 1, SEVERAL, 0)])
     votes = [each.message for each in effects.messages if isinstance(each.message, Accepted)]
     assert votes == [Accepted(ProposalNumber(1, 1), ((1, 2), (4, 5)))] * len(LEADERS)
 
 
 @pytest.mark.parametrize(
-    ("first", "chosen_up_to"), [(2 * WINDOW, 0), (5, 5), (WINDOW - 2, 0)],
+    ("first", "chosen_up_to"), [(2 * MAX_INSTANCE_JUMP, 0), (5, 5), (MAX_INSTANCE_JUMP - 2, 0)],
     ids=["far beyond what is chosen", "of what is chosen already", "its end beyond the window"],
 )  # fmt: skip
-def test_accepts_beyond_belief_get_no_vote_at_all(first: int, chosen_up_to: int) -> None:
+def test_accepts_for_implausible_instances_get_no_vote(first: int, chosen_up_to: int) -> None:
     acceptor = PaxosAcceptor("A1", LEADERS)
-    effects = hand(acceptor, "L1", [Accepts(ProposalNumber(1, 1), first, SEVERAL, chosen_up_to)])
+    effects = deliver(acceptor, "L1", [Accepts(ProposalNumber(1, 1), first, SEVERAL, chosen_up_to)])
     assert [type(event) for event in effects.events] == [Refused]
     assert not effects.messages
     assert acceptor.votes == 0
@@ -121,21 +121,21 @@ def learned(effects: Effects) -> list[tuple[int, Value]]:
 
 
 @pytest.mark.parametrize("votes_first", [False, True])
-def test_a_leader_learns_each_of_them_from_the_votes(votes_first: bool) -> None:
+def test_a_leader_learns_each_coalesced_accept_from_the_votes(votes_first: bool) -> None:
     number = ProposalNumber(1, 1)
     follower = leader("L2")
     accepts = Accepts(number, 1, SEVERAL, 0)
-    told: list[tuple[int, Value]] = []
+    decisions: list[tuple[int, Value]] = []
     for _ in range(2):
         if not votes_first:
-            told += learned(hand(follower, "L1", [accepts]))
+            decisions += learned(deliver(follower, "L1", [accepts]))
         for acceptor in ("A1", "A3"):
-            told += learned(hand(follower, acceptor, [Accepted(number, ((1, 5),))]))
+            decisions += learned(deliver(follower, acceptor, [Accepted(number, ((1, 5),))]))
         votes_first = False
-    assert told == [*enumerate(SEVERAL, 1)]
+    assert decisions == [*enumerate(SEVERAL, 1)]
 
 
 def test_a_leader_refuses_accepts_under_a_number_of_its_own() -> None:
-    effects = hand(leader("L1"), "L2", [Accepts(ProposalNumber(1, 1), 1, SEVERAL, 0)])
+    effects = deliver(leader("L1"), "L2", [Accepts(ProposalNumber(1, 1), 1, SEVERAL, 0)])
     [refused] = [event for event in effects.events if isinstance(event, Refused)]
     assert "only L1 proposes under" in refused.reason

@@ -11,30 +11,30 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paxos_engine.roles.belief import WINDOW
 from paxos_engine.roles.messages import Message
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 from paxos_engine.wire.schema import SCHEMA
-from tests.roles.any_message import OF_EACH_KIND, any_message, is_plausible_lie, names
+from tests.roles.any_message import STRATEGY_BY_TYPE, any_message, is_plausible_lie, names
 from tests.roles.stage import Stage
 from tests.wire.said import CODEC
-from tests.work import one_in
+from tests.work_budget import one_in
 
 
-class Credulous(Stage):
+class UncheckedStage(Stage):
     """A stage without the agreement check: forged votes make leaders learn unchosen values."""
 
-    def _judge(self, node: str, event: object) -> None:
+    def _check_agreement(self, node: str, event: object) -> None:
         pass
 
 
 def fresh() -> Stage:
     """No leader has started phase 1 yet."""
-    return Credulous()
+    return UncheckedStage()
 
 
 def preparing() -> Stage:
     """L2 has one promise of the two that it needs."""
-    stage = Credulous()
+    stage = UncheckedStage()
     stage.lead("L2")
     stage.deliver("prepare", to="A1")
     stage.deliver("promise")
@@ -43,7 +43,7 @@ def preparing() -> Stage:
 
 def leading() -> Stage:
     """L2 leads; one value is chosen, one proposed, one gap is open."""
-    stage = Credulous(snapshot_every=2)
+    stage = UncheckedStage(snapshot_every=2)
     stage.lead("L2")
     stage.settle()
     stage.submit("a")
@@ -58,7 +58,7 @@ def leading() -> Stage:
 
 def compacted() -> Stage:
     """Both leaders have a snapshot, and all nodes have compacted up to it."""
-    stage = Credulous(snapshot_every=2)
+    stage = UncheckedStage(snapshot_every=2)
     stage.lead("L2")
     stage.settle()
     for value in "abcd":
@@ -71,7 +71,7 @@ def compacted() -> Stage:
 
 def classic() -> Stage:
     """L2 leads in classic mode and has prepared one instance."""
-    stage = Credulous(classic=True)
+    stage = UncheckedStage(classic=True)
     stage.lead("L2")
     stage.settle()
     stage.submit("a")
@@ -82,13 +82,13 @@ def classic() -> Stage:
 
 
 STATES = (fresh, preparing, leading, compacted, classic)
-EVERYBODY = ("A1", "A2", "A3", "L1", "L2", "C1")
+ALL_NODES = ("A1", "A2", "A3", "L1", "L2", "C1")
 forgeries = st.lists(
-    st.tuples(names, st.sampled_from(EVERYBODY), any_message), min_size=1, max_size=12
+    st.tuples(names, st.sampled_from(ALL_NODES), any_message), min_size=1, max_size=12
 )
 
 
-def held(stage: Stage) -> int:
+def state_size(stage: Stage) -> int:
     """Return the total number of container entries in all roles."""
     return sum(_size(role, set()) for role in stage.roles.values())
 
@@ -110,7 +110,7 @@ def _size(thing: object, seen: set[int]) -> int:
 
 
 def test_every_kind_of_message_is_among_those_sent() -> None:
-    assert set(OF_EACH_KIND) == {message for message, _ in SCHEMA}
+    assert set(STRATEGY_BY_TYPE) == {message for message, _ in SCHEMA}
 
 
 @given(any_message)
@@ -124,14 +124,14 @@ def test_no_message_raises_in_any_role_or_makes_it_hold_more_than_a_window(
     state: Callable[[], Stage], story: list[tuple[str, str, Message]]
 ) -> None:
     stage = state()
-    before = held(stage)
+    before = state_size(stage)
     for sender, to, message in story:
         stage.inject(sender, to, message)
     for _ in range(3):
         stage.wait(0.1)
         stage.deliver()
     # A vote for an endless interval is noted for a window, in a few objects each.
-    assert held(stage) - before < 500 + 12 * WINDOW * len(story)
+    assert state_size(stage) - before < 500 + 12 * MAX_INSTANCE_JUMP * len(story)
 
 
 @pytest.mark.parametrize("state", one_in(2, STATES))

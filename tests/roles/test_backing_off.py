@@ -15,16 +15,16 @@ ROUND_TRIP = 0.2
 """Seconds that a leader needs for both phases; a claim made meanwhile outbids it."""
 
 
-class Fixed(random.Random):
+class FixedRandom(random.Random):
     """A random generator that returns a constant."""
 
-    def __init__(self, says: float) -> None:
+    def __init__(self, value: float) -> None:
         super().__init__(0)
-        self._says = says
+        self._value = value
 
     def random(self) -> float:
         """Return the constant."""
-        return self._says
+        return self._value
 
 
 class ConstantBackOff(Election):
@@ -36,28 +36,28 @@ class ConstantBackOff(Election):
 
 
 def test_each_retransmission_waits_twice_as_long_as_the_one_before_up_to_a_bound() -> None:
-    waits = [TIMING.retransmission(attempts, Fixed(0.5)) for attempts in range(6)]
+    waits = [TIMING.retransmit_timeout(attempts, FixedRandom(0.5)) for attempts in range(6)]
     assert waits == pytest.approx([0.15, 0.3, 0.6, 0.8, 0.8, 0.8])
 
 
 @pytest.mark.parametrize("attempts", [0, 1, 2, 3, 10, 100, 10**6])
 def test_the_jitter_of_a_retransmission_is_a_quarter_to_both_sides(attempts: int) -> None:
-    middle = TIMING.retransmission(attempts, Fixed(0.5))
-    assert TIMING.retransmission(attempts, Fixed(0.0)) == pytest.approx(0.75 * middle)
-    assert TIMING.retransmission(attempts, Fixed(1.0)) == pytest.approx(1.25 * middle)
+    middle = TIMING.retransmit_timeout(attempts, FixedRandom(0.5))
+    assert TIMING.retransmit_timeout(attempts, FixedRandom(0.0)) == pytest.approx(0.75 * middle)
+    assert TIMING.retransmit_timeout(attempts, FixedRandom(1.0)) == pytest.approx(1.25 * middle)
     assert middle <= TIMING.retransmit_at_most
 
 
 def test_two_nodes_that_lost_a_message_at_once_do_not_send_again_at_once() -> None:
     one, other = random.Random("1/L1"), random.Random("1/L2")
-    waits = {TIMING.retransmission(3, rng) for rng in (one, other, one, other)}
+    waits = {TIMING.retransmit_timeout(3, rng) for rng in (one, other, one, other)}
     assert len(waits) == 4
 
 
 def test_the_same_seed_gives_the_same_waits() -> None:
     def waits() -> list[float]:
         rng = random.Random(7)
-        return [TIMING.retransmission(attempts, rng) for attempts in range(10)]
+        return [TIMING.retransmit_timeout(attempts, rng) for attempts in range(10)]
 
     assert waits() == waits()
 
@@ -94,32 +94,32 @@ def test_with_random_back_off_a_duel_is_over_soon() -> None:
 def test_back_off_is_half_a_time_out_at_least_and_never_more_than_twice_the_patience(
     says: float,
 ) -> None:
-    election = Election("L2", 2, 2, TIMING, Fixed(says))
+    election = Election("L2", 2, 2, TIMING, FixedRandom(says))
     election.back_off(10.0)
-    least = 0.5 * TIMING.election_timeout
-    assert least <= election.suspect_at - 10.0 <= 2.0 * TIMING.election_timeout
+    min_wait = 0.5 * TIMING.election_timeout
+    assert min_wait <= election.suspect_at - 10.0 <= 2.0 * TIMING.election_timeout
 
 
-def claims(rank: int, leaders: int, begin: Callable[[Election], None]) -> float:
+def first_claim_time(rank: int, leaders: int, begin: Callable[[Election], None]) -> float:
     """Return when a leader of this rank starts phase 1 after `begin`, without jitter."""
-    election = Election(f"L{rank}", rank, leaders, TIMING, Fixed(0.0))
+    election = Election(f"L{rank}", rank, leaders, TIMING, FixedRandom(0.0))
     begin(election)
     return election.suspect_at
 
 
 def test_the_highest_rank_claims_first_and_each_lower_one_waits_longer() -> None:
-    waits = [claims(rank, 3, lambda e: e.start(0.0)) for rank in (3, 2, 1)]
+    waits = [first_claim_time(rank, 3, lambda e: e.start(0.0)) for rank in (3, 2, 1)]
     assert waits == sorted(waits)
     assert len(set(waits)) == 3
 
 
 def test_the_first_claim_comes_sooner_than_one_after_a_silence_but_not_before_a_heartbeat() -> None:
-    new = claims(1, 2, lambda e: e.start(0.0))
-    silent = claims(1, 2, lambda e: e.heard("L2", ProposalNumber(1, 2), 0.0))
+    new = first_claim_time(1, 2, lambda e: e.start(0.0))
+    silent = first_claim_time(1, 2, lambda e: e.on_heartbeat("L2", ProposalNumber(1, 2), 0.0))
     assert TIMING.heartbeat_every < new < 0.7 * silent
 
 
 def test_numbers_go_on_above_every_number_seen() -> None:
-    election = Election("L1", 1, 2, TIMING, Fixed(0.0))
-    assert election.saw(ProposalNumber(7, 2))
+    election = Election("L1", 1, 2, TIMING, FixedRandom(0.0))
+    assert election.observe_number(ProposalNumber(7, 2))
     assert [election.next_number(), election.next_number()] == [(8, 1), (9, 1)]

@@ -7,8 +7,8 @@ import random
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import Reply
-from paxos_engine.roles.pace import Pace
 from paxos_engine.roles.proposer import Proposals
+from paxos_engine.roles.retransmit import RetransmitTimer
 from paxos_engine.roles.values import (
     MAX_COMMAND_BYTES,
     NOOP,
@@ -28,16 +28,16 @@ def contents(value: Value) -> list[str | bytes]:
     return [command.value for command in value.commands] if isinstance(value, Batch) else []
 
 
-def led(batch: int, **shape: bool) -> Stage:
+def with_primary(batch: int, **options: bool) -> Stage:
     """Return a stage on which L2 leads, and an instance decides up to `batch` commands."""
-    stage = Stage(batch=batch, **shape)
+    stage = Stage(batch=batch, **options)
     stage.lead("L2")
     stage.settle()
     return stage
 
 
-def test_what_comes_while_an_instance_is_under_way_shares_the_next_one() -> None:
-    stage = led(batch=8)
+def test_commands_arriving_while_an_instance_is_in_flight_share_the_next() -> None:
+    stage = with_primary(batch=8)
     for value in ("a", "b", "c", "d"):
         stage.submit(value)
     stage.settle()
@@ -47,7 +47,7 @@ def test_what_comes_while_an_instance_is_under_way_shares_the_next_one() -> None
 
 
 def test_a_command_that_is_asked_for_again_while_it_waits_is_proposed_once() -> None:
-    stage = led(batch=8)
+    stage = with_primary(batch=8)
     for value in ("a", "b", "c"):
         stage.submit(value)
     stage.duplicate("request")
@@ -57,7 +57,7 @@ def test_a_command_that_is_asked_for_again_while_it_waits_is_proposed_once() -> 
 
 
 def test_a_command_that_is_asked_for_again_after_its_primary_yielded_is_taken_anew() -> None:
-    stage = led(batch=8)
+    stage = with_primary(batch=8)
     stage.submit("a")
     (request,) = stage.waiting("request")
     stage.deliver("request")
@@ -66,7 +66,7 @@ def test_a_command_that_is_asked_for_again_after_its_primary_yielded_is_taken_an
     stage.settle()  # L2 has yielded by now
     stage.lead("L2")
     stage.settle()
-    stage.hand_over(request)
+    stage.deliver_envelope(request)
     stage.settle()
     assert [command.value for command in stage.chosen.values() if isinstance(command, Command)] == [
         "a"
@@ -74,14 +74,14 @@ def test_a_command_that_is_asked_for_again_after_its_primary_yielded_is_taken_an
 
 
 def test_a_lone_command_waits_for_nothing() -> None:
-    stage = led(batch=8)
+    stage = with_primary(batch=8)
     stage.submit("a")
     stage.deliver("request")
     assert len(stage.waiting("accept", to="A1")) == 1
 
 
 def test_a_full_batch_waits_for_nothing_either() -> None:
-    stage = led(batch=2)
+    stage = with_primary(batch=2)
     for value in "abcde":
         stage.submit(value)
     stage.deliver("request")
@@ -90,7 +90,7 @@ def test_a_full_batch_waits_for_nothing_either() -> None:
 
 
 def test_without_batching_each_command_has_an_instance_of_its_own() -> None:
-    stage = led(batch=1)
+    stage = with_primary(batch=1)
     for value in "abc":
         stage.submit(value)
     stage.settle()
@@ -102,7 +102,7 @@ def test_without_batching_each_command_has_an_instance_of_its_own() -> None:
 
 
 def test_every_command_of_a_batch_has_a_reply_of_its_own_that_names_the_instance() -> None:
-    stage = led(batch=8)
+    stage = with_primary(batch=8)
     for value in ("set k 1", "incr k", "get k"):
         stage.submit(value)
     stage.deliver("request")
@@ -116,7 +116,7 @@ def test_every_command_of_a_batch_has_a_reply_of_its_own_that_names_the_instance
 
 
 def test_classic_mode_batches_too() -> None:
-    stage = led(batch=8, classic=True)
+    stage = with_primary(batch=8, classic=True)
     for value in "abc":
         stage.submit(value)
     stage.settle()
@@ -128,9 +128,9 @@ def test_classic_mode_batches_too() -> None:
 
 def proposals(batch: int, *commands: Command) -> Proposals:
     """Return the proposals of a primary that was given these commands."""
-    queue = Proposals({"A1": Pace(Timing(), random.Random(0))}, batch)
+    queue = Proposals({"A1": RetransmitTimer(Timing(), random.Random(0))}, batch)
     for command in commands:
-        queue.take(command)
+        queue.enqueue(command)
     return queue
 
 
@@ -161,7 +161,7 @@ def test_a_command_that_opens_a_session_has_an_instance_of_its_own() -> None:
     ]
 
 
-def test_what_is_applied_by_then_is_left_out() -> None:
+def test_commands_already_applied_are_left_out_of_a_batch() -> None:
     log = ReplicatedLog()
     log.learn(1, N, Command("C1", 0, "open session"))
     log.learn(2, N, command(2))
@@ -170,13 +170,13 @@ def test_what_is_applied_by_then_is_left_out() -> None:
     assert queue.next_value(log) == Batch((command(1), command(3)))
 
 
-def test_of_a_batch_that_loses_its_instance_only_what_did_not_come_out_is_tried_again() -> None:
+def test_only_the_unchosen_commands_of_a_displaced_batch_are_retried() -> None:
     queue = proposals(3, *map(command, (1, 2, 3, 4)))
     log = ReplicatedLog()
     wanted = queue.next_value(log)
     assert wanted == Batch((command(1), command(2), command(3)))
     queue.own[7] = wanted
-    queue.decided(7, command(2))
+    queue.on_decided(7, command(2))
     assert queue.next_value(log) == Batch((command(1), command(3), command(4)))
 
 
@@ -193,7 +193,7 @@ def test_the_commands_of_an_instance_are_applied_in_their_order_and_once() -> No
         (2, "2", None, True),
         (2, "ok", 2, False),
     ]
-    assert log.tail.silent == {(1, 0), (2, 2)}
+    assert log.tail.skipped == {(1, 0), (2, 2)}
     assert (log.reply(command(2)), log.applied_up_to) == ((2, "2"), 2)
 
 
@@ -211,7 +211,7 @@ def test_a_batch_and_its_commands_one_by_one_make_different_histories() -> None:
 
 
 def test_a_takeover_finds_a_batch_whole() -> None:
-    stage = led(batch=8)
+    stage = with_primary(batch=8)
     for value in "abc":
         stage.submit(value)
     stage.deliver("request")

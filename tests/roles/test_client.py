@@ -28,12 +28,12 @@ def new_client(window: int = 128) -> PaxosClient:
     return PaxosClient("C1", LEADERS, random.Random(0), window=window, session=1)
 
 
-def hear(client: PaxosClient, sender: str, message: Message, now: float = 0.0) -> Effects:
+def deliver(client: PaxosClient, sender: str, message: Message, now: float = 0.0) -> Effects:
     """Let the client receive a message."""
     return client.receive(Envelope(f"{sender}.1", sender, "C1", message), now)
 
 
-def asked(effects: Effects) -> list[tuple[str, int]]:
+def requests_sent(effects: Effects) -> list[tuple[str, int]]:
     """Return (leader, sequence) for each request sent."""
     requests = [(o.to, o.message) for o in effects.messages]
     return [(to, m.command.sequence) for to, m in requests if isinstance(m, Request)]
@@ -47,32 +47,32 @@ def names(effects: Effects) -> list[str]:
 def test_a_new_client_asks_the_leader_of_the_highest_rank() -> None:
     sequence, effects = new_client().submit("x", 0.0)
     assert sequence == 1
-    assert asked(effects) == [("L3", 1)]
+    assert requests_sent(effects) == [("L3", 1)]
     assert names(effects) == ["submitted"]
 
 
 def test_a_redirect_is_followed_at_once_and_remembered_for_the_next_command() -> None:
     client = new_client()
     client.submit("x", 0.0)
-    assert asked(hear(client, "L3", Redirect("C1", 1, "L1"))) == [("L1", 1)]
-    assert asked(client.submit("y", 0.0)[1]) == [("L1", 2)]
+    assert requests_sent(deliver(client, "L3", Redirect("C1", 1, "L1"))) == [("L1", 1)]
+    assert requests_sent(client.submit("y", 0.0)[1]) == [("L1", 2)]
 
 
 def test_a_redirect_to_nobody_makes_it_ask_again_soon_but_not_at_once() -> None:
     client = new_client()
     client.submit("x", 0.0)
-    assert asked(hear(client, "L3", Redirect("C1", 1, None))) == []
+    assert requests_sent(deliver(client, "L3", Redirect("C1", 1, None))) == []
     assert client.deadline is not None
     assert 0.0 < client.deadline < 0.25
-    assert asked(client.tick(client.deadline)) == [("L3", 1), ("L1", 1)]
+    assert requests_sent(client.tick(client.deadline)) == [("L3", 1), ("L1", 1)]
 
 
 @pytest.mark.parametrize("primary", ["L3", "L9", "A1", ""])
 def test_a_redirect_that_leads_nowhere_new_changes_nothing(primary: str) -> None:
     client = new_client()
     client.submit("x", 0.0)
-    effects = hear(client, "L3", Redirect("C1", 1, primary))
-    assert asked(effects) == []
+    effects = deliver(client, "L3", Redirect("C1", 1, primary))
+    assert requests_sent(effects) == []
     assert client.unanswered == 1
 
 
@@ -83,17 +83,17 @@ def test_two_leaders_that_point_at_each_other_do_not_keep_the_question_circling(
     sendings = 0
     for _ in range(100):
         other = "L1" if asked_whom == "L3" else "L3"
-        sent = asked(hear(client, asked_whom, Redirect("C1", 1, other)))
+        sent = requests_sent(deliver(client, asked_whom, Redirect("C1", 1, other)))
         if not sent:
             break
         asked_whom = sent[0][0]
         sendings += 1
     assert sendings <= len(LEADERS)
     assert client.deadline is not None, "it must ask again later"
-    assert asked(client.tick(client.deadline)) != []
+    assert requests_sent(client.tick(client.deadline)) != []
 
 
-def test_without_an_answer_it_asks_the_same_leader_again_and_beside_it_every_other_one() -> None:
+def test_a_timeout_resends_to_the_same_leader_and_tries_the_others() -> None:
     # The answer may be lost, or the leader, or the link to it: then others can say who leads. They
     # are asked twice each, since a follower helps who asks it a second time.
     client = new_client()
@@ -104,35 +104,35 @@ def test_without_an_answer_it_asks_the_same_leader_again_and_beside_it_every_oth
         assert due is not None
         waits.append(due - now)
         now = due
-        order.append("+".join(leader for leader, _ in asked(client.tick(now))))
+        order.append("+".join(leader for leader, _ in requests_sent(client.tick(now))))
     assert order == ["L3+L1", "L3+L1", "L3+L2", "L3+L2", "L3+L1"]
     assert waits[0] < waits[1] < waits[2], "nobody is heard"
     assert max(waits) <= 1.25
 
 
-def test_what_is_nearly_as_late_is_asked_again_together_with_what_is() -> None:
+def test_nearly_due_retries_are_sent_with_due_ones() -> None:
     client = PaxosClient("C1", LEADERS, NoJitter(), retry_after=0.3, session=1)
     for at in (0.0, 0.1, 0.2):
         client.submit("x", at)
     assert client.deadline == pytest.approx(0.3)
-    again = [sequence for leader, sequence in asked(client.tick(0.301)) if leader == "L3"]
+    again = [sequence for leader, sequence in requests_sent(client.tick(0.301)) if leader == "L3"]
     assert again == [1, 2]
 
 
 def test_a_second_reply_is_no_second_answer() -> None:
     client = new_client()
     client.submit("x", 1.0)
-    first = hear(client, "L3", Reply("C1", 1, 7, "ok"), 1.5)
+    first = deliver(client, "L3", Reply("C1", 1, 7, "ok"), 1.5)
     assert first.events == [Answered("C1", 1, 7, "ok", "chosen", 0.5)]
-    assert hear(client, "L2", Reply("C1", 1, 7, "ok"), 1.6) == Effects()
+    assert deliver(client, "L2", Reply("C1", 1, 7, "ok"), 1.6) == Effects()
     assert client.unanswered == 0
 
 
 def test_an_answered_command_is_never_asked_for_again() -> None:
     client = new_client()
     client.submit("x", 0.0)
-    hear(client, "L3", Reply("C1", 1, 1, "ok"))
-    assert asked(client.tick(100.0)) == []
+    deliver(client, "L3", Reply("C1", 1, 1, "ok"))
+    assert requests_sent(client.tick(100.0)) == []
     assert client.deadline is None
 
 
@@ -141,15 +141,15 @@ def test_of_thousands_of_answered_commands_only_the_one_without_an_answer_is_ask
     client.submit("never answered", 0.0)
     for sequence in range(2, 3_000):
         client.submit("x", 0.0)
-        hear(client, "L3", Reply("C1", sequence, sequence, "ok"))
+        deliver(client, "L3", Reply("C1", sequence, sequence, "ok"))
     again: list[tuple[str, int]] = []
     now = 0.0
     while not again:
         now = client.deadline or 0.0
-        again = asked(client.tick(now))
+        again = requests_sent(client.tick(now))
     assert again == [("L3", 1), ("L1", 1)]
     assert 0.2 < now < 1.0
-    assert asked(client.tick(now)) == []
+    assert requests_sent(client.tick(now)) == []
 
 
 def test_the_retry_of_a_command_is_the_same_command() -> None:
@@ -168,16 +168,16 @@ def test_each_command_names_the_oldest_one_without_an_answer() -> None:
         return outgoing.message.command.oldest
 
     oldest = [oldest_named(value) for value in ("a", "b", "c")]
-    hear(client, "L3", Reply("C1", 2, 1, "ok"))
-    hear(client, "L3", Reply("C1", 1, 2, "ok"))
+    deliver(client, "L3", Reply("C1", 2, 1, "ok"))
+    deliver(client, "L3", Reply("C1", 1, 2, "ok"))
     assert [*oldest, oldest_named("d")] == [1, 1, 1, 3]
 
 
 def test_commands_beyond_the_window_wait_in_order_for_an_answer() -> None:
     client = new_client(window=2)
-    sent = [asked(client.submit(v, 0.0)[1]) for v in "abcd"]
+    sent = [requests_sent(client.submit(v, 0.0)[1]) for v in "abcd"]
     assert sent == [[("L3", 1)], [("L3", 2)], [], []]
-    assert asked(hear(client, "L3", Reply("C1", 2, 1, "ok"))) == [("L3", 3)]
+    assert requests_sent(deliver(client, "L3", Reply("C1", 2, 1, "ok"))) == [("L3", 3)]
     assert client.unanswered == 3
 
 
@@ -185,18 +185,18 @@ def test_a_message_for_another_client_or_of_another_kind_is_refused_with_an_even
     client = new_client()
     client.submit("x", 0.0)
     for message in (Reply("C2", 1, 1, "ok"), Heartbeat(ProposalNumber(1, 1), 0)):
-        assert names(hear(client, "L3", message)) == ["refused"]
+        assert names(deliver(client, "L3", message)) == ["refused"]
     assert client.unanswered == 1
 
 
 @pytest.mark.parametrize("message", [Reply("C1", 1, 1, "ok"), Redirect("C1", 1, "L1")])
 @pytest.mark.parametrize("sender", ["A1", "C2", "L9"])
-def test_it_is_answered_by_leaders_only(sender: str, message: Message) -> None:
+def test_the_client_accepts_replies_only_from_leaders(sender: str, message: Message) -> None:
     client = new_client()
     client.submit("x", 0.0)
-    assert names(hear(client, sender, message)) == ["refused"]
+    assert names(deliver(client, sender, message)) == ["refused"]
     assert client.unanswered == 1
-    assert ("L1", 1) in asked(client.tick(100.0)), "it can still turn to another leader"
+    assert ("L1", 1) in requests_sent(client.tick(100.0)), "it can still turn to another leader"
 
 
 @pytest.mark.parametrize(
@@ -213,14 +213,14 @@ def test_a_value_too_long_for_a_datagram_is_refused_in_one_line(value: str | byt
     assert client.submit(value[:-1], 0.0)[0] == 2, "exactly 60,000 bytes are allowed"
 
 
-def test_it_opens_its_session_ahead_once_and_asks_whom_it_is_told_to_ask_first() -> None:
+def test_the_client_opens_its_session_early_once_at_the_preferred_leader() -> None:
     client = PaxosClient("C1", ["L1", "L2", "L3"], random.Random(1))
-    client.ask_first("L2")
-    assert asked(client.open(0.0)) == [("L2", 0)]
-    assert asked(client.open(0.0)) == [], "it is asked for already"
-    hear(client, "L2", Reply("C1", 0, 7, "ok"))
-    assert asked(client.open(0.0)) == [], "it is open"
-    client.ask_first("L1")
-    assert asked(client.submit("x", 0.0)[1]) == [("L1", 1)]
+    client.prefer_leader("L2")
+    assert requests_sent(client.open(0.0)) == [("L2", 0)]
+    assert requests_sent(client.open(0.0)) == [], "it is asked for already"
+    deliver(client, "L2", Reply("C1", 0, 7, "ok"))
+    assert requests_sent(client.open(0.0)) == [], "it is open"
+    client.prefer_leader("L1")
+    assert requests_sent(client.submit("x", 0.0)[1]) == [("L1", 1)]
     with pytest.raises(ValueError, match="there is no leader 'L9': choose from L1, L2, L3"):
-        client.ask_first("L9")
+        client.prefer_leader("L9")

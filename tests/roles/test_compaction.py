@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from paxos_engine.roles.acceptor import WINDOW
+from paxos_engine.roles.acceptor import MAX_INSTANCE_JUMP
 from paxos_engine.roles.log import ReplicatedLog, Snapshot
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.messages import (
@@ -21,8 +21,8 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.sessions import EXPIRED, LIFE, Sessions
-from paxos_engine.roles.transfer import CHUNK_BYTES, SnapshotTransfer, chunk
+from paxos_engine.roles.sessions import EXPIRED, SESSION_TTL, Sessions
+from paxos_engine.roles.transfer import CHUNK_BYTES, SnapshotTransfer, make_chunk
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from tests.roles.stage import Stage
 
@@ -85,39 +85,39 @@ def test_a_session_expires_by_the_log_alone_and_never_comes_back() -> None:
     sessions.open("C2", 2)
     command = Command("C1", 1, "x", 1, 1)
     sessions.use(command, 10)
-    sessions.expire(2 + LIFE)
+    sessions.expire(2 + SESSION_TTL)
     assert sessions.find(command) is not None
     assert sessions.find(Command("C2", 1, "x", 1, 2)) is None
-    sessions.expire(10 + LIFE)
+    sessions.expire(10 + SESSION_TTL)
     assert sessions.find(command) is None
 
 
 def test_a_snapshot_holds_state_sessions_and_hash_and_goes_on_as_the_history_would() -> None:
-    whole, rest = ReplicatedLog(), ReplicatedLog()
+    original, rest = ReplicatedLog(), ReplicatedLog()
     commands = [Command("C1", 0, "open")] + [Command("C1", n, "incr n", 1, 1) for n in (1, 2, 3)]
     for instance, command in enumerate(commands, 1):
-        whole.learn(instance, N1, command)
-    list(whole.apply_ready())
-    assert rest.install(whole.take_snapshot())
-    for log in (whole, rest):
+        original.learn(instance, N1, command)
+    list(original.apply_ready())
+    assert rest.install(original.take_snapshot())
+    for log in (original, rest):
         log.learn(5, N1, commands[2])  # a retry that was chosen again
         log.learn(6, N1, Command("C1", 4, "incr n", 1, 1))
         results = [row.result for row in log.apply_ready()]
         assert results == ["2", "4"]
-    assert whole.state == rest.state
+    assert original.state == rest.state
     assert rest.compacted == 4
 
 
 def test_a_snapshot_travels_in_pieces_that_may_come_twice_or_not_at_all() -> None:
     snapshot = Snapshot(9, "0" * 16, bytes(range(256)) * 500)
-    first = chunk(snapshot, SnapshotRequest(0, 0))
+    first = make_chunk(snapshot, SnapshotRequest(0, 0))
     transfer = SnapshotTransfer(first)
-    assert transfer.take(first) is None
-    assert transfer.take(first) is None
+    assert transfer.add(first) is None
+    assert transfer.add(first) is None
     pieces = 1
     while True:
         pieces += 1
-        found = transfer.take(chunk(snapshot, transfer.request))
+        found = transfer.add(make_chunk(snapshot, transfer.request))
         if found is not None:
             break
     assert found == snapshot
@@ -126,12 +126,12 @@ def test_a_snapshot_travels_in_pieces_that_may_come_twice_or_not_at_all() -> Non
 
 def test_a_snapshot_that_does_not_match_its_digest_is_not_installed() -> None:
     snapshot = Snapshot(9, "0" * 16, b"right")
-    piece = chunk(snapshot, SnapshotRequest(0, 0))
+    piece = make_chunk(snapshot, SnapshotRequest(0, 0))
     bad = type(piece)(9, piece.state, piece.size, piece.digest, 0, b"wrong")
     transfer = SnapshotTransfer(bad)
-    assert transfer.take(bad) is None
+    assert transfer.add(bad) is None
     assert transfer.request == SnapshotRequest(9, 0)
-    assert transfer.take(piece) == snapshot
+    assert transfer.add(piece) == snapshot
 
 
 def test_an_acceptor_says_compacted_of_what_it_dropped_never_nothing_accepted() -> None:
@@ -142,8 +142,8 @@ def test_an_acceptor_says_compacted_of_what_it_dropped_never_nothing_accepted() 
     stage.in_flight.clear()
     stage.inject("L2", "A1", Prepare(N2, 2, 2, 2))
     stage.inject("L2", "A1", Accept(N2, 1, NOOP, 0))
-    said = [envelope.message for envelope in stage.in_flight]
-    assert said == [Compacted(N2, 2, 2), Compacted(N2, 1, 2)]
+    sent = [envelope.message for envelope in stage.in_flight]
+    assert sent == [Compacted(N2, 2, 2), Compacted(N2, 1, 2)]
     stage.inject("L2", "A1", Prepare(N2, 1, None, 1))
     promise = stage.waiting("promise")[0].message
     assert (promise.compacted, [r.instance for r in promise.reported]) == (2, [3])  # type: ignore[union-attr]
@@ -210,14 +210,14 @@ def test_a_value_that_reads_like_an_expired_session_is_a_value() -> None:
     assert [e.outcome for e in stage.happened("answered")] == ["chosen", "chosen"]  # type: ignore[attr-defined]
 
 
-def test_what_a_snapshot_covers_is_dropped_with_it_since_nobody_saw_its_effects() -> None:
+def test_installing_a_snapshot_drops_the_entries_it_covers() -> None:
     """Or a subscriber would be told commands a second time that had no effect."""
     log, fresh = ReplicatedLog(), ReplicatedLog()
     for instance, sequence in enumerate((0, 1, 1, 2), 1):  # the second copy does nothing
         for each in (log, fresh):
             each.learn(instance, N1, Command("C1", sequence, "incr n", 1, 1 if sequence else 0))
     list(log.apply_ready())
-    assert log.tail.silent == {(1, 0), (3, 0)}
+    assert log.tail.skipped == {(1, 0), (3, 0)}
     assert fresh.install(log.take_snapshot())
     assert (fresh.compacted, fresh.rows, fresh.applied_up_to) == (4, [], 4)
 
@@ -225,10 +225,10 @@ def test_what_a_snapshot_covers_is_dropped_with_it_since_nobody_saw_its_effects(
 def test_a_takeover_looks_beyond_what_is_compacted_for_what_was_reported() -> None:
     """An acceptor that has dropped up to n vouches for everything below: no jump is too wide."""
     phase = PhaseOne(N2, 1, Quorums.majorities(("A1",)), "takeover")
-    far = WINDOW + 500
+    far = MAX_INSTANCE_JUMP + 500
     report = AcceptedReport(far, N1, NOOP)
     promise = Promise(N2, 1, None, 1, None, True, far - 10, (report,))
-    assert phase.hear("A1", promise, "A1.1")
+    assert phase.on_promise("A1", promise, "A1.1")
     assert phase.highest_reported == far
 
 
@@ -239,7 +239,7 @@ def test_a_proposal_names_only_the_pages_that_it_rests_on() -> None:
         report = AcceptedReport(instance, N1, NOOP)
         covers = None if last else instance
         page = Promise(N2, 1, None, instance, covers, last, 0, (report,))
-        assert phase.hear("A1", page, f"A1.{instance}")
+        assert phase.on_promise("A1", page, f"A1.{instance}")
     named = [phase.promises_for(instance)[0].messages for instance in (1, 3, 5, 9)]
     assert named == [("A1.1", "A1.5"), ("A1.3", "A1.5"), ("A1.5",), ("A1.5",)]
 
@@ -256,7 +256,7 @@ def test_the_digest_of_a_snapshot_is_made_once_for_all_its_pieces(
     monkeypatch.setattr("paxos_engine.roles.log.blake2b", blake2b)
     snapshot = Snapshot(9, "0" * 16, bytes(12 * CHUNK_BYTES))
     for piece in range(12):
-        chunk(snapshot, SnapshotRequest(9, piece * CHUNK_BYTES))
+        make_chunk(snapshot, SnapshotRequest(9, piece * CHUNK_BYTES))
     assert hashed == [len(snapshot.body)]
 
 
@@ -274,7 +274,7 @@ def late_leader(size: int) -> Stage:
     return stage
 
 
-def fetch(stage: Stage, befall: Callable[[int], None]) -> list[int]:
+def fetch(stage: Stage, inject_fault: Callable[[int], None]) -> list[int]:
     """Let L1 fetch the snapshot, calling `inject_fault` with each chunk's number before delivery.
 
     Returns:
@@ -288,7 +288,7 @@ def fetch(stage: Stage, befall: Callable[[int], None]) -> list[int]:
             offsets.append(envelope.message.offset)
         for _ in stage.waiting("snapshot-chunk"):
             pieces += 1
-            befall(pieces)
+            inject_fault(pieces)
         stage.deliver()
         stage.wait(0.01)
         if stage.happened("snapshot", "L1"):
@@ -323,8 +323,8 @@ def test_a_piece_of_an_older_snapshot_starts_no_endless_question() -> None:
     leader = stage.leader("L1")
     newer, older = Snapshot(20, "0" * 16, bytes(40_000)), Snapshot(15, "0" * 16, bytes(40_000))
     stage.in_flight.clear()
-    stage.inject("L2", "L1", chunk(newer, SnapshotRequest(20, 0)))
+    stage.inject("L2", "L1", make_chunk(newer, SnapshotRequest(20, 0)))
     assert len(stage.waiting("snapshot-request")) == 1
-    stage.inject("L2", "L1", chunk(older, SnapshotRequest(15, 0)))
+    stage.inject("L2", "L1", make_chunk(older, SnapshotRequest(15, 0)))
     assert len(stage.waiting("snapshot-request")) == 1
     assert leader.log.applied_up_to == 0

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.roles.copies import Copies
+from paxos_engine.roles.compaction import SnapshotTracker
 
 
-def copies(**reached: int) -> Copies:
+def tracker_with(**reached: int) -> SnapshotTracker:
     """Return L1's tracker, given the instance of each leader's snapshot."""
-    found = Copies("L1", reached)
+    found = SnapshotTracker("L1", reached)
     for leader, snapshot in reached.items():
-        found.know(leader, snapshot)
+        found.update(leader, snapshot)
     return found
 
 
@@ -27,40 +27,38 @@ def copies(**reached: int) -> Copies:
 def test_a_majority_of_those_that_are_not_written_off_covers_what_is_dropped(
     gone: tuple[str, ...], covered: int
 ) -> None:
-    known = copies(L1=10, L2=20, L3=30, L4=40, L5=50)
+    known = tracker_with(L1=10, L2=20, L3=30, L4=40, L5=50)
     known.write_off(gone)
-    assert known.covered == covered
+    assert known.compaction_point == covered
 
 
 def test_of_two_leaders_one_alone_is_enough_only_once_the_other_is_written_off() -> None:
-    known = copies(L1=50, L2=0)
-    assert known.covered == 0
+    known = tracker_with(L1=50, L2=0)
+    assert known.compaction_point == 0
     known.write_off(("L2",))
-    assert known.covered == 50
+    assert known.compaction_point == 50
 
 
-def test_who_is_back_counts_again_and_begins_with_no_snapshot() -> None:
+def test_a_returning_leader_counts_again_and_starts_without_a_snapshot() -> None:
     """What a leader had on a disk that is gone it no longer has."""
-    known = copies(L1=50, L2=40)
+    known = tracker_with(L1=50, L2=40)
     known.write_off(("L2",))
     known.write_off(())
-    assert known.covered == 0
-    known.know("L2", 50)
-    assert known.covered == 50
+    assert known.compaction_point == 0
+    known.update("L2", 50)
+    assert known.compaction_point == 50
 
 
-def test_what_was_still_on_its_way_from_a_leader_that_is_gone_does_not_count_once_it_is_back() -> (
-    None
-):
-    known = copies(L1=50, L2=0)
+def test_a_late_report_from_a_written_off_leader_does_not_count_on_its_return() -> None:
+    known = tracker_with(L1=50, L2=0)
     known.write_off(("L2",))
-    known.know("L2", 40)
+    known.update("L2", 40)
     known.write_off(())
-    assert known.covered == 0
+    assert known.compaction_point == 0
 
 
 def test_no_leader_writes_itself_off_and_no_stranger_counts() -> None:
-    known = copies(L1=50, L2=40)
+    known = tracker_with(L1=50, L2=40)
     known.write_off(("L1", "L2"))
-    known.know("A1", 1000)
-    assert known.covered == 50
+    known.update("A1", 1000)
+    assert known.compaction_point == 50

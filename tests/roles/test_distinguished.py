@@ -5,16 +5,16 @@
 
 from __future__ import annotations
 
-from paxos_engine.roles.belief import WINDOW
 from paxos_engine.roles.events import Learned
 from paxos_engine.roles.messages import Accepted, Decision, Envelope
 from paxos_engine.roles.values import Command, ProposalNumber
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 from tests.roles.stage import Stage
 
 
-def led(**shape: bool) -> Stage:
+def with_primary(**options: bool) -> Stage:
     """Return a stage of three acceptors and three leaders on which L3 leads."""
-    stage = Stage(3, 3, distinguished=True, **shape)
+    stage = Stage(3, 3, distinguished=True, **options)
     stage.lead("L3")
     stage.settle()
     return stage
@@ -26,7 +26,7 @@ def decided(lost: str = "") -> Stage:
     Args:
         lost: the leader whose accept is lost; empty for none.
     """
-    stage = led()
+    stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
     if lost:
@@ -47,25 +47,25 @@ def values(stage: Stage) -> list[str | bytes]:
 
 
 def test_votes_go_to_the_leader_that_proposed_and_a_decision_to_the_others() -> None:
-    stage = led()
+    stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
     stage.deliver("accept")
     assert {envelope.to for envelope in stage.waiting("accepted")} == {"L3"}
     stage.deliver("accepted")
-    told = stage.waiting("decision")
-    assert {envelope.to for envelope in told} == {"L1", "L2"}
+    decisions = stage.waiting("decision")
+    assert {envelope.to for envelope in decisions} == {"L1", "L2"}
     stage.settle()
     assert values(stage) == ["x"]
     assert stage.history("L1") == stage.history("L3") == stage.history("L2") != []
     (by_votes,), (by_word,) = learned(stage, "L3"), learned(stage, "L1")
     assert (by_votes.source, len(by_votes.voters)) == ("votes", 2)
     assert (by_word.source, by_word.voters, by_word.peer) == ("decision", (), "L3")
-    assert by_word.message in {envelope.id for envelope in told}
+    assert by_word.message in {envelope.id for envelope in decisions}
 
 
 def test_a_decision_that_overtakes_the_accept_counts_once_the_value_is_known() -> None:
-    stage = led()
+    stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
     for acceptor in stage.acceptors:
@@ -77,7 +77,7 @@ def test_a_decision_that_overtakes_the_accept_counts_once_the_value_is_known() -
     assert [event.source for event in learned(stage, "L1")] == ["decision"]
 
 
-def test_who_missed_the_accept_asks_a_peer_for_the_value_before_long() -> None:
+def test_a_leader_that_missed_the_accept_fetches_the_value_from_a_peer() -> None:
     stage = decided(lost="L1")
     stage.deliver("decision")
     assert learned(stage, "L1") == []
@@ -96,7 +96,7 @@ def test_a_decision_shows_that_the_primary_leads_and_hears() -> None:
     assert election.suspect_at > stage.now
 
 
-def test_who_missed_the_decision_hears_of_it_by_a_heartbeat() -> None:
+def test_a_leader_that_missed_the_decision_finds_out_from_a_heartbeat() -> None:
     stage = decided()
     stage.drop("decision", to="L1")
     stage.run(2.0)
@@ -104,7 +104,7 @@ def test_who_missed_the_decision_hears_of_it_by_a_heartbeat() -> None:
 
 
 def test_a_leader_that_has_yielded_still_tells_what_its_late_votes_have_chosen() -> None:
-    stage = led()
+    stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
     stage.deliver("accept")
@@ -117,7 +117,7 @@ def test_a_leader_that_has_yielded_still_tells_what_its_late_votes_have_chosen()
 
 
 def test_a_decision_names_no_more_than_the_votes_have_chosen() -> None:
-    stage = led()
+    stage = with_primary()
     leader = stage.leader("L3")
     for n in range(4):
         stage.submit(f"v{n}")
@@ -127,12 +127,12 @@ def test_a_decision_names_no_more_than_the_votes_have_chosen() -> None:
     for acceptor in ("A1", "A2"):
         vote = Accepted(number, ((first, first + 1), (first + 3, first + 3)))
         effects = leader.receive(Envelope(f"{acceptor}.x", acceptor, "L3", vote), stage.now)
-    told = [each.message for each in effects.messages if isinstance(each.message, Decision)]
-    assert told == [Decision(number, ((first, first + 1), (first + 3, first + 3)))] * 2
+    decisions = [each.message for each in effects.messages if isinstance(each.message, Decision)]
+    assert decisions == [Decision(number, ((first, first + 1), (first + 3, first + 3)))] * 2
 
 
 def test_a_decision_is_believed_of_the_leader_alone_that_may_propose_under_its_number() -> None:
-    stage = led()
+    stage = with_primary()
     leader = stage.leader("L1")
     primary, own = leader.election.primary_number, ProposalNumber(1, 1)
     for sender, number in (("A1", primary), ("L3", own), ("L2", primary)):
@@ -142,9 +142,9 @@ def test_a_decision_is_believed_of_the_leader_alone_that_may_propose_under_its_n
 
 
 def test_an_absurd_decision_costs_no_more_than_the_window_holds() -> None:
-    stage = led()
+    stage = with_primary()
     leader = stage.leader("L1")
     for intervals in ((), ((1, 2**48 - 1),)):
         word = Decision(leader.election.primary_number, intervals)
         leader.receive(Envelope("L3.x", "L3", "L1", word), stage.now)
-    assert len(leader.learner.records) <= WINDOW
+    assert len(leader.learner.records) <= MAX_INSTANCE_JUMP

@@ -43,12 +43,12 @@ def test_the_wait_is_bounded_and_short_again_once_somebody_leads() -> None:
     for _ in range(40):
         duel.back_off(0.0)
     assert duel.suspect_at <= LONGEST_BACK_OFF * 1.1 * 1.5
-    duel.heard("L1", ProposalNumber(50, 1), 0.0)
+    duel.on_heartbeat("L1", ProposalNumber(50, 1), 0.0)
     duel.back_off(0.0)
     assert duel.suspect_at <= 1.1 * 1.5
 
 
-def test_the_highest_rank_loses_patience_first() -> None:
+def test_the_highest_rank_times_out_first() -> None:
     high, low = election(2), election(1)
     for each in (high, low):
         each.start(0.0)

@@ -15,7 +15,7 @@ from typing import NamedTuple
 import pytest
 
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseHeard
+from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseReceived
 from paxos_engine.roles.messages import Accept, AcceptedReport, Prepare
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ZERO, Command, ProposalNumber, Value
@@ -30,7 +30,7 @@ from tests.roles.stage import Disagreement
 ACCEPTORS = ("A1", "A2", "A3")
 QUORUMS = Quorums.majorities(ACCEPTORS)
 NUMBERS = (ProposalNumber(1, 1), ProposalNumber(1, 2), ProposalNumber(2, 1))
-OWN = {n: Command("c", i, "xyz"[i]) for i, n in enumerate(NUMBERS)}
+OWN_VALUES = {n: Command("c", i, "xyz"[i]) for i, n in enumerate(NUMBERS)}
 """The value that each number's leader would like to see chosen."""
 
 
@@ -50,7 +50,7 @@ class State(NamedTuple):
     votes: frozenset[tuple[int, ProposalNumber, Value]] = frozenset()
 
 
-class World:
+class StateExplorer:
     """Walks through all states that the given rules can reach under the first `numbers`."""
 
     def __init__(
@@ -72,53 +72,53 @@ class World:
                 # Acceptors differ in nothing but their name: one order of them is enough.
                 canonical = _canonical(after)
                 if canonical not in seen:
-                    _judge(canonical)
+                    _check_agreement(canonical)
                     seen.add(canonical)
                     todo.append(canonical)
         return seen
 
     def _steps(self, state: State) -> Iterator[State]:
-        for who in range(len(ACCEPTORS)):
+        for index in range(len(ACCEPTORS)):
             for number in self.numbers:
-                yield from self._prepare(state, who, number)
+                yield from self._prepare(state, index, number)
             for number, value in state.accepts:
-                yield from self._accept(state, who, number, value)
+                yield from self._accept(state, index, number, value)
         for number in self.numbers:
             if all(number != sent for sent, _ in state.accepts):
                 yield from self._propose(state, number)
 
-    def _prepare(self, state: State, who: int, number: ProposalNumber) -> Iterator[State]:
-        protocol = self.acceptor(1, *state.slots[who])
+    def _prepare(self, state: State, index: int, number: ProposalNumber) -> Iterator[State]:
+        protocol = self.acceptor(1, *state.slots[index])
         if protocol.transition(Prepare(number, 1, 1, 1)):
-            promise = (who, number, protocol.report())
-            yield _with(state, who, protocol)._replace(promises=state.promises | {promise})
+            promise = (index, number, protocol.report())
+            yield _with(state, index, protocol)._replace(promises=state.promises | {promise})
 
     def _accept(
-        self, state: State, who: int, number: ProposalNumber, value: Value
+        self, state: State, index: int, number: ProposalNumber, value: Value
     ) -> Iterator[State]:
-        protocol = self.acceptor(1, *state.slots[who])
+        protocol = self.acceptor(1, *state.slots[index])
         if protocol.transition(Accept(number, 1, value, 0)):
-            vote = (who, number, value)
-            yield _with(state, who, protocol)._replace(votes=state.votes | {vote})
+            vote = (index, number, value)
+            yield _with(state, index, protocol)._replace(votes=state.votes | {vote})
 
     def _propose(self, state: State, number: ProposalNumber) -> Iterator[State]:
-        heard = [(who, report) for who, n, report in state.promises if n == number]
-        for quorum in permutations(heard, QUORUMS.phase1):
-            if len({who for who, _ in quorum}) < QUORUMS.phase1:
+        received = [(index, report) for index, n, report in state.promises if n == number]
+        for quorum in permutations(received, QUORUMS.phase1):
+            if len({index for index, _ in quorum}) < QUORUMS.phase1:
                 continue
             protocol = self.leader(1, number, QUORUMS)
-            for who, report in quorum:
-                protocol.transition(PromiseHeard(ACCEPTORS[who], report))
-            sent = (number, protocol.propose(OWN[number]))
+            for index, report in quorum:
+                protocol.transition(PromiseReceived(ACCEPTORS[index], report))
+            sent = (number, protocol.propose(OWN_VALUES[number]))
             yield state._replace(accepts=state.accepts | {sent})
 
 
-def _with(state: State, who: int, protocol: PaxosAcceptorProtocol) -> State:
+def _with(state: State, index: int, protocol: PaxosAcceptorProtocol) -> State:
     accepted = None
     if protocol.accepted_number is not None and protocol.accepted_value is not None:
         accepted = (protocol.accepted_number, protocol.accepted_value)
     slots = list(state.slots)
-    slots[who] = Slot(protocol.promised, accepted)
+    slots[index] = Slot(protocol.promised, accepted)
     return state._replace(slots=tuple(slots))
 
 
@@ -126,23 +126,23 @@ def _canonical(state: State) -> State:
     """Sort the acceptors by state and sent messages, so that symmetric states are equal."""
     marks = [
         (
-            repr(state.slots[who]),
-            sorted(repr(p[1:]) for p in state.promises if p[0] == who),
-            sorted(repr(v[1:]) for v in state.votes if v[0] == who),
+            repr(state.slots[index]),
+            sorted(repr(p[1:]) for p in state.promises if p[0] == index),
+            sorted(repr(v[1:]) for v in state.votes if v[0] == index),
         )
-        for who in range(len(ACCEPTORS))
+        for index in range(len(ACCEPTORS))
     ]
     order = sorted(range(len(ACCEPTORS)), key=marks.__getitem__)
-    place = {old: new for new, old in enumerate(order)}
+    new_index = {old: new for new, old in enumerate(order)}
     return State(
         tuple(state.slots[old] for old in order),
-        frozenset((place[w], n, r) for w, n, r in state.promises),
+        frozenset((new_index[w], n, r) for w, n, r in state.promises),
         state.accepts,
-        frozenset((place[w], n, v) for w, n, v in state.votes),
+        frozenset((new_index[w], n, v) for w, n, v in state.votes),
     )
 
 
-def _judge(state: State) -> None:
+def _check_agreement(state: State) -> None:
     chosen = {
         value
         for number, value in state.accepts
@@ -155,7 +155,7 @@ def _judge(state: State) -> None:
 @pytest.fixture(scope="module")
 def states() -> set[State]:
     """Return every state that two proposals can reach under the right rules."""
-    return World(numbers=2).explore()
+    return StateExplorer(numbers=2).explore()
 
 
 def test_no_order_of_delivery_of_two_proposals_lets_two_values_be_chosen(
@@ -174,12 +174,12 @@ def test_a_number_never_stands_for_two_values_in_any_reachable_state(states: set
 @pytest.mark.parametrize(
     "world",
     [
-        pytest.param(World(2, leader=LastReplyOnly), id="last reply only"),
-        pytest.param(World(2, leader=OnlyMajorityReports), id="only majority reports"),
-        pytest.param(World(2, acceptor=ReportsPromised), id="reports promised"),
-        pytest.param(World(2, acceptor=AcceptsBelowPromise), id="accepts below promise"),
+        pytest.param(StateExplorer(2, leader=LastReplyOnly), id="last reply only"),
+        pytest.param(StateExplorer(2, leader=OnlyMajorityReports), id="only majority reports"),
+        pytest.param(StateExplorer(2, acceptor=ReportsPromised), id="reports promised"),
+        pytest.param(StateExplorer(2, acceptor=AcceptsBelowPromise), id="accepts below promise"),
     ],
 )
-def test_the_same_walk_finds_each_wrong_rule(world: World) -> None:
+def test_the_same_walk_finds_each_wrong_rule(world: StateExplorer) -> None:
     with pytest.raises(Disagreement):
         world.explore()

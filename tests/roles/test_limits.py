@@ -7,10 +7,9 @@ from hashlib import blake2b
 
 import pytest
 
-from paxos_engine.roles.belief import ROUND_JUMP, WINDOW
 from paxos_engine.roles.effects import CompactedRecord
-from paxos_engine.roles.gaps import GapWatch
-from paxos_engine.roles.leader import Standing
+from paxos_engine.roles.gaps import GapTimer
+from paxos_engine.roles.leader import LeaderState
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -25,6 +24,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.messages import AcceptedReport as Report
 from paxos_engine.roles.values import MAX_INSTANCE, MAX_ROUND, NOOP, Command, ProposalNumber
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
 from tests.roles.stage import Stage
 
 N = ProposalNumber(1, 1)
@@ -38,14 +38,14 @@ def test_a_takeover_with_thousands_of_undecided_instances_decides_them_all(count
             accept = Accept(N, instance, Command("c", instance, f"v{instance}", instance), 0)
             stage.inject("L1", acceptor, accept)
     stage.in_flight.clear()
-    stage.told.clear()
+    stage.transcript.clear()
     stage.fail("L1")
     stage.lead("L2")
     stage.settle(rounds=2000)
     history = stage.history("L2")
     assert len(history) == count
     assert history[-1] == f"c#{count} 'v{count}'"
-    pages = [line for line in stage.told if line.startswith("A1 -> L2 promise")]
+    pages = [line for line in stage.transcript if line.startswith("A1 -> L2 promise")]
     assert len(pages) > count // 1_000, "a promise of so many reports comes in pages"
 
 
@@ -119,7 +119,7 @@ def test_a_gap_is_due_at_the_very_deadline_that_is_told() -> None:
     # Rounding made `now - since` smaller than the wait at the deadline itself: in virtual time
     # the leader then ticked at the same moment for ever.
     for step in range(2_000):
-        watch = GapWatch(2.0)
+        watch = GapTimer(2.0)
         watch.due(1, 2, False, step * 0.00137)
         assert watch.deadline is not None
         assert watch.due(1, 2, False, watch.deadline)
@@ -128,9 +128,9 @@ def test_a_gap_is_due_at_the_very_deadline_that_is_told() -> None:
 # --- authentic, well-formed, and absurd ---------------------------------------------------------
 
 
-def led_cluster(**shape: int) -> Stage:
+def led_cluster(**options: int) -> Stage:
     """Return a cluster that L2 leads and that has one value chosen."""
-    stage = Stage(acceptors=3, **shape)
+    stage = Stage(acceptors=3, **options)
     stage.run(1.0)
     stage.submit("before")
     stage.run(0.5)
@@ -138,7 +138,7 @@ def led_cluster(**shape: int) -> Stage:
     return stage
 
 
-def goes_on(stage: Stage) -> bool:
+def makes_progress(stage: Stage) -> bool:
     """Return whether a new command is still chosen and answered."""
     before = len(stage.answers())
     stage.submit("after")
@@ -155,7 +155,7 @@ def refusals(stage: Stage, node: str) -> list[str]:
     "beat",
     [
         Heartbeat(ProposalNumber(1, 2), 10**12, 10**12),
-        Heartbeat(ProposalNumber(1, 2), MAX_INSTANCE - 1, WINDOW + 2),
+        Heartbeat(ProposalNumber(1, 2), MAX_INSTANCE - 1, MAX_INSTANCE_JUMP + 2),
         Heartbeat(ProposalNumber(1, 2), 5, 10**12),
         Heartbeat(ProposalNumber(1, 2), 0, 1),
     ],
@@ -167,12 +167,12 @@ def test_an_acceptor_drops_nothing_on_a_claim_that_cannot_be(beat: Heartbeat) ->
         assert len(refusals(stage, acceptor)) == 1
         assert stage.acceptor(acceptor).votes == 1
         assert not any(isinstance(r, CompactedRecord) for r in stage.records[acceptor])
-    assert goes_on(stage)
+    assert makes_progress(stage)
 
 
 def test_an_acceptor_that_missed_more_than_a_window_comes_to_believe_it_and_drops_too() -> None:
     stage = Stage(acceptors=3)
-    far = 3 * WINDOW
+    far = 3 * MAX_INSTANCE_JUMP
     for _ in range(2):
         stage.inject("L1", "A1", Heartbeat(N, far, far - 10))
     assert stage.acceptor("A1").compacted == 0
@@ -185,9 +185,11 @@ def test_an_acceptor_that_missed_more_than_a_window_comes_to_believe_it_and_drop
 def test_an_acceptor_believes_after_a_restart_what_it_holds_itself() -> None:
     stage = Stage(acceptors=3)
     for claim in range(1, 4):
-        stage.inject("L1", "A1", Accept(N, claim * WINDOW, NOOP, claim * WINDOW - 1))
+        stage.inject(
+            "L1", "A1", Accept(N, claim * MAX_INSTANCE_JUMP, NOOP, claim * MAX_INSTANCE_JUMP - 1)
+        )
     stage.restart("A1")
-    stage.inject("L1", "A1", Accept(N, 4 * WINDOW, NOOP, 4 * WINDOW - 1))
+    stage.inject("L1", "A1", Accept(N, 4 * MAX_INSTANCE_JUMP, NOOP, 4 * MAX_INSTANCE_JUMP - 1))
     assert stage.acceptor("A1").votes == 4
 
 
@@ -211,8 +213,8 @@ def test_a_promise_that_claims_a_trillion_compacted_instances_does_not_count() -
     assert len(refusals(stage, "L2")) == 1
     stage.drop("prepare", to="A1")
     stage.settle()
-    assert stage.leader("L2").standing is Standing.PRIMARY
-    assert goes_on(stage)
+    assert stage.leader("L2").state is LeaderState.PRIMARY
+    assert makes_progress(stage)
 
 
 ABSURD = ProposalNumber(MAX_ROUND - 1, 1)
@@ -235,21 +237,23 @@ def test_a_round_that_nobody_can_have_reached_is_refused(
     stage = led_cluster()
     stage.inject(sender, to, message)
     assert refusals(stage, to) == [
-        f"round {MAX_ROUND - 1} is more than {ROUND_JUMP} above any heard of"
+        f"round {MAX_ROUND - 1} is more than {MAX_ROUND_JUMP} above any heard of"
     ]
     stage.fail("L2")
-    assert goes_on(stage)
-    assert stage.leader("L1").number.round <= 2 * ROUND_JUMP
+    assert makes_progress(stage)
+    assert stage.leader("L1").number.round <= 2 * MAX_ROUND_JUMP
 
 
 def test_a_leader_reaches_acceptors_that_were_led_on_step_by_step() -> None:
     stage = led_cluster()
     for step in range(1, 5):
         for acceptor in stage.acceptors:
-            stage.inject("L9", acceptor, Prepare(ProposalNumber(step * ROUND_JUMP, 9), 1, None, 1))
+            stage.inject(
+                "L9", acceptor, Prepare(ProposalNumber(step * MAX_ROUND_JUMP, 9), 1, None, 1)
+            )
     stage.in_flight.clear()
     stage.run(10.0)
-    assert goes_on(stage)
+    assert makes_progress(stage)
 
 
 def test_an_accept_from_a_leader_that_knows_the_instance_as_chosen_is_refused() -> None:
@@ -261,7 +265,7 @@ def test_an_accept_from_a_leader_that_knows_the_instance_as_chosen_is_refused() 
 # --- snapshots that are none --------------------------------------------------------------------
 
 
-def piece(body: bytes, applied: int = 3) -> SnapshotChunk:
+def single_chunk(body: bytes, applied: int = 3) -> SnapshotChunk:
     """Return a complete snapshot as one chunk with a valid digest."""
     digest = blake2b(body, digest_size=16).digest()
     return SnapshotChunk(applied, "0" * 16, len(body), digest, 0, body)
@@ -288,18 +292,18 @@ BODIES = [
 def test_a_snapshot_that_cannot_be_read_is_refused_and_changes_nothing(body: bytes) -> None:
     stage = led_cluster()
     state = stage.leader("L2").log.state
-    stage.inject("L1", "L2", piece(body))
+    stage.inject("L1", "L2", single_chunk(body))
     assert refusals(stage, "L2") == ["the snapshot of 3 cannot be read"]
     assert stage.leader("L2").log.state == state
-    assert goes_on(stage)
+    assert makes_progress(stage)
 
 
 def test_a_snapshot_of_a_trillion_instances_is_refused() -> None:
     stage = led_cluster()
     body = json.dumps({"machine": "e30=", "sessions": []}).encode()
-    stage.inject("L1", "L2", piece(body, applied=10**12))
+    stage.inject("L1", "L2", single_chunk(body, applied=10**12))
     assert len(refusals(stage, "L2")) == 1
-    assert goes_on(stage)
+    assert makes_progress(stage)
 
 
 @pytest.mark.parametrize(("size", "offset"), [(2, 0), (2**40, 0), (3, 1)])
@@ -319,7 +323,7 @@ def test_pieces_of_two_snapshots_and_duplicates_do_not_multiply_questions() -> N
     stage.inject("L1", "L2", first)
     (request,) = stage.waiting("snapshot-request")
     assert request.message.describe() == "snapshot-request of 9 from byte 300"
-    assert goes_on(stage)
+    assert makes_progress(stage)
 
 
 def test_a_question_for_all_of_the_history_costs_no_more_than_a_page() -> None:
@@ -345,10 +349,10 @@ def test_a_question_for_all_of_the_history_costs_no_more_than_a_page() -> None:
         ("L1", Prepare(ProposalNumber(5, 1), 1, None, 1)),
     ],
 )
-def test_a_leader_takes_each_kind_only_from_those_who_may_say_it(
+def test_a_leader_accepts_each_message_kind_only_from_the_right_role(
     sender: str, message: Message
 ) -> None:
     stage = led_cluster()
     stage.inject(sender, "L2", message)
     assert len(refusals(stage, "L2")) == 1
-    assert stage.leader("L2").standing is Standing.PRIMARY
+    assert stage.leader("L2").state is LeaderState.PRIMARY

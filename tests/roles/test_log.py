@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from paxos_engine.roles.events import Applied
-from paxos_engine.roles.log import LONG, ReplicatedLog
+from paxos_engine.roles.log import PREHASH_LENGTH, ReplicatedLog
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber, Value
 
 N = ProposalNumber(1, 1)
@@ -60,7 +60,7 @@ def test_a_value_that_is_known_as_chosen_is_never_replaced() -> None:
 def test_a_command_chosen_twice_has_its_effect_once_and_its_first_reply() -> None:
     log, rows = learn(command(1), command(2), command(1))
     assert [row.duplicate_of for row in rows] == [None, None, 1]
-    assert log.tail.silent == {(3, 0)}
+    assert log.tail.skipped == {(3, 0)}
     assert log.reply(command(1)) == (1, "ok")
 
 
@@ -84,7 +84,7 @@ def test_a_reply_is_remembered_until_the_client_says_that_it_has_it() -> None:
 def test_a_late_copy_of_a_forgotten_command_still_has_no_effect() -> None:
     log, rows = learn(command(1), command(2, oldest=2), command(1))
     assert rows[2].duplicate_of is not None
-    assert log.tail.silent == {(3, 0)}
+    assert log.tail.skipped == {(3, 0)}
     assert log.reply(command(1)) is None
 
 
@@ -102,13 +102,13 @@ def test_text_bytes_and_a_no_op_that_look_alike_make_different_histories() -> No
         NOOP,
         Command("c", 1, "", 1, 1),
     ]
-    for length in (LONG - 1, LONG):
+    for length in (PREHASH_LENGTH - 1, PREHASH_LENGTH):
         values += [Command("c", 1, "x" * (length - 1) + last, 1, 1) for last in "xy"]
         values.append(Command("c", 1, b"x" * length, 1, 1))
     assert len({learn(value)[0].state for value in values}) == len(values)
 
 
-@pytest.mark.parametrize("length", [1, LONG])
+@pytest.mark.parametrize("length", [1, PREHASH_LENGTH])
 def test_results_that_differ_make_different_histories(length: int) -> None:
     states = []
     for word in "xy":

@@ -16,7 +16,7 @@ from paxos_engine.roles.values import Command
 from tests.roles.stage import SESSION, Stage
 
 
-def led() -> Stage:
+def with_primary() -> Stage:
     """Return a stage on which L2 leads and has chosen a value."""
     stage = Stage(3, 2)
     stage.lead("L2")
@@ -26,7 +26,7 @@ def led() -> Stage:
     return stage
 
 
-def said(stage: Stage, *envelopes: Envelope) -> list[Outgoing]:
+def responses(stage: Stage, *envelopes: Envelope) -> list[Outgoing]:
     """Deliver the envelopes to L2 in order; return its outgoing messages."""
     leader = stage.leader("L2")
     return [out for each in envelopes for out in leader.receive(each, stage.now).messages]
@@ -39,15 +39,15 @@ def round_mark(stage: Stage) -> int:
 
 
 def test_an_accept_a_reply_and_a_beat_depend_on_the_round_however_much_was_learned_since() -> None:
-    stage = led()
+    stage = with_primary()
     assert isinstance(stage.records["L2"][-1], ChosenRecord)
     command = Command("C1", 2, "second", 1, SESSION)
-    accepts = said(stage, Envelope("C1.9", "C1", "L2", Request(command)))
+    accepts = responses(stage, Envelope("C1.9", "C1", "L2", Request(command)))
     assert {type(out.message) for out in accepts} == {Accept}
     accept = accepts[0].message
     assert isinstance(accept, Accept)
     vote = Accepted(accept.number, ((accept.instance, accept.instance),))
-    replies = said(stage, *(Envelope(f"{a}.9", a, "L2", vote) for a in ("A1", "A2")))
+    replies = responses(stage, *(Envelope(f"{a}.9", a, "L2", vote) for a in ("A1", "A2")))
     assert [type(out.message) for out in replies] == [Reply]
     stage.now += 10.0
     beats = stage.leader("L2").tick(stage.now).messages
@@ -56,7 +56,7 @@ def test_an_accept_a_reply_and_a_beat_depend_on_the_round_however_much_was_learn
 
 
 def test_after_a_restart_everything_said_depends_on_what_the_disk_had() -> None:
-    stage = led()
+    stage = with_primary()
     had = len(stage.records["L2"])
     stage.restart("L2")
     leader = stage.leader("L2")

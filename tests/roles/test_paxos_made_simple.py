@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from paxos_engine.roles.acceptor_protocol import AcceptorState, PaxosAcceptorProtocol
 from paxos_engine.roles.leader_protocol import (
-    AcceptedHeard,
     AcceptSeen,
     PaxosLeaderProtocol,
-    PromiseHeard,
+    PromiseReceived,
     ProposalState,
+    VoteReceived,
 )
 from paxos_engine.roles.messages import Accept, AcceptedReport, Prepare
 from paxos_engine.roles.quorum import Quorums
@@ -53,8 +53,8 @@ def test_2_1_a_process_never_learns_a_value_unless_it_has_been_chosen() -> None:
     """2.1: "A process never learns that a value has been chosen unless it actually has been"."""
     protocol = PaxosLeaderProtocol(1, LOW, THREE)
     protocol.transition(AcceptSeen(X))
-    assert protocol.transition(AcceptedHeard("A1")) is ProposalState.ACCEPTING
-    assert protocol.transition(AcceptedHeard("A2")) is ProposalState.CHOSEN
+    assert protocol.transition(VoteReceived("A1")) is ProposalState.ACCEPTING
+    assert protocol.transition(VoteReceived("A2")) is ProposalState.CHOSEN
 
 
 def test_2_2_p1_an_acceptor_accepts_the_first_proposal_that_it_receives() -> None:
@@ -85,16 +85,16 @@ def test_2_2_a_refused_message_changes_nothing() -> None:
 def test_2_2_p2c_the_proposer_takes_the_value_of_the_highest_numbered_report() -> None:
     """P2c: "v is the value of the highest-numbered proposal ... accepted by the acceptors in S"."""
     protocol = PaxosLeaderProtocol(1, ProposalNumber(9, 1), THREE)
-    protocol.transition(PromiseHeard("A1", AcceptedReport(1, HIGH, Y)))
-    protocol.transition(PromiseHeard("A2", AcceptedReport(1, LOW, X)))
+    protocol.transition(PromiseReceived("A1", AcceptedReport(1, HIGH, Y)))
+    protocol.transition(PromiseReceived("A2", AcceptedReport(1, LOW, X)))
     assert protocol.propose(NOOP) == Y
 
 
 def test_2_2_with_no_report_the_proposer_is_free() -> None:
     """2.2: "... or is any value if the responses reported no proposals"."""
     protocol = PaxosLeaderProtocol(1, LOW, THREE)
-    protocol.transition(PromiseHeard("A1", None))
-    protocol.transition(PromiseHeard("A2", None))
+    protocol.transition(PromiseReceived("A1", None))
+    protocol.transition(PromiseReceived("A2", None))
     assert protocol.propose(X) == X
 
 
@@ -145,7 +145,7 @@ def test_2_5_different_proposers_never_issue_proposals_with_the_same_number() ->
     stage = Stage(leaders=3)
     for leader in ("L1", "L2", "L3", "L1", "L2", "L3"):
         stage.lead(leader)
-        stage.leader(leader).standing = type(stage.leader(leader).standing).FOLLOWING
+        stage.leader(leader).state = type(stage.leader(leader).state).FOLLOWING
     numbers = [e.number for e in stage.happened("prepared")]  # type: ignore[attr-defined]
     assert len(numbers) == len(set(numbers)) == 6
 

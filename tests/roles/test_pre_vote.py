@@ -27,7 +27,7 @@ def suspects_at(stage: Stage, leader: str = "L1") -> float:
     return stage.now
 
 
-def test_who_is_cut_off_from_the_primary_only_learns_from_another_leader_what_is_chosen() -> None:
+def test_a_follower_cut_off_from_the_primary_catches_up_from_another_leader() -> None:
     stage = Stage(acceptors=3, leaders=3)
     stage.lead("L3")
     stage.run(0.5)
@@ -55,7 +55,7 @@ def test_a_follower_that_is_cut_off_from_the_primary_only_leaves_it_alone(
     assert not stage.happened("yielded")
 
 
-def test_a_primary_that_has_failed_is_suspected_no_later_for_it(led_by_l2: Stage) -> None:
+def test_pre_vote_does_not_delay_suspecting_a_failed_primary(led_by_l2: Stage) -> None:
     stage = led_by_l2
     stage.fail("L2")
     due = stage.leader("L1").election.suspect_at
@@ -73,7 +73,7 @@ def test_a_deaf_primary_does_not_count_though_every_acceptor_hears_it(led_by_l2:
     assert len(stage.answers()) == 1
 
 
-def test_who_reaches_too_few_acceptors_claims_nothing_until_it_reaches_enough(
+def test_a_leader_starts_no_election_until_it_reaches_a_quorum(
     led_by_l2: Stage,
 ) -> None:
     stage = led_by_l2
@@ -93,6 +93,6 @@ def test_acceptors_that_have_heard_nobody_since_they_started_name_nobody(led_by_
     election = stage.leader("L2").election
     due = election.suspect_at
     stage.run(due - 0.05 - stage.now)
-    assert any("pre-vote-reply" in line for line in stage.told)
+    assert any("pre-vote-reply" in line for line in stage.transcript)
     assert election.primary is None
     assert suspects_at(stage, "L2") == pytest.approx(due, abs=0.011)

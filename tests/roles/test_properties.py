@@ -17,23 +17,23 @@ from paxos_engine.roles.messages import Envelope
 from paxos_engine.scenarios.wrong_rules import AcceptsBelowPromise
 from tests.roles.stage import Disagreement, Stage
 
-ACTS = ("deliver", "deliver", "deliver", "lose", "twice", "wait", "lead", "submit", "fail")
+ACTIONS = ("deliver", "deliver", "deliver", "lose", "twice", "wait", "lead", "submit", "fail")
 stories = st.lists(
-    st.tuples(st.sampled_from(ACTS), st.integers(0, 10**6)), min_size=20, max_size=120
+    st.tuples(st.sampled_from(ACTIONS), st.integers(0, 10**6)), min_size=20, max_size=120
 )
 
 
-def tell(stage: Stage, story: list[tuple[str, int]]) -> None:
+def run_actions(stage: Stage, story: list[tuple[str, int]]) -> None:
     """Run (action, number) pairs; the number selects the message, node or duration."""
     for act, pick in story:
         flying = stage.in_flight
         match act:
             case "deliver" if flying:
-                stage.hand_over(flying.pop(pick % len(flying)))
+                stage.deliver_envelope(flying.pop(pick % len(flying)))
             case "lose" if flying:
                 flying.pop(pick % len(flying))
             case "twice" if flying:
-                stage.hand_over(flying[pick % len(flying)])
+                stage.deliver_envelope(flying[pick % len(flying)])
             case "wait":
                 stage.wait(pick % 500 / 1000)
             case "lead":
@@ -65,7 +65,7 @@ def prefixes_are_identical(stage: Stage) -> bool:
 @given(stories, st.booleans())
 def test_no_order_of_delivery_breaks_agreement(story: list[tuple[str, int]], classic: bool) -> None:
     stage = Stage(acceptors=3, leaders=2, classic=classic)
-    tell(stage, story)
+    run_actions(stage, story)
     assert prefixes_are_identical(stage)
 
 
@@ -74,7 +74,7 @@ def test_after_the_storm_every_command_is_answered_exactly_once(
     story: list[tuple[str, int]], classic: bool
 ) -> None:
     stage = Stage(acceptors=3, leaders=2, classic=classic)
-    tell(stage, story)
+    run_actions(stage, story)
     for node in list(stage.failed):
         stage.recover(node)
     stage.run(20.0, step=0.05)
@@ -94,13 +94,13 @@ def test_the_same_stories_catch_a_wrong_rule() -> None:
     """The net is not so wide that everything falls through."""
     for seed in range(2_000):
         rng = random.Random(seed)
-        acts = (*ACTS, "lead", "submit", *["deliver"] * 20)
+        acts = (*ACTIONS, "lead", "submit", *["deliver"] * 20)
         story = [(rng.choice(acts), rng.randrange(10**6)) for _ in range(300)]
         try:
             rare = Timing(heartbeat_every=1.0, election_timeout=5.0)
             wrong = AcceptsBelowPromise
             stage = Stage(acceptors=3, seed=seed, acceptor_protocol=wrong, timing=rare)
-            tell(stage, story)
+            run_actions(stage, story)
         except Disagreement:
             return
     pytest.fail("2,000 stories found nothing wrong with a wrong rule")

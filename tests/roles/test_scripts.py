@@ -23,12 +23,12 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.messages import Accept, Envelope, Heartbeat, Message, Nack, Prepare
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
-from paxos_engine.scenarios import wrong_progress
 from paxos_engine.scenarios import wrong_rules as asked_for
+from paxos_engine.scenarios.wrong_rules import progress
 from paxos_engine.wire.codec import Codec, mac_of
-from paxos_engine.wire.reading import WireError
+from paxos_engine.wire.fields import WireError
 from tests.roles import wrong_rules
-from tests.roles.stage import QUIET, Disagreement, Stage
+from tests.roles.stage import HIDDEN_KINDS, Disagreement, Stage
 
 SCRIPTS = sorted((Path(__file__).parent / "scripts").glob("*.txt"))
 
@@ -50,7 +50,7 @@ PARTS: dict[type, str] = {
 """Class that a wrong rule may replace -> its keyword in `rules`."""
 
 
-class Player:
+class ScriptRunner:
     """Runs the commands of a script on a stage.
 
     Args:
@@ -67,23 +67,23 @@ class Player:
         word, *arguments = shlex.split(line)
         flags = dict(a.split("=", 1) for a in arguments if "=" in a and not a.startswith("'"))
         plain = [a for a in arguments if a not in {f"{k}={v}" for k, v in flags.items()}]
-        self.stage.told.clear()
-        said = getattr(self, f"do_{word.replace('-', '_')}")(*plain, **flags)
-        lines = [*self.stage.told, *([said] if said else [])]
+        self.stage.transcript.clear()
+        output = getattr(self, f"do_{word.replace('-', '_')}")(*plain, **flags)
+        lines = [*self.stage.transcript, *([output] if output else [])]
         return "\n".join(lines) or "ok"
 
-    def do_cluster(self, **shape: str) -> None:
+    def do_cluster(self, **options: str) -> None:
         """`cluster acceptors=3 leaders=2 mode=classic page_bytes=200`."""
         self.stage = Stage(
-            int(shape.get("acceptors", 3)),
-            int(shape.get("leaders", 2)),
-            classic=shape.get("mode") == "classic",
-            election=shape.get("election", "number"),
-            page_bytes=int(shape.get("page_bytes", 32_000)),
-            pipeline=int(shape.get("pipeline", 64)),
-            batch=int(shape.get("batch", 1)),
-            thrifty=shape.get("accepts") == "thrifty",
-            distinguished=shape.get("learner") == "distinguished",
+            int(options.get("acceptors", 3)),
+            int(options.get("leaders", 2)),
+            classic=options.get("mode") == "classic",
+            election=options.get("election", "number"),
+            page_bytes=int(options.get("page_bytes", 32_000)),
+            pipeline=int(options.get("pipeline", 64)),
+            batch=int(options.get("batch", 1)),
+            thrifty=options.get("accepts") == "thrifty",
+            distinguished=options.get("learner") == "distinguished",
             **self.rules,
         )
 
@@ -93,7 +93,7 @@ class Player:
 
     def do_hide_heartbeats(self) -> None:
         """`hide-heartbeats`: omit heartbeats again, which is the default."""
-        self.stage.quiet.update(QUIET)
+        self.stage.quiet.update(HIDDEN_KINDS)
 
     def do_datagram(self, sender: str, to: str, what: str) -> None:
         """`datagram L1 A1 pickle`: bytes that carry, or pretend to carry, a prepare 9.L1."""
@@ -109,12 +109,12 @@ class Player:
                 data = data[:-3]
             case "old":
                 data = b"\0" + data[1:]
-        self.stage.told.append(f"{sender} -> {to} a datagram: {what}")
+        self.stage.transcript.append(f"{sender} -> {to} a datagram: {what}")
         try:
             for arrived in self.codec.decode(data, to):
-                self.stage.hand_over(arrived)
+                self.stage.deliver_envelope(arrived)
         except WireError as error:
-            self.stage.told.append(f"  {to}: refused from={sender} reason={error}")
+            self.stage.transcript.append(f"  {to}: refused from={sender} reason={error}")
 
     def do_lead(self, leader: str) -> None:
         """`lead L1`: the leader suspects the primary and begins phase 1."""
@@ -186,7 +186,7 @@ class Player:
     def do_fill_gaps(self, leader: str) -> None:
         """`fill-gaps L1`."""
         role = self.stage.leader(leader)
-        self.stage._carry_out(leader, role.fill_gaps(self.stage.now))
+        self.stage._apply_effects(leader, role.fill_gaps(self.stage.now))
 
     def do_say(self, sender: str, to: str, kind: str, *words: str, **more: str) -> None:
         """`say L1 A1 prepare 1.L1 1..`, `say L1 A1 accept 1.L1 1 x`: inject a message."""
@@ -200,7 +200,7 @@ class Player:
     def do_standing(self) -> str:
         """`standing`: show each leader's state and proposal number."""
         leaders = [self.stage.leader(name) for name in self.stage.leaders]
-        return "\n".join(f"{x.name}: {x.standing.value} {x.number}" for x in leaders)
+        return "\n".join(f"{x.name}: {x.state.value} {x.number}" for x in leaders)
 
     def _each(self, act: Callable[..., int], kind: str, ends: dict[str, str]) -> None:
         count = 0
@@ -237,7 +237,7 @@ def _number(word: str) -> ProposalNumber:
 
 def replay(text: str, rules: dict[str, Any]) -> str:
     """Run a script; return its text with the actual output in place of the expected output."""
-    player = Player(rules)
+    player = ScriptRunner(rules)
     blocks = []
     for block in text.strip().split("\n\n"):
         lines = [line for line in block.splitlines() if line.strip()]
@@ -245,14 +245,14 @@ def replay(text: str, rules: dict[str, Any]) -> str:
         if all(line.startswith("#") for line in commands):
             blocks.append("\n".join(commands))
             continue
-        said = [player.play(line) for line in commands if not line.startswith("#")]
-        answers = [answer for answer in said if answer != "ok"] or ["ok"]
+        output = [player.play(line) for line in commands if not line.startswith("#")]
+        answers = [answer for answer in output if answer != "ok"] or ["ok"]
         blocks.append("\n".join([*commands, "----", *answers]))
     return "\n\n".join(blocks) + "\n"
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.stem)
-def test_the_cluster_says_what_the_script_says(path: Path, request: pytest.FixtureRequest) -> None:
+def test_a_script_produces_its_expected_output(path: Path, request: pytest.FixtureRequest) -> None:
     text = path.read_text(encoding="utf-8")
     now = replay(text, {})
     if request.config.getoption("--rewrite-scripts"):
@@ -337,7 +337,7 @@ def rules_of(module: ModuleType) -> dict[str, type]:
     return {name: rule for name, rule in here if rule.__module__ == module.__name__}
 
 
-ALL_WRONG_RULES = rules_of(wrong_rules) | rules_of(asked_for) | rules_of(wrong_progress)
+ALL_WRONG_RULES = rules_of(wrong_rules) | rules_of(asked_for) | rules_of(progress)
 
 
 def test_every_script_shows_a_rule_and_every_rule_has_its_script() -> None:

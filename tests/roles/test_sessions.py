@@ -8,7 +8,7 @@ from paxos_engine.roles.sessions import Session
 from tests.roles.stage import Stage
 
 
-def counted(stage: Stage, leader: str) -> str:
+def counter_value(stage: Stage, leader: str) -> str:
     """Return the value of counter `n` on a leader."""
     return stage.leader(leader).log.machine.items.get("n", "0")  # type: ignore[attr-defined,no-any-return]
 
@@ -20,11 +20,11 @@ def unanswered() -> Stage:
     stage.lead("L2")
     stage.settle()
     stage.submit("incr n")
-    while not stage.waiting("reply", to="C1") or counted(stage, "L2") != "1":
+    while not stage.waiting("reply", to="C1") or counter_value(stage, "L2") != "1":
         stage.deliver("request")
         stage.deliver("accept")
         stage.deliver("accepted")
-        if counted(stage, "L2") != "1":
+        if counter_value(stage, "L2") != "1":
             stage.deliver("reply")
     assert stage.drop("reply") == 1
     return stage
@@ -33,14 +33,14 @@ def unanswered() -> Stage:
 def test_a_retry_to_the_same_leader_is_answered_with_the_first_result(unanswered: Stage) -> None:
     unanswered.run(3.0, step=0.05)
     assert [e.result for e in unanswered.happened("answered")] == ["1"]  # type: ignore[attr-defined]
-    assert counted(unanswered, "L2") == "1"
+    assert counter_value(unanswered, "L2") == "1"
 
 
 def test_a_retry_after_a_takeover_is_answered_by_the_new_leader(unanswered: Stage) -> None:
     unanswered.fail("L2")
     unanswered.run(6.0, step=0.05)
     assert [e.result for e in unanswered.happened("answered")] == ["1"]  # type: ignore[attr-defined]
-    assert counted(unanswered, "L1") == "1"
+    assert counter_value(unanswered, "L1") == "1"
 
 
 @pytest.mark.parametrize("leader", ["L1", "L2"])
@@ -51,7 +51,7 @@ def test_sessions_survive_restarts_of_every_node(unanswered: Stage, leader: str)
     unanswered.fail("L1" if leader == "L2" else "L2")
     unanswered.run(6.0, step=0.05)
     assert [e.result for e in unanswered.happened("answered")] == ["1"]  # type: ignore[attr-defined]
-    assert counted(unanswered, leader) == "1"
+    assert counter_value(unanswered, leader) == "1"
 
 
 def test_a_client_that_skips_sequences_makes_a_session_forget_no_more_than_it_holds() -> None:

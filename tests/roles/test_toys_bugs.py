@@ -57,7 +57,7 @@ def take_over(stage: Stage, leader: str, *acceptors: str) -> None:
         stage.drop("redirect")
         for envelope in stage.waiting("request"):
             stage.in_flight.remove(envelope)
-            stage.hand_over(replace(envelope, to=leader))
+            stage.deliver_envelope(replace(envelope, to=leader))
     for acceptor in acceptors:
         stage.deliver("accept", leader, acceptor)
 
@@ -168,7 +168,7 @@ def test_a_duplicated_datagram_is_no_second_vote(rule: type[CountsMessages] | No
         stage.submit("Y")
         for envelope in stage.waiting("request"):
             stage.in_flight.remove(envelope)
-            stage.hand_over(replace(envelope, to="L1"))
+            stage.deliver_envelope(replace(envelope, to="L1"))
         stage.deliver("accept", "L1", "A1")
         stage.duplicate("accepted", "A1", "L1")
         stage.deliver("accepted", "A1", "L1")
@@ -229,7 +229,7 @@ def test_a_proposal_number_is_never_used_again_after_a_restart(forget: bool) -> 
         stage.submit("Y")
         for envelope in stage.waiting("request"):
             stage.in_flight.remove(envelope)
-            stage.hand_over(replace(envelope, to="L1"))
+            stage.deliver_envelope(replace(envelope, to="L1"))
         for acceptor in ("A1", "A3"):
             stage.inject(acceptor, "L1", Accepted(N1, ((1, 1),)))
 
@@ -296,7 +296,7 @@ def test_the_client_finds_the_primary_and_hears_once() -> None:
     stage.submit("x")
     for envelope in stage.waiting("request"):
         stage.in_flight.remove(envelope)
-        stage.hand_over(replace(envelope, to="L1"))  # the wrong leader
+        stage.deliver_envelope(replace(envelope, to="L1"))  # the wrong leader
     assert [e.message.describe() for e in stage.waiting("redirect")] == ["redirect C1#1 to L2"]
     stage.run(2.0)
     assert len(stage.answers()) == 1

@@ -7,7 +7,7 @@ import pytest
 from paxos_engine.roles import transfer
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import Request, SnapshotRequest
-from paxos_engine.roles.transfer import chunk
+from paxos_engine.roles.transfer import make_chunk
 from paxos_engine.roles.values import ProposalNumber
 from tests.roles.stage import SESSION, Stage
 
@@ -43,7 +43,7 @@ def ask_for_the_snapshot(stage: Stage) -> None:
     raise AssertionError("L1 never asked for a snapshot")
 
 
-def test_a_piece_that_comes_twice_is_asked_on_once(stage: Stage) -> None:
+def test_a_duplicated_chunk_triggers_only_one_request(stage: Stage) -> None:
     ask_for_the_snapshot(stage)
     stage.duplicate("snapshot-chunk", to="L1")
     stage.deliver("snapshot-chunk", to="L1")
@@ -89,14 +89,14 @@ def test_a_sender_that_dies_is_left_for_a_peer_with_another_snapshot(stage: Stag
     assert stage.leader("L1").log.state == stage.leader(other).log.state
 
 
-def test_a_leader_installs_it_and_goes_on_with_the_rows_behind_it(stage: Stage) -> None:
+def test_a_leader_installs_the_snapshot_and_continues_with_later_entries(stage: Stage) -> None:
     stage.run(5.0)
     logs = [stage.leader(name).log for name in stage.leaders]
     assert len({(log.applied_up_to, log.state) for log in logs}) == 1
     assert logs[0].compacted >= 10
 
 
-def test_who_waits_for_what_a_snapshot_covers_is_asked_to_ask_again() -> None:
+def test_a_client_whose_command_a_snapshot_covers_is_asked_to_retry() -> None:
     stage = Stage(leaders=2)
     stage.lead("L2")
     stage.settle()
@@ -109,7 +109,7 @@ def test_who_waits_for_what_a_snapshot_covers_is_asked_to_ask_again() -> None:
     elsewhere._sessions.open("C1", SESSION)
     elsewhere.learn(1, ProposalNumber(2, 1), request.command)
     assert len([*elsewhere.apply_ready()]) == 1
-    stage.inject("L1", "L2", chunk(elsewhere.take_snapshot(), SnapshotRequest(0, 0)))
+    stage.inject("L1", "L2", make_chunk(elsewhere.take_snapshot(), SnapshotRequest(0, 0)))
     assert [e.to for e in stage.waiting("redirect")] == ["C1"]
     stage.run(1.0)
     (answered,) = stage.answers()

@@ -15,7 +15,7 @@ steps = st.lists(st.tuples(st.sampled_from(["cast", "cast", "drop"]), instances,
 
 
 @given(steps)
-def test_they_are_what_a_table_of_them_would_be(steps: list[tuple[str, int, Vote]]) -> None:
+def test_the_vote_store_matches_a_dict(steps: list[tuple[str, int, Vote]]) -> None:
     columns, table = Votes(), dict[int, Vote]()
     for what, instance, vote in steps:
         if what == "cast":
@@ -26,5 +26,5 @@ def test_they_are_what_a_table_of_them_would_be(steps: list[tuple[str, int, Vote
             table = {i: kept for i, kept in table.items() if i > instance}
         assert columns.instances == sorted(table)
         assert columns.last == max(table, default=0)
-        assert [columns.of(i) for i in range(14)] == [table.get(i) for i in range(14)]
+        assert [columns.get(i) for i in range(14)] == [table.get(i) for i in range(14)]
         assert [*columns.numbers(4)] == [(i, table[i][0]) for i in sorted(table) if i >= 4]

@@ -56,12 +56,12 @@ class TakesASecondValue(PaxosAcceptor):
     """A second value under a number that was accepted already takes the place of the first."""
 
     def _accept(self, envelope: Envelope, accept: Accept, effects: Effects) -> bool:
-        protocol = self._at(accept.instance)
+        protocol = self._load(accept.instance)
         if protocol.accepted_number != accept.number:
             return super()._accept(envelope, accept, effects)
         mark = effects.record(AcceptRecord(accept.number, accept.instance, accept.value))
         self._vote(protocol, accept)
-        effects.say(AcceptedValue(accept.instance, accept.number, accept.value, mark))
+        effects.emit(AcceptedValue(accept.instance, accept.number, accept.value, mark))
         return True
 
 
@@ -71,7 +71,7 @@ class AsksOnce(PaxosLeader):
     def _prepare(self, reason: str, now: float, effects: Effects) -> None:
         super()._prepare(reason, now, effects)
         assert self._phase_one is not None
-        self._phase_one.ask_again_at = now + 3600.0
+        self._phase_one.retransmit_at = now + 3600.0
 
 
 class IgnoresNacks(PaxosLeader):
@@ -89,14 +89,14 @@ class BeatsWhilePreparing(PaxosLeader):
 
     def may_say_that_it_leads(self, now: float) -> bool:
         """Check only that a quorum of acceptors responds."""
-        return self._pulse.hears_quorum(now)
+        return self._heartbeats.has_quorum(now)
 
 
 class NeverRedirects(PaxosLeader):
     """A follower that never redirects clients."""
 
-    def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
-        in_hand = super()._request(node, command, now, effects)
+    def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
+        in_hand = super()._on_request(node, command, now, effects)
         effects.messages = [o for o in effects.messages if not isinstance(o.message, Redirect)]
         return in_hand
 
@@ -118,7 +118,7 @@ class RetriesInANewInstance(PaxosLeader):
 
     def _begin_phase_two(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         for instance in sorted(self._proposals.own):
-            self._proposals.displaced(instance, NOOP)
+            self._proposals.requeue_displaced(instance, NOOP)
         super()._begin_phase_two(phase, now, effects)
 
 

@@ -18,8 +18,8 @@ from paxos_engine import (
     why_pending,
     why_waiting,
 )
-from paxos_engine.roles.flow import FIRST_WINDOW
-from tests.runtime.test_cluster import PATIENCE, primaries, submit_all, until
+from paxos_engine.roles.flow import INITIAL_WINDOW
+from tests.runtime.test_cluster import WAIT_TIMEOUT, primaries, submit_all, until
 
 FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05, "snapshot_every": 20, "retain": 100}
 
@@ -33,7 +33,9 @@ def config(**more: object) -> ClusterConfig:
 
 def fill(cluster: Cluster) -> list[Future[Reply]]:
     """Submit more commands than the logs hold while L1 is down; return their futures."""
-    taken = 2 * cluster.config.retain + FIRST_WINDOW  # at most, with what is under way at the limit
+    taken = (
+        2 * cluster.config.retain + INITIAL_WINDOW
+    )  # at most, with what is under way at the limit
     futures = [cluster.submit(f"v{n}") for n in range(taken + 40)]
     until(lambda: sum(future.done() for future in futures) > 60)
     until(lambda: why_waiting(cluster) == FULL)
@@ -42,7 +44,7 @@ def fill(cluster: Cluster) -> list[Future[Reply]]:
 
 def answered(futures: list[Future[Reply]]) -> bool:
     """Wait for all futures; return whether every result is "ok"."""
-    return {future.result(PATIENCE).result for future in futures} == {"ok"}
+    return {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
 
 
 def test_new_commands_wait_at_the_limit_until_the_leader_is_back() -> None:
@@ -55,8 +57,8 @@ def test_new_commands_wait_at_the_limit_until_the_leader_is_back() -> None:
         time.sleep(0.5)
         # Behind the limit lies what was under way when it was reached: the client's window, which
         # each answer until then has widened by one.
-        under_way = FIRST_WINDOW + cluster.config.retain
-        assert cluster.kept("L2") <= cluster.config.retain + under_way
+        in_flight = INITIAL_WINDOW + cluster.config.retain
+        assert cluster.kept("L2") <= cluster.config.retain + in_flight
         assert not all(future.done() for future in futures)
 
         def is_told() -> bool:
@@ -88,7 +90,7 @@ def test_a_leader_that_is_written_off_is_waited_for_no_more_until_it_is_back() -
         assert cluster.violation is None
 
 
-def test_who_is_primary_after_a_crash_still_does_without_the_one_that_is_gone() -> None:
+def test_a_write_off_survives_a_crash_of_the_primary() -> None:
     with Cluster(config(leaders=2)) as cluster:
         until(lambda: primaries(cluster))
         cluster.fail("L1")
@@ -109,7 +111,7 @@ def test_a_wiped_leader_that_may_come_back_gets_the_snapshot_and_counts_again(
         until(lambda: primaries(cluster))
         submit_all(cluster, [f"set k{n} {n}" for n in range(150)])
         cluster.crash("L1", "wipe")
-        until(lambda: cluster._running["L1"].node.standing == "crashed")
+        until(lambda: cluster._running["L1"].node.status == "crashed")
         assert cluster.written_off == ("L1",)
         submit_all(cluster, [f"set k{n} {n}" for n in range(300)])
         until(lambda: cluster.kept("L2") < 100)
@@ -129,7 +131,7 @@ def test_a_leader_whose_disk_is_gone_is_written_off_from_the_start_or_by_hand(
         until(lambda: primaries(cluster))
         submit_all(cluster, ["a"])
         cluster.crash("L1", "wipe")
-        until(lambda: cluster._running["L1"].node.standing == "crashed")
+        until(lambda: cluster._running["L1"].node.status == "crashed")
     with Cluster(config(data_dir=tmp_path / "data")) as again:
         assert again.status("L1") == "broken"
         assert "L1" in again.why_down("L1")
@@ -141,7 +143,7 @@ def test_a_leader_whose_disk_is_gone_is_written_off_from_the_start_or_by_hand(
         assert again.violation is None
 
 
-def test_who_is_up_or_the_last_cannot_be_written_off(tmp_path: Path) -> None:
+def test_a_running_leader_or_the_last_one_cannot_be_written_off(tmp_path: Path) -> None:
     with Cluster(config(data_dir=tmp_path / "data")) as cluster:
         with pytest.raises(ValueError, match="L1 is up"):
             cluster.write_off("L1")

@@ -36,19 +36,19 @@ from paxos_engine.roles.events import (
     Submitted,
     Synced,
 )
-from paxos_engine.roles.leader import PaxosLeader, Standing
+from paxos_engine.roles.leader import LeaderState, PaxosLeader
 from tests.runtime.clock import Clock
-from tests.runtime.order import order_breaches
+from tests.runtime.trace_order import order_violations
 
-PATIENCE = 60.0
+WAIT_TIMEOUT = 60.0
 
-CALM = 600.0
+LONG_ELECTION_TIMEOUT = 600.0
 """An election timeout, in seconds, that never expires even on a busy machine."""
 
 
 def until(holds: Callable[[], object]) -> None:
     """Poll until `holds()` is true; fail after `WAIT_TIMEOUT` seconds."""
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + WAIT_TIMEOUT
     while not holds():
         assert time.monotonic() < end
         time.sleep(0.01)
@@ -61,7 +61,7 @@ def primaries(cluster: Cluster) -> list[str]:
         role.name
         for role in roles
         if isinstance(role, PaxosLeader)
-        and role.standing is Standing.PRIMARY
+        and role.state is LeaderState.PRIMARY
         and not cluster.is_failed(role.name)
     ]
 
@@ -70,10 +70,10 @@ def fail(cluster: Cluster, *names: str) -> None:
     """Fail nodes, and wait until their threads have carried it out."""
     for name in names:
         cluster.fail(name)
-    until(lambda: all(cluster._running[name].node.standing == "failed" for name in names))
+    until(lambda: all(cluster._running[name].node.status == "failed" for name in names))
 
 
-def have_l2_lead(cluster: Cluster, clock: Clock) -> None:
+def elect_l2(cluster: Cluster, clock: Clock) -> None:
     """Advance the clock to L2's first election; L1's timeout is a third longer."""
     elections = [cluster._running[name].role.election for name in cluster.leaders]  # type: ignore[attr-defined]
     until(lambda: all(election.suspect_at for election in elections))
@@ -86,9 +86,9 @@ def have_l2_lead(cluster: Cluster, clock: Clock) -> None:
 def cluster() -> Iterator[Cluster]:
     """Return a cluster that L2 leads from its first to its last moment."""
     clock = Clock()
-    config = ClusterConfig(election_timeout=CALM, heartbeat_every=0.05)
+    config = ClusterConfig(election_timeout=LONG_ELECTION_TIMEOUT, heartbeat_every=0.05)
     with Cluster(config, clock=clock) as running:
-        have_l2_lead(running, clock)
+        elect_l2(running, clock)
         yield running
 
 
@@ -103,25 +103,25 @@ def alert() -> Iterator[Cluster]:
 def submit_all(cluster: Cluster, values: list[str]) -> list[int]:
     """Submit values and return their instances."""
     futures = [cluster.submit(value) for value in values]
-    return [future.result(PATIENCE).instance for future in futures]
+    return [future.result(WAIT_TIMEOUT).instance for future in futures]
 
 
-def one_history(cluster: Cluster) -> list[tuple[int, str | bytes | None]]:
+def converged_history(cluster: Cluster) -> list[tuple[int, str | bytes | None]]:
     """Wait until both leaders have the same history, and return it."""
     until(lambda: cluster.history("L1") == cluster.history("L2"))
     return cluster.history("L1")
 
 
 def test_a_submitted_value_is_chosen_and_every_leader_learns_it(cluster: Cluster) -> None:
-    reply = cluster.submit("x").result(PATIENCE)
-    assert one_history(cluster) == [(reply.instance, "x")]
+    reply = cluster.submit("x").result(WAIT_TIMEOUT)
+    assert converged_history(cluster) == [(reply.instance, "x")]
 
 
 def test_text_and_bytes_come_back_as_they_went_in(cluster: Cluster) -> None:
     values = ["text", b"\x00\xff bytes", "漢字", "", "\udc80 half a character"]
     for value in values:
-        cluster.submit(value).result(PATIENCE)
-    assert [value for _, value in one_history(cluster)] == values
+        cluster.submit(value).result(WAIT_TIMEOUT)
+    assert [value for _, value in converged_history(cluster)] == values
 
 
 def test_the_higher_port_leads_at_first(cluster: Cluster) -> None:
@@ -134,7 +134,7 @@ def test_the_higher_port_leads_at_first(cluster: Cluster) -> None:
 def test_with_two_of_five_acceptors_failed_values_are_still_chosen(cluster: Cluster) -> None:
     fail(cluster, "A1", "A2")
     submit_all(cluster, [f"v{n}" for n in range(50)])
-    assert len(one_history(cluster)) == 50
+    assert len(converged_history(cluster)) == 50
 
 
 def test_without_a_quorum_a_command_waits_and_completes_when_one_is_back(
@@ -146,7 +146,7 @@ def test_without_a_quorum_a_command_waits_and_completes_when_one_is_back(
     assert not future.done()
     assert cluster.agreed == 0
     cluster.recover("A2")
-    assert future.result(PATIENCE).instance >= 2  # behind the session
+    assert future.result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
 def test_when_the_primary_fails_the_other_leader_takes_over(alert: Cluster) -> None:
@@ -155,7 +155,7 @@ def test_when_the_primary_fails_the_other_leader_takes_over(alert: Cluster) -> N
     submit_all(alert, ["after"])
     until(lambda: primaries(alert) == ["L1"])
     alert.recover("L2")
-    assert {value for _, value in one_history(alert)} >= {"before", "after"}
+    assert {value for _, value in converged_history(alert)} >= {"before", "after"}
 
 
 def test_a_primary_cut_off_with_a_minority_decides_nothing_and_catches_up(alert: Cluster) -> None:
@@ -164,7 +164,7 @@ def test_a_primary_cut_off_with_a_minority_decides_nothing_and_catches_up(alert:
     until(lambda: "L1" in primaries(alert))
     assert alert.history("L2") == []
     alert.faults.heal()
-    assert dict(one_history(alert))[instances[0]] == "majority"
+    assert dict(converged_history(alert))[instances[0]] == "majority"
     until(lambda: len(primaries(alert)) == 1)
 
 
@@ -174,7 +174,7 @@ def test_under_every_profile_the_history_stays_one(mode: str, profile: str) -> N
     with Cluster(ClusterConfig(mode=mode, profile=profile, seed=5)) as cluster:
         values = [f"v{n}" for n in range(40)]
         submit_all(cluster, values)
-        history = one_history(cluster)
+        history = converged_history(cluster)
     assert sorted({v for _, v in history if v is not None}, key=str) == sorted(values)
     assert cluster.agreed >= 40
     assert cluster.violation is None
@@ -188,42 +188,44 @@ def test_by_the_toys_election_the_higher_port_comes_back_to_lead() -> None:
         until(lambda: primaries(cluster) == ["L1"])
         cluster.recover("L2")
         until(lambda: primaries(cluster) == ["L2"])
-        assert cluster.submit("x").result(PATIENCE)
+        assert cluster.submit("x").result(WAIT_TIMEOUT)
 
 
 def test_one_leader_and_one_acceptor_are_a_cluster() -> None:
     with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
-        assert cluster.submit("x").result(PATIENCE).instance >= 2  # behind the session
+        assert cluster.submit("x").result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
 def test_subscribers_are_told_every_command_in_order_from_where_they_ask(
     cluster: Cluster,
 ) -> None:
-    heard: list[ChosenCommand] = []
-    live = cluster.subscribe(heard.append)
+    received: list[ChosenCommand] = []
+    live = cluster.subscribe(received.append)
     submit_all(cluster, [f"v{n}" for n in range(20)])
     late = cluster.subscribe(from_instance=11)
-    first = late.get(PATIENCE)
+    first = late.get(WAIT_TIMEOUT)
     assert first is not None
     assert first.instance == 11
-    until(lambda: len(heard) == 20)
-    assert [command.instance for command in heard] == list(range(2, 22))
+    until(lambda: len(received) == 20)
+    assert [command.instance for command in received] == list(range(2, 22))
     assert live.get(0.01) is None
 
 
 def test_commands_that_share_instances_are_answered_applied_and_told_one_by_one() -> None:
     values = [f"incr k{n % 7}" for n in range(700)]
     clock = Clock()
-    with Cluster(ClusterConfig(batch=64, election_timeout=CALM), clock=clock) as cluster:
-        have_l2_lead(cluster, clock)
-        heard: list[ChosenCommand] = []
-        cluster.subscribe(heard.append)
-        replies = [future.result(PATIENCE) for future in [*map(cluster.submit, values)]]
-        until(lambda: len(heard) == len(values))
+    with Cluster(
+        ClusterConfig(batch=64, election_timeout=LONG_ELECTION_TIMEOUT), clock=clock
+    ) as cluster:
+        elect_l2(cluster, clock)
+        received: list[ChosenCommand] = []
+        cluster.subscribe(received.append)
+        replies = [future.result(WAIT_TIMEOUT) for future in [*map(cluster.submit, values)]]
+        until(lambda: len(received) == len(values))
         assert sorted(int(r.result) for r in replies) == sorted(list(range(1, 101)) * 7)
-        assert [command.value for command in heard] == values
+        assert [command.value for command in received] == values
         assert len({reply.instance for reply in replies}) < len(values) / 2
-        assert [value for _, value in one_history(cluster)] == values
+        assert [value for _, value in converged_history(cluster)] == values
         until(lambda: cluster.checked_events > 0)
         assert cluster.violation is None
 
@@ -240,39 +242,39 @@ def test_a_distinguished_learner_tells_the_other_which_takes_over_where_it_fails
         cluster.fail(primary := primaries(cluster)[0])
         submit_all(cluster, ["after"])
         cluster.recover(primary)
-        assert len(one_history(cluster)) >= 51
+        assert len(converged_history(cluster)) >= 51
         assert cluster.violation is None
 
 
 def test_commands_that_share_instances_survive_a_restart_of_everything(tmp_path: Path) -> None:
     config = ClusterConfig(batch=64, data_dir=tmp_path / "disks", snapshot_every=3)
     with Cluster(config) as cluster:
-        first = [f.result(PATIENCE) for f in [*map(cluster.submit, ["incr k"] * 200)]]
+        first = [f.result(WAIT_TIMEOUT) for f in [*map(cluster.submit, ["incr k"] * 200)]]
     with Cluster(config) as cluster:
-        assert cluster.submit("incr k").result(PATIENCE).result == "201"
+        assert cluster.submit("incr k").result(WAIT_TIMEOUT).result == "201"
         assert cluster.violation is None
     assert {int(reply.result) for reply in first} == set(range(1, 201))
 
 
 def test_a_slow_subscriber_blocks_nobody_and_misses_nothing(cluster: Cluster) -> None:
     gate = threading.Event()
-    heard: list[int] = []
+    received: list[int] = []
 
     def slow(command: ChosenCommand) -> None:
-        gate.wait(PATIENCE)
-        heard.append(command.instance)
+        gate.wait(WAIT_TIMEOUT)
+        received.append(command.instance)
 
     cluster.subscribe(slow)
     submit_all(cluster, [f"v{n}" for n in range(30)])
-    assert heard == []
+    assert received == []
     gate.set()
-    until(lambda: heard == list(range(2, 32)))
+    until(lambda: received == list(range(2, 32)))
 
 
 def test_a_value_too_large_is_refused_at_once_in_one_line(cluster: Cluster) -> None:
     with pytest.raises(ValueError, match="60,000"):
         cluster.submit("x" * 60_001)
-    assert cluster.submit("x" * 59_000).result(PATIENCE).instance >= 2  # behind the session
+    assert cluster.submit("x" * 59_000).result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
 def test_garbage_sent_to_every_port_is_counted_shown_and_dropped(cluster: Cluster) -> None:
@@ -288,14 +290,14 @@ def test_garbage_sent_to_every_port_is_counted_shown_and_dropped(cluster: Cluste
         return set(seen) == set(cluster.ports)
 
     until(refused_everywhere)
-    assert cluster.submit("still alive").result(PATIENCE)
+    assert cluster.submit("still alive").result(WAIT_TIMEOUT)
 
 
 def test_no_gap_is_left_when_it_is_asked_to_be_filled(cluster: Cluster) -> None:
     submit_all(cluster, ["a", "b"])
     cluster.fill_gaps()
     submit_all(cluster, ["c"])
-    assert [value for _, value in one_history(cluster)] == ["a", "b", "c"]
+    assert [value for _, value in converged_history(cluster)] == ["a", "b", "c"]
 
 
 @pytest.fixture(scope="module")
@@ -333,18 +335,18 @@ def test_a_recording_breaks_no_safety_rule(recording: list[Entry]) -> None:
     assert checker.agreed >= 61  # with the session
 
 
-def test_the_lines_of_a_recording_extend_what_happened_before_what(
+def test_a_recording_respects_the_happens_before_order(
     recording: list[Entry],
 ) -> None:
     """The order contract of docs/trace-format.md, line by line."""
-    assert order_breaches(recording) == []
+    assert order_violations(recording) == []
 
 
 def test_each_breach_of_the_order_would_be_seen(recording: list[Entry]) -> None:
     for kind in (Sent, AcceptedValue, Synced, Submitted, Delivered):
         later = [e for e in recording if isinstance(e.event, kind)]
         others = [e for e in recording if not isinstance(e.event, kind)]
-        assert order_breaches([*others, *later]), kind.name
+        assert order_violations([*others, *later]), kind.name
 
 
 def test_a_recording_that_cannot_be_written_is_one_line(tmp_path: Path) -> None:
@@ -441,14 +443,14 @@ def test_a_signal_ends_a_program_that_uses_the_engine(number: signal.Signals) ->
     assert child.stdout is not None
     assert child.stdout.readline().strip() == b"ready"
     child.send_signal(number)
-    said, _ = child.communicate(timeout=PATIENCE)
-    assert said.strip() == b"['MainThread']"
+    output, _ = child.communicate(timeout=WAIT_TIMEOUT)
+    assert output.strip() == b"['MainThread']"
 
 
 def test_a_checker_that_falls_behind_makes_commands_wait_and_never_a_node(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("paxos_engine.runtime.observers.BACKLOG_AT_MOST", 0)
+    monkeypatch.setattr("paxos_engine.runtime.observers.MAX_BACKLOG", 0)
     reader = cluster.trace.reader()
     future = cluster.submit("waits")
     seen: list[str] = []
@@ -460,8 +462,8 @@ def test_a_checker_that_falls_behind_makes_commands_wait_and_never_a_node(
     until(beats_go_on)
     assert "submitted" not in seen
     assert not future.done()
-    monkeypatch.setattr("paxos_engine.runtime.observers.BACKLOG_AT_MOST", 200_000)
-    assert future.result(PATIENCE).instance >= 2  # behind the session
+    monkeypatch.setattr("paxos_engine.runtime.observers.MAX_BACKLOG", 200_000)
+    assert future.result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
 def test_stopping_leaves_no_future_without_an_end_and_no_subscription_open(

@@ -22,7 +22,7 @@ from paxos_engine import (
 )
 from paxos_engine.roles.machine import as_outcome
 from paxos_engine.storage.disk import DiskFailure
-from tests.runtime.test_cluster import PATIENCE, until
+from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 
 
 class Sum:
@@ -58,7 +58,7 @@ def small(**options: Any) -> Cluster:
 
 
 def ask(cluster: Cluster, value: str) -> str:
-    return cluster.submit(value).result(PATIENCE).result
+    return cluster.submit(value).result(WAIT_TIMEOUT).result
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
@@ -73,9 +73,9 @@ def test_an_exception_in_apply_reaches_every_waiter_and_a_fixed_machine_continue
                 ask(cluster, value)
             assert isinstance(raised.value.__cause__.__cause__, ValueError)
         for subscription in (early, cluster.subscribe()):
-            assert subscription.get(PATIENCE).value == "10"
+            assert subscription.get(WAIT_TIMEOUT).value == "10"
             with pytest.raises(ClusterFailed, match="invalid literal"):
-                subscription.get(PATIENCE)
+                subscription.get(WAIT_TIMEOUT)
     assert "self.total += int(value)" in caplog.text
     assert cluster.violation is None
     fixed = sum_with(apply=lambda self, value: Sum.apply(self, value.replace("seven", "7")))
@@ -205,7 +205,7 @@ def test_a_cancelled_callback_does_not_stop_its_thread(caplog: pytest.LogCapture
 def test_subscribers_get_every_answered_command_despite_crashes_and_the_stop() -> None:
     stopping, seen = threading.Event(), []
     with small() as cluster:
-        cluster.subscribe(lambda chosen: stopping.wait(PATIENCE) and seen.append(chosen.value))
+        cluster.subscribe(lambda chosen: stopping.wait(WAIT_TIMEOUT) and seen.append(chosen.value))
         unread = cluster.subscribe()
         for value in "abc":
             ask(cluster, value)
@@ -221,7 +221,7 @@ def test_stopping_continues_after_ctrl_c() -> None:
 
     def press_ctrl_c(outcome: object) -> None:
         signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
-        interrupted.wait(PATIENCE)
+        interrupted.wait(WAIT_TIMEOUT)
 
     cluster = small()
     cluster.fail("A1")
@@ -234,7 +234,7 @@ def test_stopping_continues_after_ctrl_c() -> None:
     finally:
         signal.signal(signal.SIGUSR1, previous)
         interrupted.set()
-    assert isinstance(waiting.exception(PATIENCE), OutcomeUnknown)
+    assert isinstance(waiting.exception(WAIT_TIMEOUT), OutcomeUnknown)
     cluster.stop()
     until(lambda: not any(each.name == "paxos-stop" for each in threading.enumerate()))
 

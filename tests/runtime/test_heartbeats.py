@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig, TraceLevel
 from tests.runtime.clock import Clock
-from tests.runtime.test_cluster import CALM, PATIENCE, have_l2_lead
+from tests.runtime.test_cluster import LONG_ELECTION_TIMEOUT, WAIT_TIMEOUT, elect_l2
 
 EVERY = 0.05
 BEATS, BURST = 5, 3_000
@@ -21,21 +21,21 @@ def test_a_burst_keeps_no_heartbeat_from_the_other_leader(threads: str, size: in
     clock = Clock()
     config = ClusterConfig(
         heartbeat_every=EVERY,
-        election_timeout=CALM,
+        election_timeout=LONG_ELECTION_TIMEOUT,
         threads=threads,
         trace_level=TraceLevel.PROTOCOL,
     )
     with Cluster(config, clock=clock) as cluster:
-        have_l2_lead(cluster, clock)
+        elect_l2(cluster, clock)
         # Given a row of commands that gets no shorter, however fast they are answered,
         waiting = deque(cluster.submit("v" * size) for _ in range(500 // (1 + size // 1_000)))
-        reader, answered, heard = cluster.trace.reader(), 0, 0
-        while heard < BEATS and answered < BURST:
-            assert waiting.popleft().result(PATIENCE).result == "ok"
+        reader, answered, received = cluster.trace.reader(), 0, 0
+        while received < BEATS and answered < BURST:
+            assert waiting.popleft().result(WAIT_TIMEOUT).result == "ok"
             waiting.append(cluster.submit("v" * size))
             answered += 1
             # and a heartbeat that falls due at every hundredth, or sooner on a slow machine,
             clock.ahead += EVERY / 100
-            heard += [(e.node, e.event.name) for e in reader.drain()].count(("L1", "heartbeat"))
+            received += [(e.node, e.event.name) for e in reader.drain()].count(("L1", "heartbeat"))
         # then L1 hears of L2 while the burst goes on, and not only behind it.
-        assert heard >= BEATS
+        assert received >= BEATS

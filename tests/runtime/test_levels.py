@@ -24,8 +24,8 @@ from paxos_engine import (
 )
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.machine import KeyValueStore, Outcome
-from tests.runtime.breaches import choose_twice
-from tests.runtime.test_cluster import PATIENCE, until
+from tests.runtime.fake_violations import choose_twice
+from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 from tests.runtime.test_machines import Stack
 
 COMMANDS = 20
@@ -41,20 +41,20 @@ def demo(level: TraceLevel, record: Path | None = None) -> tuple[Cluster, list[E
     """Run commands on a lossy cluster while an acceptor fails and recovers."""
     config = ClusterConfig(trace_level=level, record=record, profile="lossy", **QUICK)
     with Cluster(config) as cluster:
-        told = cluster.trace.reader()
+        reader = cluster.trace.reader()
         cluster.fail("A1")
         cluster.faults.set_profile("jittery")
         for number in range(COMMANDS):
-            assert cluster.submit(f"v{number}").result(PATIENCE).result
+            assert cluster.submit(f"v{number}").result(WAIT_TIMEOUT).result
         cluster.recover("A1")
-        until(lambda: cluster._running["A1"].node.standing == "up")
+        until(lambda: cluster._running["A1"].node.status == "up")
         until(lambda: cluster.applied("L1") == cluster.applied("L2"))
         histories = [cluster.history(leader) for leader in cluster.leaders]
-        entries = told.drain()
+        entries = reader.drain()
     assert histories[0] == histories[1]
     values = {value for _, value in histories[0]}
     assert values >= {f"v{number}" for number in range(COMMANDS)}
-    return cluster, [*entries, *told.drain()]
+    return cluster, [*entries, *reader.drain()]
 
 
 Demos: TypeAlias = Callable[[TraceLevel], tuple[Cluster, list[Entry]]]
@@ -66,8 +66,8 @@ def demos(tmp_path_factory: pytest.TempPathFactory) -> Demos:
     folder = tmp_path_factory.mktemp("levels")
 
     def make(level: TraceLevel) -> tuple[Cluster, list[Entry]]:
-        is_told = level is not TraceLevel.COUNTERS
-        return demo(level, folder / f"{level.name}.jsonl" if is_told else None)
+        has_events = level is not TraceLevel.COUNTERS
+        return demo(level, folder / f"{level.name}.jsonl" if has_events else None)
 
     return cache(make)
 
@@ -113,9 +113,9 @@ def test_at_level_counters_commands_are_answered_and_what_happens_is_only_counte
 
 def test_messages_are_counted_at_every_level_as_often_as_they_are_told(demos: Demos) -> None:
     cluster, entries = demos(TraceLevel.EVERYTHING)
-    told = Counter(entry.node for entry in entries if entry.event.name == "sent")
+    traced = Counter(entry.node for entry in entries if entry.event.name == "sent")
     assert {node: counts.get("sent", 0) for node, counts in cluster.counters.items()} == {
-        node: told[node] for node in cluster.counters
+        node: traced[node] for node in cluster.counters
     }
 
 
@@ -141,14 +141,14 @@ def test_there_is_nothing_to_record_at_level_counters(tmp_path: Path) -> None:
 
 def test_two_values_chosen_for_an_instance_are_caught_without_messages() -> None:
     with Cluster(ClusterConfig(trace_level=TraceLevel.PROTOCOL, **QUICK)) as cluster:
-        cluster.submit("x").result(PATIENCE)
+        cluster.submit("x").result(WAIT_TIMEOUT)
         choose_twice(cluster)
         until(lambda: cluster.violation is not None)
     assert cluster.violation is not None
     assert cluster.violation.rule == ONE_VALUE
 
 
-class OnlyMine(KeyValueStore):
+class DivergingMachine(KeyValueStore):
     """A faulty state machine: each replica returns a different result."""
 
     made = itertools.count()
@@ -166,9 +166,9 @@ class OnlyMine(KeyValueStore):
 def test_leaders_whose_machines_differ_are_caught_at_every_level_that_is_checked(
     level: TraceLevel,
 ) -> None:
-    config = ClusterConfig(trace_level=level, machine=OnlyMine, **QUICK)
+    config = ClusterConfig(trace_level=level, machine=DivergingMachine, **QUICK)
     with Cluster(config) as cluster:
-        cluster.submit("x").result(PATIENCE)
+        cluster.submit("x").result(WAIT_TIMEOUT)
         until(lambda: cluster.violation is not None)
     assert cluster.violation is not None
     assert cluster.violation.rule == "leaders apply the same history"
@@ -180,5 +180,5 @@ def test_a_cluster_goes_on_from_its_disks_at_any_level(tmp_path: Path) -> None:
             machine=Stack, data_dir=tmp_path / "data", trace_level=level, **QUICK
         )
         with Cluster(config) as cluster:
-            assert cluster.submit(f"push {number}").result(PATIENCE).result == str(number)
+            assert cluster.submit(f"push {number}").result(WAIT_TIMEOUT).result == str(number)
         assert cluster.violation is None

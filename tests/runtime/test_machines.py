@@ -7,7 +7,7 @@ from pathlib import Path
 
 from paxos_engine import Cluster, ClusterConfig, StateReached
 from paxos_engine.roles.machine import Outcome
-from tests.runtime.test_cluster import PATIENCE, until
+from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 
 
 class Stack:
@@ -44,14 +44,14 @@ def test_a_machine_of_ones_own_answers_and_outlives_restarts_and_snapshots(tmp_p
         heartbeat_every=0.05,
     )
     with Cluster(config) as cluster:
-        pushed = [cluster.submit(f"push {n}").result(PATIENCE).result for n in range(25)]
+        pushed = [cluster.submit(f"push {n}").result(WAIT_TIMEOUT).result for n in range(25)]
         assert pushed == [str(n) for n in range(1, 26)]
         until(lambda: cluster._log("L2").compacted >= 20)
-        state = cluster.subscribe().get(PATIENCE)
+        state = cluster.subscribe().get(WAIT_TIMEOUT)
         assert isinstance(state, StateReached)
         assert json.loads(state.state)[:10] == [str(n) for n in range(10)]
     with Cluster(config) as again:
-        popped = [again.submit("pop").result(PATIENCE).result for _ in range(26)]
+        popped = [again.submit("pop").result(WAIT_TIMEOUT).result for _ in range(26)]
         assert popped == [*(str(n) for n in reversed(range(25))), "error"]
         until(lambda: again.applied("L1") == again.applied("L2"))
         assert again.violation is None

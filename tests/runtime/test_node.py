@@ -17,12 +17,12 @@ import paxos_engine.runtime.loop
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import Effects, Outgoing, Role
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.runtime.loop import NodeLoop, OneByOne, everybody
-from paxos_engine.runtime.node import TURN_AT_MOST, RunningNode
-from paxos_engine.runtime.way import RightOfWay
+from paxos_engine.runtime.loop import NodeLoop, TurnLock, pick_all
+from paxos_engine.runtime.node import MAX_TURN_SECONDS, RunningNode
+from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.storage.memory import MemoryDisk
 
-PATIENCE = 10.0
+WAIT_TIMEOUT = 10.0
 
 
 class SilentPump:
@@ -54,33 +54,33 @@ class SilentPump:
             end.close()
 
 
-class Restless:
+class PostsDuringRestart:
     """Wraps an acceptor node, and posts a call to it during its first restart."""
 
     def __init__(self) -> None:
-        self.lives = 0
-        self.heard = threading.Event()
+        self.starts = 0
+        self.called = threading.Event()
         pump = SilentPump()
         self.node = RunningNode(
             self._make, MemoryDisk(), pump, lambda node, event: None, lambda: 0.0
         )
 
     def _make(self) -> PaxosAcceptor:
-        self.lives += 1
-        if self.lives == 2:
-            self.node.post(self._hear)
+        self.starts += 1
+        if self.starts == 2:
+            self.node.post(self._on_call)
         return PaxosAcceptor("A1", ["L1"])
 
-    def _hear(self, now: float) -> Effects:
-        self.heard.set()
+    def _on_call(self, now: float) -> Effects:
+        self.called.set()
         return Effects()
 
 
 @contextlib.contextmanager
-def running(*restless: Restless) -> Iterator[None]:
+def running(*restless: PostsDuringRestart) -> Iterator[None]:
     """Have one loop serve these nodes."""
     nodes = [each.node for each in restless]
-    loop = NodeLoop("nodes", nodes, everybody, lambda: 0.0, RightOfWay())
+    loop = NodeLoop("nodes", nodes, pick_all, lambda: 0.0, UiPriority())
     loop.start()
     try:
         yield
@@ -90,11 +90,11 @@ def running(*restless: Restless) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def one_by_one(*restless: Restless) -> Iterator[None]:
+def running_with_turn_lock(*restless: PostsDuringRestart) -> Iterator[None]:
     """Run one loop per node, with a shared `TurnLock`."""
-    turns = OneByOne()
+    turns = TurnLock()
     loops = [
-        NodeLoop("node", [each.node], everybody, lambda: 0.0, RightOfWay(), turns)
+        NodeLoop("node", [each.node], pick_all, lambda: 0.0, UiPriority(), turns)
         for each in restless
     ]
     for loop in loops:
@@ -107,16 +107,16 @@ def one_by_one(*restless: Restless) -> Iterator[None]:
             loop.join()
 
 
-def test_loops_that_share_their_turns_have_them_one_by_one(
+def test_loops_that_share_a_turn_lock_never_overlap(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(paxos_engine.runtime.loop, "BLOCKED", PATIENCE)
-    nodes = [Restless() for _ in range(4)]
+    monkeypatch.setattr(paxos_engine.runtime.loop, "TURN_LOCK_TIMEOUT", WAIT_TIMEOUT)
+    nodes = [PostsDuringRestart() for _ in range(4)]
     at_once: list[int] = []
     busy: set[object] = set()
     over = threading.Event()
 
-    def work(node: Restless, left: int, now: float) -> Effects:
+    def work(node: PostsDuringRestart, left: int, now: float) -> Effects:
         busy.add(node)
         time.sleep(0.0005)  # whoever may run does so now
         at_once.append(len(busy))
@@ -127,32 +127,32 @@ def test_loops_that_share_their_turns_have_them_one_by_one(
             over.set()
         return Effects()
 
-    with one_by_one(*nodes):
+    with running_with_turn_lock(*nodes):
         for node in nodes:
             node.node.post(partial(work, node, 19))
-        assert over.wait(PATIENCE)
+        assert over.wait(WAIT_TIMEOUT)
     assert at_once == [1] * 80
 
 
 def test_a_turn_that_waits_for_another_node_does_not_hold_it_up() -> None:
-    waiting, helping = Restless(), Restless()
+    waiting, helping = PostsDuringRestart(), PostsDuringRestart()
     helped: list[bool] = []
     began = threading.Event()
 
     def wait(now: float) -> Effects:
         began.set()
-        helped.append(helping.heard.wait(PATIENCE))
+        helped.append(helping.called.wait(WAIT_TIMEOUT))
         return Effects()
 
-    with one_by_one(waiting, helping):
+    with running_with_turn_lock(waiting, helping):
         waiting.node.post(wait)
-        assert began.wait(PATIENCE)
-        helping.node.post(helping._hear)
-        assert helping.heard.wait(PATIENCE)
+        assert began.wait(WAIT_TIMEOUT)
+        helping.node.post(helping._on_call)
+        assert helping.called.wait(WAIT_TIMEOUT)
     assert helped == [True]
 
 
-class Flood(SilentPump):
+class BackloggedPump(SilentPump):
     """A fake pump with a backlog of messages."""
 
     def __init__(self, waiting: int) -> None:
@@ -163,10 +163,10 @@ class Flood(SilentPump):
         """Return up to `limit` messages of the backlog."""
         taken = min(limit, self.waiting)
         self.waiting -= taken
-        return [Envelope(f"C1.{n}", "C1", "N1", Ask()) for n in range(taken)]
+        return [Envelope(f"C1.{n}", "C1", "N1", DummyMessage()) for n in range(taken)]
 
 
-class Ask(NamedTuple):
+class DummyMessage(NamedTuple):
     """A message."""
 
 
@@ -206,32 +206,32 @@ class SlowReader(Role):
 def test_no_heartbeat_waits_behind_a_queue_of_messages() -> None:
     clock = [0.0]
     role = SlowReader(clock)
-    pump = Flood(waiting=1_000)
+    pump = BackloggedPump(waiting=1_000)
     node = RunningNode(lambda: role, MemoryDisk(), pump, lambda *_: None, lambda: clock[0])
     while role.read < 1_000:
         node.turn()
     node.close()
     gaps = [after - before for before, after in pairwise(role.beats)]
-    assert max(gaps) < 0.05 + TURN_AT_MOST + 2 * 0.005
+    assert max(gaps) < 0.05 + MAX_TURN_SECONDS + 2 * 0.005
     assert pump.waiting == 0
 
 
-def test_what_is_posted_within_a_turn_is_carried_out_before_the_loop_sleeps() -> None:
-    first, second = Restless(), Restless()
+def test_a_call_posted_in_a_turn_runs_before_the_loop_sleeps() -> None:
+    first, second = PostsDuringRestart(), PostsDuringRestart()
 
     def post_others(now: float) -> Effects:
-        first.node.post(first._hear)
-        second.node.post(second._hear)
+        first.node.post(first._on_call)
+        second.node.post(second._on_call)
         return Effects()
 
     with running(first, second):
         second.node.post(post_others)
-        assert first.heard.wait(PATIENCE)
-        assert second.heard.wait(PATIENCE)
+        assert first.called.wait(WAIT_TIMEOUT)
+        assert second.called.wait(WAIT_TIMEOUT)
 
 
-def test_nothing_that_others_post_is_overslept_whether_the_thread_is_awake_or_not() -> None:
-    node = Restless()
+def test_no_wakeup_is_lost_for_calls_from_other_threads() -> None:
+    node = PostsDuringRestart()
     done: list[int] = []
     all_done = threading.Event()
 
@@ -251,42 +251,42 @@ def test_nothing_that_others_post_is_overslept_whether_the_thread_is_awake_or_no
             poster.start()
         for poster in posters:
             poster.join()
-        assert all_done.wait(PATIENCE)
+        assert all_done.wait(WAIT_TIMEOUT)
     assert sorted(done) == [*range(1000)]
 
 
-def test_what_is_posted_while_a_crash_makes_the_new_role_reaches_it() -> None:
-    node = Restless()
+def test_a_call_posted_during_a_restart_reaches_the_new_role() -> None:
+    node = PostsDuringRestart()
     with running(node):
         node.node.crash("crash")
         node.node.recover()
-        assert node.heard.wait(PATIENCE)
+        assert node.called.wait(WAIT_TIMEOUT)
 
 
 def test_a_defect_breaks_its_node_and_the_loop_goes_on_with_the_others() -> None:
-    broken, whole = Restless(), Restless()
+    broken, healthy = PostsDuringRestart(), PostsDuringRestart()
 
     def stumble(now: float) -> Effects:
         raise RuntimeError("a defect")
 
-    with running(broken, whole):
+    with running(broken, healthy):
         broken.node.post(stumble)
-        whole.node.post(whole._hear)
-        assert whole.heard.wait(PATIENCE)
-        end = time.monotonic() + PATIENCE
+        healthy.node.post(healthy._on_call)
+        assert healthy.called.wait(WAIT_TIMEOUT)
+        end = time.monotonic() + WAIT_TIMEOUT
         while broken.node.status != "broken" and time.monotonic() < end:
             time.sleep(0.01)
     assert (broken.node.status, broken.node.node.defect) == ("broken", "RuntimeError: a defect")
-    assert whole.node.status == "up"
+    assert healthy.node.status == "up"
 
 
 def test_a_paused_node_is_left_alone_until_it_recovers_whatever_waits_for_it() -> None:
-    still, other = Restless(), Restless()
+    still, other = PostsDuringRestart(), PostsDuringRestart()
     with running(still, other):
         still.node.pause()
-        still.node.post(still._hear)
-        other.node.post(other._hear)
-        assert other.heard.wait(PATIENCE)
-        assert not still.heard.is_set()
+        still.node.post(still._on_call)
+        other.node.post(other._on_call)
+        assert other.called.wait(WAIT_TIMEOUT)
+        assert not still.called.is_set()
         still.node.recover()
-        assert still.heard.wait(PATIENCE)
+        assert still.called.wait(WAIT_TIMEOUT)

@@ -23,7 +23,7 @@ from paxos_engine import (
 )
 from paxos_engine.roles.sessions import EXPIRED
 from paxos_engine.roles.values import Command
-from tests.runtime.test_cluster import PATIENCE, one_history, primaries, submit_all, until
+from tests.runtime.test_cluster import WAIT_TIMEOUT, converged_history, primaries, submit_all, until
 from tests.storage.devices import FullDevice
 
 FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05}
@@ -39,8 +39,8 @@ def durable(tmp_path: Path) -> Iterator[Cluster]:
 def test_a_cluster_that_is_started_again_goes_on_with_its_history(tmp_path: Path) -> None:
     for life in range(3):
         with Cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
-            assert cluster.submit("incr n").result(PATIENCE).result == str(life + 1)
-            history = one_history(cluster)
+            assert cluster.submit("incr n").result(WAIT_TIMEOUT).result == str(life + 1)
+            history = converged_history(cluster)
             assert cluster.violation is None
     assert [value for _, value in history].count("incr n") >= 3
 
@@ -51,7 +51,7 @@ def test_a_client_of_a_later_run_is_not_taken_for_one_of_an_earlier_run(tmp_path
     for _ in range(2):
         with Cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
             reader = cluster.trace.reader()
-            cluster.submit("incr n").result(PATIENCE)
+            cluster.submit("incr n").result(WAIT_TIMEOUT)
             seen.add(next(e.event.client for e in reader.drain() if e.event.name == "submitted"))  # type: ignore[attr-defined]
     assert len(seen) == 2
 
@@ -66,9 +66,9 @@ def test_every_node_crashes_one_after_the_other_under_load_and_nothing_is_lost(
         durable.crash(node, kind)
         futures += [durable.submit(f"incr {number}.{n % 5}") for n in range(30)]
         durable.recover(node)
-    results = [future.result(PATIENCE) for future in futures]
+    results = [future.result(WAIT_TIMEOUT) for future in futures]
     assert [sorted(int(r.result) for r in results)[-1]] == [12]
-    values = [value for _, value in one_history(durable) if value is not None]
+    values = [value for _, value in converged_history(durable) if value is not None]
     # What is learned is applied a moment later.
     until(lambda: len({durable.applied(leader) for leader in durable.leaders}) == 1)
     assert len(values) >= len(futures)
@@ -85,7 +85,7 @@ def test_a_slow_disk_holds_answers_back_and_a_power_cut_says_what_it_forgets(
     assert "not yet on disk" in durable.forgets("A1", "power cut")
     assert not future.done()
     durable.crash("A1", "power cut")
-    until(lambda: durable._running["A1"].node.standing == "crashed")
+    until(lambda: durable._running["A1"].node.status == "crashed")
     assert not durable._running["A1"].disk.pending
     durable.faults.set_disk_delay(0.0)
     durable.recover("A1")
@@ -93,13 +93,13 @@ def test_a_slow_disk_holds_answers_back_and_a_power_cut_says_what_it_forgets(
         if node != "A1":  # their syncs are still under way: a crash keeps what is written
             durable.crash(node)
             durable.recover(node)
-    assert future.result(PATIENCE).result == "ok"
+    assert future.result(WAIT_TIMEOUT).result == "ok"
 
 
 def test_a_wiped_acceptor_never_votes_again_and_the_others_go_on(durable: Cluster) -> None:
     submit_all(durable, ["a"])
     durable.crash("A1", "wipe")
-    until(lambda: durable._running["A1"].node.standing == "crashed")
+    until(lambda: durable._running["A1"].node.status == "crashed")
     with pytest.raises(ValueError, match="A1 was wiped"):
         durable.recover("A1")
     submit_all(durable, ["b"])
@@ -134,8 +134,8 @@ def test_a_wiped_acceptor_comes_back_only_by_a_flag_and_is_marked_as_unsafe(
         restarted: list[str] = []
 
         def is_told() -> bool:
-            told = [e.event for e in reader.drain() if e.node == "A1"]
-            restarted.extend(e.note.split(":")[0] for e in told if e.name == "restarted")  # type: ignore[attr-defined]
+            events = [e.event for e in reader.drain() if e.node == "A1"]
+            restarted.extend(e.note.split(":")[0] for e in events if e.name == "restarted")  # type: ignore[attr-defined]
             return bool(restarted)
 
         until(is_told)  # a quorum answers without A1, which may not have obeyed yet
@@ -145,7 +145,7 @@ def test_a_wiped_acceptor_comes_back_only_by_a_flag_and_is_marked_as_unsafe(
             assert again.status("A1") == "up"
 
 
-def test_what_a_wipe_would_forget_is_what_the_disk_holds_now() -> None:
+def test_the_preview_of_a_wipe_matches_the_current_disk() -> None:
     with Cluster(ClusterConfig(snapshot_every=20, **FAST)) as cluster:  # type: ignore[arg-type]
         submit_all(cluster, [f"set k {n}" for n in range(200)])
         until(lambda: cluster._running["A1"].role.compacted >= 180)  # type: ignore[attr-defined]
@@ -194,7 +194,7 @@ def test_a_screen_shows_the_end_of_the_history_that_an_earlier_run_left(tmp_path
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
     with Cluster(config) as cluster:
         submit_all(cluster, ["a", "b"])
-        one_history(cluster)
+        converged_history(cluster)
     again = Cluster(config)
     reader, view = again.trace.reader(), again.new_view()
     with again:
@@ -205,11 +205,11 @@ def test_a_screen_shows_the_end_of_the_history_that_an_earlier_run_left(tmp_path
 
 def test_a_paused_node_goes_on_where_it_was(durable: Cluster) -> None:
     durable.pause("L2")
-    until(lambda: durable._running["L2"].node.standing == "paused")
+    until(lambda: durable._running["L2"].node.status == "paused")
     submit_all(durable, ["meanwhile"])
     durable.recover("L2")
     submit_all(durable, ["after"])
-    values = [value for _, value in one_history(durable) if value is not None]
+    values = [value for _, value in converged_history(durable) if value is not None]
     assert [*dict.fromkeys(values)] == ["meanwhile", "after"]  # chosen twice, it is applied once
 
 
@@ -248,7 +248,7 @@ def test_a_full_disk_stops_that_node_with_a_reason_and_the_cluster_goes_on(
     with Cluster(config) as again:  # with room again, what was torn is dropped, and it catches up
         assert again.status(node) == "up"
         submit_all(again, ["x"])
-        assert len({value for _, value in one_history(again)} - {None}) == 201
+        assert len({value for _, value in converged_history(again)} - {None}) == 201
 
 
 def test_a_full_disk_is_one_clear_line_or_a_node_that_stops(tmp_path: Path) -> None:
@@ -274,20 +274,20 @@ def test_a_command_of_an_expired_session_ends_as_outcome_unknown(durable: Cluste
     for leader in durable.leaders:  # as if 100,000 instances had gone by
         durable._log(leader)._sessions._open.clear()
     with pytest.raises(OutcomeUnknown, match=EXPIRED):
-        durable.submit("b").result(PATIENCE)
-    assert durable.submit("c").result(PATIENCE).result == "ok"
+        durable.submit("b").result(WAIT_TIMEOUT)
+    assert durable.submit("c").result(WAIT_TIMEOUT).result == "ok"
 
 
-def test_who_gives_up_is_told_that_the_outcome_is_unknown(durable: Cluster) -> None:
+def test_an_abandoned_command_ends_as_outcome_unknown(durable: Cluster) -> None:
     for node in durable.acceptors[:3]:
         durable.fail(node)
     future = durable.submit("x")
     durable.give_up()
     with pytest.raises(OutcomeUnknown, match="given up"):
-        future.result(PATIENCE)
+        future.result(WAIT_TIMEOUT)
 
 
-def test_what_snapshots_cover_is_dropped_everywhere_and_a_late_leader_gets_the_snapshot(
+def test_all_nodes_compact_and_a_late_leader_gets_the_snapshot(
     tmp_path: Path,
 ) -> None:
     config = ClusterConfig(leaders=3, data_dir=tmp_path / "data", snapshot_every=50, **FAST)  # type: ignore[arg-type]
@@ -298,13 +298,13 @@ def test_what_snapshots_cover_is_dropped_everywhere_and_a_late_leader_gets_the_s
         submit_all(cluster, [f"set k{n} {n}" for n in range(400)])
         until(lambda: cluster._log("L2").compacted >= 300)
         until(lambda: all(cluster._running[a].role.compacted >= 300 for a in cluster.acceptors))  # type: ignore[attr-defined]
-        first = cluster.subscribe().get(PATIENCE)
+        first = cluster.subscribe().get(WAIT_TIMEOUT)
         assert isinstance(first, StateReached)
         assert b"early" in first.state
         cluster.recover("L1")
         until(lambda: cluster.applied("L1") == cluster.applied("L3"))
         assert cluster._log("L1").compacted >= 300
-        assert cluster.submit("get early").result(PATIENCE).result == "1"
+        assert cluster.submit("get early").result(WAIT_TIMEOUT).result == "1"
         assert cluster.violation is None
     for node in cluster.nodes:  # the disks shrank too, and hold what counts for the next start
         disk = cluster._running[node].disk
@@ -313,7 +313,7 @@ def test_what_snapshots_cover_is_dropped_everywhere_and_a_late_leader_gets_the_s
         (file,) = (tmp_path / "data" / node).glob("log-*")
         assert file.name > "log-00000001", node
     with Cluster(config) as again:
-        assert again.submit("get k399").result(PATIENCE).result == "399"
+        assert again.submit("get k399").result(WAIT_TIMEOUT).result == "399"
         until(lambda: len({again.applied(leader) for leader in again.leaders}) == 1)
 
 
@@ -345,7 +345,7 @@ with Cluster(ClusterConfig(data_dir=Path(sys.argv[1]), election_timeout=0.3,
 """
 
 
-class Lives:
+class KilledRuns:
     """Runs one cluster repeatedly in subprocesses, kills each, and collects their results.
 
     Args:
@@ -360,7 +360,7 @@ class Lives:
         self._rng = random.Random(seed)
         self._count = 0
 
-    def live(self) -> None:
+    def run_and_kill(self) -> None:
         """Run the cluster and kill it, every other time without waiting for any answer."""
         self._count += 1
         child = subprocess.Popen(
@@ -379,37 +379,37 @@ class Lives:
         assert child.returncode == -signal.SIGKILL, complaints
         for line in [*lines, *rest.splitlines(keepends=True)]:
             if line.endswith("\n"):  # the last one may be cut short
-                self._take(line.split())
+                self._parse_line(line.split())
 
-    def _take(self, words: list[str]) -> None:
+    def _parse_line(self, words: list[str]) -> None:
         instance = int(words[1])
         if words[0] == "chosen":
-            self.note(instance, words[2].replace("_", " "))
+            self.record_chosen(instance, words[2].replace("_", " "))
         else:
             key, result = words[2:]
             assert result == "1", f"{key} was applied twice"
             self.answered[key] = instance
-            self.note(instance, f"incr {key}")
+            self.record_chosen(instance, f"incr {key}")
 
-    def note(self, instance: int, value: str) -> None:
+    def record_chosen(self, instance: int, value: str) -> None:
         """Record a chosen value; fail if any run reported another one for `instance`."""
         assert self.chosen.setdefault(instance, value) == value, f"instance {instance}"
 
 
 def kill_again_and_again(path: Path, times: int, seed: int) -> None:
     """Run a cluster, kill it, start it again; check what it had answered and chosen."""
-    lives = Lives(path, seed)
+    runs = KilledRuns(path, seed)
     for _ in range(times):
-        lives.live()
+        runs.run_and_kill()
     with Cluster(ClusterConfig(data_dir=path, **FAST)) as cluster:  # type: ignore[arg-type]
-        assert len(lives.answered) >= times / 2
-        futures = {key: cluster.submit(f"get {key}") for key in lives.answered}
-        lost = [key for key, future in futures.items() if future.result(PATIENCE).result != "1"]
+        assert len(runs.answered) >= times / 2
+        futures = {key: cluster.submit(f"get {key}") for key in runs.answered}
+        lost = [key for key, future in futures.items() if future.result(WAIT_TIMEOUT).result != "1"]
         assert not lost
         for leader in cluster.leaders:
             for instance, value in cluster.history(leader):
                 if isinstance(value, str):
-                    lives.note(instance, value)
+                    runs.record_chosen(instance, value)
         assert cluster.violation is None
 
 

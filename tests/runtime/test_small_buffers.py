@@ -15,24 +15,24 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.wire import pump
 from tests.runtime.clock import Clock
-from tests.runtime.test_cluster import PATIENCE, one_history
+from tests.runtime.test_cluster import WAIT_TIMEOUT, converged_history
 
-STOCK = 106_496
+DEFAULT_BUFFER_BYTES = 106_496
 """The buffer request that yields the kernel's default size, which is always granted."""
 
-DROPS = -1
-LOCAL = 1
+DROPS_COLUMN = -1
+ADDRESS_COLUMN = 1
 
 SIZES = {16: 1_000, 1_024: 200, 16_384: 60, 58_000: 20}
 """Value size in bytes -> number of commands submitted at once."""
 
-ALONE = {4_200: 100, 8_100: 100}
+WORST_CASE_SIZES = {4_200: 100, 8_100: 100}
 """Like `SIZES`, for the sizes that use the most buffer space as separate datagrams."""
 
 
 @pytest.fixture(autouse=True)
 def _small_buffers(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pump, "RECEIVE_BUFFER", STOCK)
+    monkeypatch.setattr(pump, "RECEIVE_BUFFER", DEFAULT_BUFFER_BYTES)
 
 
 def dropped(cluster: Cluster) -> int:
@@ -40,40 +40,40 @@ def dropped(cluster: Cluster) -> int:
     sockets = {f"0100007F:{port:04X}" for port in cluster.ports.values()}
     lines = Path("/proc/net/udp").read_text(encoding="ascii").splitlines()[1:]
     rows = [line.split() for line in lines]
-    return sum(int(row[DROPS]) for row in rows if row[LOCAL] in sockets)
+    return sum(int(row[DROPS_COLUMN]) for row in rows if row[ADDRESS_COLUMN] in sockets)
 
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="the kernel's count of drops")
 @pytest.mark.parametrize(
     ("options", "sizes"),
-    [({}, SIZES), ({"coalesce_bytes": 0}, ALONE), ({"batch": 64}, {16_384: 150})],
+    [({}, SIZES), ({"coalesce_bytes": 0}, WORST_CASE_SIZES), ({"batch": 64}, {16_384: 150})],
 )
-def test_what_is_under_way_fits_the_buffers_whatever_the_size_of_commands(
+def test_commands_in_flight_fit_the_buffers_at_any_size(
     options: dict[str, int], sizes: dict[int, int]
 ) -> None:
     clock = Clock()
     config = ClusterConfig(threads="one", pipeline=10_000, election_timeout=0.5, **options)
     with Cluster(config, clock=clock) as cluster:
-        cluster.submit("first").result(PATIENCE)
+        cluster.submit("first").result(WAIT_TIMEOUT)
         clock.stopped_at = clock()
         for size, count in sizes.items():
             futures = [cluster.submit("v" * size) for _ in range(count)]
-            assert {future.result(PATIENCE).result for future in futures} == {"ok"}
+            assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
         assert dropped(cluster) == 0
         assert cluster.violation is None
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
-def test_what_is_dropped_where_a_process_stood_still_is_sent_again(threads: str) -> None:
+def test_datagrams_dropped_after_a_stall_are_retransmitted(threads: str) -> None:
     clock = Clock()
     values = [f"{number:08100}" for number in range(150)]
     config = ClusterConfig(threads=threads, coalesce_bytes=0, pipeline=10_000)
     with Cluster(config, clock=clock) as cluster:
-        cluster.submit("first").result(PATIENCE)
+        cluster.submit("first").result(WAIT_TIMEOUT)
         futures = [cluster.submit(value) for value in values]
         for answered in (30, 60, 90):
-            futures[answered].result(PATIENCE)
+            futures[answered].result(WAIT_TIMEOUT)
             clock.ahead += 0.5
-        assert {future.result(PATIENCE).result for future in futures} == {"ok"}
-        assert {value for _, value in one_history(cluster)} >= {*values, "first"}
+        assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
+        assert {value for _, value in converged_history(cluster)} >= {*values, "first"}
         assert cluster.violation is None

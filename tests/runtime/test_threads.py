@@ -9,7 +9,7 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig
 
-PATIENCE = 60.0
+WAIT_TIMEOUT = 60.0
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 
 
@@ -30,7 +30,7 @@ def test_nodes_have_a_thread_each_or_share_one_and_none_is_left_behind(
     threads: str, names: set[str]
 ) -> None:
     with Cluster(ClusterConfig(acceptors=3, threads=threads)) as cluster:
-        cluster.submit("a").result(PATIENCE)
+        cluster.submit("a").result(WAIT_TIMEOUT)
         assert threads_of_nodes() == names
     assert threads_of_nodes() == set()
 
@@ -49,14 +49,14 @@ def test_in_one_thread_a_cluster_outlives_failures_crashes_and_a_new_primary(
 ) -> None:
     config = ClusterConfig(threads="one", data_dir=tmp_path / "data", profile="lossy", **QUICK)  # type: ignore[arg-type]
     with Cluster(config) as cluster:
-        cluster.submit("first").result(PATIENCE)
+        cluster.submit("first").result(WAIT_TIMEOUT)
         cluster.crash("L2", "power cut")
         cluster.fail("A1")
         cluster.pause("A2")
         futures = [cluster.submit(f"command {number}") for number in range(50)]
-        assert {future.result(PATIENCE).sequence for future in futures} == {*range(2, 52)}
+        assert {future.result(WAIT_TIMEOUT).sequence for future in futures} == {*range(2, 52)}
         for node in ("L2", "A1", "A2"):
             cluster.recover(node)
-        cluster.submit("last").result(PATIENCE)
+        cluster.submit("last").result(WAIT_TIMEOUT)
         assert len(cluster.history("L1")) >= 52
         assert cluster.violation is None

@@ -12,23 +12,23 @@ from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.recorder import TraceWriter
-from tests.runtime.breaches import FAR, choose_twice
-from tests.runtime.test_cluster import PATIENCE, until
+from tests.runtime.fake_violations import FAR, choose_twice
+from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 
 
 def test_two_values_chosen_for_one_instance_are_seen_and_told_with_the_votes() -> None:
     with Cluster(ClusterConfig(**QUICK)) as cluster:
-        assert cluster.submit("x").result(PATIENCE).instance >= 2
+        assert cluster.submit("x").result(WAIT_TIMEOUT).instance >= 2
         assert cluster.violation is None
-        told = cluster.trace.reader()
+        reader = cluster.trace.reader()
         choose_twice(cluster)
         until(lambda: cluster.violation is not None)
     assert cluster.violation is not None
     assert cluster.violation.rule == ONE_VALUE
     assert f"instance {FAR}: C1#7 'one' was chosen under 50.L1" in cluster.violation.text
-    entries = told.drain()
+    entries = reader.drain()
     votes = [e.seq for e in entries if getattr(e.event, "instance", 0) == FAR]
     assert cluster.violation.evidence == tuple(votes)
     assert cluster.explanation[0].startswith(f"Violated: {ONE_VALUE}")
@@ -42,10 +42,10 @@ def test_a_recorder_that_falls_behind_makes_commands_wait_and_never_a_node(
     write = TraceWriter.write
 
     def slow(self: TraceWriter, entries: list[Entry]) -> list[int]:
-        disk_is_back.wait(PATIENCE)
+        disk_is_back.wait(WAIT_TIMEOUT)
         return write(self, entries)
 
-    monkeypatch.setattr("paxos_engine.runtime.observers.BACKLOG_AT_MOST", 500)
+    monkeypatch.setattr("paxos_engine.runtime.observers.MAX_BACKLOG", 500)
     monkeypatch.setattr(TraceWriter, "write", slow)
     path = tmp_path / "trace.jsonl"
     with Cluster(ClusterConfig(record=path, **QUICK)) as cluster:
@@ -58,7 +58,7 @@ def test_a_recorder_that_falls_behind_makes_commands_wait_and_never_a_node(
         finally:
             disk_is_back.set()
         assert "submitted" not in names
-        assert all(future.result(PATIENCE).instance > 1 for future in futures)
+        assert all(future.result(WAIT_TIMEOUT).instance > 1 for future in futures)
     entries = list(read_trace(path))
     seqs = [entry.seq for entry in entries]
     assert seqs == sorted(seqs)

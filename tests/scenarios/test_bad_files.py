@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.scenarios.performance import perform
-from paxos_engine.scenarios.reading import ScenarioError, parse_scenario, read_scenario
+from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_scenario
+from paxos_engine.scenarios.runner import perform
 
 GOOD = """\
 id = "X1"
@@ -47,7 +47,7 @@ violates = "at most one value is chosen"
 """
 
 
-def mistake(old: str, new: str) -> str:
+def error_after_edit(old: str, new: str) -> str:
     """Return the error message for the valid file with `old` replaced by `new`."""
     assert old in GOOD
     with pytest.raises(ScenarioError) as raised:
@@ -56,7 +56,7 @@ def mistake(old: str, new: str) -> str:
     return str(raised.value)
 
 
-def test_a_file_may_begin_with_the_mark_that_windows_puts_before_a_text(tmp_path: Path) -> None:
+def test_a_file_may_begin_with_a_byte_order_mark(tmp_path: Path) -> None:
     file = tmp_path / "f.toml"
     file.write_text(GOOD, encoding="utf-8-sig")
     assert read_scenario(file).id == "X1"
@@ -118,7 +118,7 @@ def test_the_file_that_the_mistakes_are_made_in_is_good() -> None:
 def test_a_mistake_is_told_with_its_line_and_what_was_expected(
     old: str, new: str, said: str
 ) -> None:
-    assert said in mistake(old, new)
+    assert said in error_after_edit(old, new)
 
 
 def test_a_wrong_rule_without_an_expectation_is_refused() -> None:
@@ -133,7 +133,7 @@ def test_a_scenario_without_steps_is_refused() -> None:
         parse_scenario(head, "f.toml")
 
 
-def test_who_expects_nothing_in_particular_need_not_say_so() -> None:
+def test_expectations_are_optional() -> None:
     """That every rule holds is always expected."""
     head = GOOD[: GOOD.index("[[step]]")].replace('wrong_rule = "own-value"\n', "")
     text = head + '[[step]]\ndo = "submit X at L1"\n'
@@ -151,6 +151,6 @@ def test_a_file_that_is_not_there_or_no_text_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("value", ["9" * 5000, "[" * 5000])
-def test_what_the_toml_reader_itself_stumbles_over_is_one_line_too(value: str) -> None:
-    said = mistake("acceptors = 3", f"acceptors = {value}")
-    assert said == "f.toml: not valid TOML: too long a number, or too deep"
+def test_a_failure_of_the_toml_parser_is_one_line_too(value: str) -> None:
+    message = error_after_edit("acceptors = 3", f"acceptors = {value}")
+    assert message == "f.toml: not valid TOML: too long a number, or too deep"

@@ -12,16 +12,19 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.scenarios.form import Scenario
-from paxos_engine.scenarios.performance import Performance, perform
+from paxos_engine.scenarios.model import Scenario
+from paxos_engine.scenarios.runner import Performance, perform
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
-from paxos_engine.trace.jsonform import to_json
-from tests.canon import CANON, played
-from tests.work import one_in
+from paxos_engine.trace.json_codec import to_json
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.work_budget import one_in
 
 BOTH_WAYS = [
-    (s, wrong) for s in CANON.values() for wrong in (False, True) if not wrong or s.wrong_rule
+    (s, wrong)
+    for s in BUNDLED_SCENARIOS.values()
+    for wrong in (False, True)
+    if not wrong or s.wrong_rule
 ]
 
 
@@ -45,7 +48,9 @@ def test_a_scenario_comes_out_as_it_says(scenario: Scenario, wrong: bool) -> Non
     assert performance.good
 
 
-@pytest.mark.parametrize("scenario", [s for s in CANON.values() if s.wrong_rule], ids=name)
+@pytest.mark.parametrize(
+    "scenario", [s for s in BUNDLED_SCENARIOS.values() if s.wrong_rule], ids=name
+)
 def test_the_wrong_rule_breaks_what_the_right_one_holds(scenario: Scenario) -> None:
     assert scenario.wrong is not None
     broken = [violation.rule for violation in played(scenario.id, True).violations]
@@ -81,24 +86,24 @@ def test_another_process_gives_the_same_trace_to_the_byte(tmp_path: Path) -> Non
     assert written == [json.loads(line) for line in lines(played("S02", False))]
 
 
-@pytest.mark.parametrize("scenario", CANON.values(), ids=name)
+@pytest.mark.parametrize("scenario", BUNDLED_SCENARIOS.values(), ids=name)
 def test_a_scenario_is_told_from_its_beginning_to_its_end(scenario: Scenario) -> None:
     performance = played(scenario.id, False)
-    told = performance.narration
-    assert {line.text for line in told} == {
+    narration = performance.narration
+    assert {line.text for line in narration} == {
         each.say
         for each in (*scenario.steps, *scenario.asides)
         if each.say and each.under != "wrong"
     }
-    assert [line.seq for line in told] == sorted(line.seq for line in told)
-    assert all(performance.begins <= line.seq <= performance.entries[-1].seq for line in told)
+    assert [line.seq for line in narration] == sorted(line.seq for line in narration)
+    assert all(performance.begins <= line.seq <= performance.entries[-1].seq for line in narration)
 
 
 def test_each_scenario_is_asked_for_by_the_name_of_its_file() -> None:
     folder = resources.files("paxos_engine.scenarios") / "canon"
     files = sorted(f.name.removesuffix(".toml") for f in folder.iterdir())
-    assert files == sorted(CANON)
-    assert next(iter(CANON)) == "S01"
-    assert all(re.fullmatch(r"[SM]\d\d[a-z]?", each) for each in CANON)
-    assert shipped_scenario("s04") == CANON["S04"]
+    assert files == sorted(BUNDLED_SCENARIOS)
+    assert next(iter(BUNDLED_SCENARIOS)) == "S01"
+    assert all(re.fullmatch(r"[SM]\d\d[a-z]?", each) for each in BUNDLED_SCENARIOS)
+    assert shipped_scenario("s04") == BUNDLED_SCENARIOS["S04"]
     assert shipped_scenario("S99") is None

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.scenarios.form import Aside, Expected, Scenario, Start, Step
-from paxos_engine.scenarios.performance import perform
-from paxos_engine.scenarios.reading import parse_scenario
-from paxos_engine.scenarios.verbs import USAGES
+from paxos_engine.scenarios.actions import USAGES
+from paxos_engine.scenarios.model import Aside, Expectations, Scenario, ScenarioStep, Setup
+from paxos_engine.scenarios.parser import parse_scenario
+from paxos_engine.scenarios.runner import perform
 
 DOCUMENT = (Path(__file__).parents[2] / "docs" / "scenarios.md").read_text(encoding="utf-8")
 
@@ -41,9 +41,9 @@ def test_every_verb_is_defined_and_none_that_is_not_there() -> None:
 @pytest.mark.parametrize(
     ("title", "form"),
     [
-        ("`[start]`", Start),
-        ("`[[step]]`", Step),
-        ("`[expect.right]`, `[expect.wrong]`", Expected),
+        ("`[start]`", Setup),
+        ("`[[step]]`", ScenarioStep),
+        ("`[expect.right]`, `[expect.wrong]`", Expectations),
     ],
 )
 def test_every_key_of_a_table_is_defined(title: str, form: type) -> None:

@@ -6,9 +6,9 @@ from functools import partial
 
 import pytest
 
-from paxos_engine.checks.linear import check_linearizable
+from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.roles.acceptor import PaxosAcceptor
-from paxos_engine.roles.assembly import Rules
+from paxos_engine.roles.config import Rules
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import (
     Answered,
@@ -21,9 +21,9 @@ from paxos_engine.roles.events import (
     Synced,
 )
 from paxos_engine.roles.messages import KINDS, Envelope
-from paxos_engine.scenarios import performance
-from paxos_engine.scenarios.performance import Performance, perform
-from paxos_engine.scenarios.reading import parse_scenario
+from paxos_engine.scenarios import runner
+from paxos_engine.scenarios.parser import parse_scenario
+from paxos_engine.scenarios.runner import Performance, perform
 
 HEAD = """
 id = "X1"
@@ -64,7 +64,7 @@ def test_with_a_primary_every_session_is_open_and_nothing_is_on_its_way_at_the_f
     assert done.good, done.verdict
 
 
-def test_without_one_nothing_happens_before_a_step_makes_it_happen() -> None:
+def test_without_a_primary_nothing_happens_before_the_first_step() -> None:
     done = play(step(when="5 s pass"), start="leaders = 2")
     assert done.good
     assert len(done.entries) == 1
@@ -104,7 +104,7 @@ def test_an_event_before_the_step_that_waits_for_it_does_not_count() -> None:
     assert "step 3 (line 13) never happened" in done.verdict
 
 
-def test_an_action_that_cannot_be_ends_the_play_with_its_line() -> None:
+def test_an_impossible_action_ends_the_play_with_its_line() -> None:
     assert play(step("recover A1")).verdict == "step 1 (line 9) cannot be played: A1 is up"
     assert "L1 is already primary" in play(step("claim L1")).verdict
     assert "A1 is not a leader" in play(step("claim A1")).verdict
@@ -232,7 +232,7 @@ def test_a_client_that_gives_up_has_an_unknown_outcome() -> None:
     assert done.good, done.verdict
 
 
-def test_what_is_not_met_is_named_with_what_came_instead() -> None:
+def test_an_unmet_expectation_is_reported_with_the_actual_result() -> None:
     done = play(
         step("submit X at L1"),
         expect='history = ["Y"]\nchosen = {2 = "Y", 3 = "Z"}\nunanswered = ["X"]\n'
@@ -250,7 +250,7 @@ def test_what_is_not_met_is_named_with_what_came_instead() -> None:
 
 
 def test_a_play_without_an_end_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("paxos_engine.scenarios.performance.MOST_ENTRIES", 500)
+    monkeypatch.setattr("paxos_engine.scenarios.runner.MAX_ENTRIES", 500)
     done = play(step(when="3600 s pass"), start="timers = true")
     assert done.verdict == "the scenario was ended after 500 events"
     assert len(done.entries) < 600
@@ -272,7 +272,7 @@ class Brittle(PaxosAcceptor):
 
 
 def test_a_node_whose_own_code_fails_stops_and_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("paxos_engine.scenarios.performance.RIGHT", Rules(acceptor=Brittle))
+    monkeypatch.setattr("paxos_engine.scenarios.runner.RIGHT", Rules(acceptor=Brittle))
     done = play(step("submit X at L1") + step("submit Y at L1"))
     assert done.verdict.startswith("A1 broke: RuntimeError: a vote too many; A2 broke")
     assert [e.event.kind for e in _at(done, "A1", Crashed)] == ["RuntimeError: a vote too many"]
@@ -284,10 +284,10 @@ def test_only_a_scenario_with_a_wrong_rule_can_be_played_wrong() -> None:
         perform(scenario, wrong=True)
 
 
-def test_what_clients_saw_and_nobody_can_judge_in_time_is_said_in_one_line(
+def test_an_undecided_linearizability_check_is_reported_in_one_line(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(performance, "check_linearizable", partial(check_linearizable, steps=1))
+    monkeypatch.setattr(runner, "check_linearizable", partial(check_linearizable, steps=1))
     done = play(step("submit 'set k 1' at L1") + step("submit 'get k' at L1", when="C1 answered"))
     assert not done.good
     assert done.verdict == "whether what clients saw is linearizable is not decided within 1 steps"

@@ -9,8 +9,8 @@ import shlex
 
 import pytest
 
-from paxos_engine.scenarios.reading import ScenarioError, parse_scenario
-from paxos_engine.scenarios.verbs import Submit, action
+from paxos_engine.scenarios.actions import Submit, parse_action
+from paxos_engine.scenarios.parser import ScenarioError, parse_scenario
 
 HEAD = 'id = "B"\ntitle = "t"\nquestion = "q"\nanswer = "a"\n[start]\nclients = 2\n[[step]]\n'
 
@@ -73,7 +73,7 @@ def test_a_quoted_value_is_submitted_verbatim() -> None:
     pieces = ["SET", " ", "x", " at L2", " by C2", "'", '"', ",", "\\", "→", "a1"]
     for _ in range(500):
         value = "".join(rng.choices(pieces, k=rng.randint(1, 6)))
-        assert action(f"submit {shlex.quote(value)} at L1") == Submit(value, "L1", "C1")
+        assert parse_action(f"submit {shlex.quote(value)} at L1") == Submit(value, "L1", "C1")
 
 
 def test_any_mix_of_words_is_a_step_or_a_refusal_with_its_line() -> None:

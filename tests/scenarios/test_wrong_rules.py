@@ -18,22 +18,22 @@ import pytest
 
 from benchmarks import wrong_rules
 from benchmarks.wrong_rules import AT_MOST, BLIND, DELIVERIES, line
-from paxos_engine.roles.assembly import RIGHT
+from paxos_engine.roles.config import RIGHT
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.shipped import shipped_scenarios
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 from paxos_engine.simulation.campaign import SHORTEST_KEPT
-from paxos_engine.simulation.failing import shrunken
-from paxos_engine.simulation.shrink import Shrunk, rehearse, shrink
-from paxos_engine.simulation.stuck import shrink_stuck
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import play
-from paxos_engine.trace.jsonform import to_json
+from paxos_engine.simulation.record_failures import shrink_seed
+from paxos_engine.simulation.shrink.liveness import shrink_stuck
+from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import run_plan
+from paxos_engine.trace.json_codec import to_json
 
 UNSAFE = [rule for rule in WRONG_RULES.values() if rule.breaks == "safety"]
 ENDLESS = [rule for rule in WRONG_RULES.values() if rule.breaks == "liveness"]
 
-SOON_SMALL = ("half-is-enough", "count-messages", "never-again")
+QUICK_TO_SHRINK = ("half-is-enough", "count-messages", "never-again")
 """Two safety failures and one liveness failure that shrink quickly; `make soak` does the rest."""
 
 SERVERS, COMMANDS, ACTS = 6, 3, 5
@@ -48,23 +48,23 @@ def cells(row: str) -> list[str]:
 def blind_runs() -> dict[str, list[str]]:
     """Return the rows of the tables of blind runs, by the name of the rule."""
     text = (Path(__file__).parents[2] / "docs/rules.md").read_text(encoding="utf-8")
-    told = text.split("## What random runs find")[1].split("\n## ")[0]
-    rows = [cells(row) for row in told.splitlines() if row.startswith("| `")]
+    section = text.split("## What random runs find")[1].split("\n## ")[0]
+    rows = [cells(row) for row in section.splitlines() if row.startswith("| `")]
     return {row[0].strip("`"): row for row in rows}
 
 
-TOLD = blind_runs()
+DOCUMENTED_RUNS = blind_runs()
 
 
 def seed_of(rule: WrongRule) -> int:
     """Return the first seed that fails under `rule`, which is the number of passing runs before."""
-    return int(TOLD[rule.name][1].replace(",", "")) - 1
+    return int(DOCUMENTED_RUNS[rule.name][1].replace(",", "")) - 1
 
 
 @cache
 def is_good(seed: int) -> bool:
     """Return whether `seed` passes under the right rules; several wrong rules share a seed."""
-    return play(draw(seed)).good
+    return run_plan(generate_plan(seed)).good
 
 
 def test_every_wrong_rule_has_a_scenario_that_shows_it() -> None:
@@ -92,14 +92,16 @@ def test_a_wrong_rule_is_one_class_that_overrides_one_method_of_the_right_one(
 
 
 def test_the_tables_of_blind_runs_have_every_rule_and_each_run_is_small() -> None:
-    assert [*TOLD] == [rule.name for rule in (*UNSAFE, *ENDLESS)]
+    assert [*DOCUMENTED_RUNS] == [rule.name for rule in (*UNSAFE, *ENDLESS)]
     assert all(seed_of(rule) < BLIND for rule in WRONG_RULES.values())
     for rule in UNSAFE:
-        _, _, _, deliveries, between, _ = TOLD[rule.name]
+        _, _, _, deliveries, between, _ = DOCUMENTED_RUNS[rule.name]
         assert int(between) <= int(deliveries) <= AT_MOST.get(rule.name, DELIVERIES)
         assert int(between) <= DELIVERIES
     for rule in ENDLESS:
-        leaders, acceptors, commands, acts = map(int, re.findall(r"\d+", TOLD[rule.name][2]))
+        leaders, acceptors, commands, acts = map(
+            int, re.findall(r"\d+", DOCUMENTED_RUNS[rule.name][2])
+        )
         assert leaders + acceptors <= SERVERS
         assert 1 <= commands <= COMMANDS
         assert acts <= ACTS
@@ -109,31 +111,31 @@ def test_the_tables_of_blind_runs_have_every_rule_and_each_run_is_small() -> Non
 def test_a_wrong_rule_shows_itself_in_its_run_and_the_right_one_bears_the_same(
     rule: WrongRule,
 ) -> None:
-    outcome = play(draw(seed_of(rule), rule.rules))
+    outcome = run_plan(generate_plan(seed_of(rule), rule.rules))
     broken = outcome.violation.rule if outcome.violation is not None else ""
-    assert broken == (TOLD[rule.name][2] if rule.breaks == "safety" else ""), __doc__
+    assert broken == (DOCUMENTED_RUNS[rule.name][2] if rule.breaks == "safety" else ""), __doc__
     assert not outcome.good, __doc__
     assert is_good(seed_of(rule))
 
 
-@pytest.mark.parametrize("name", SOON_SMALL)
+@pytest.mark.parametrize("name", QUICK_TO_SHRINK)
 def test_the_run_is_made_as_small_as_the_tables_say(name: str) -> None:
     rule = WRONG_RULES[name]
-    assert cells(line(rule, begin=seed_of(rule))) == TOLD[name], __doc__
+    assert cells(line(rule, begin=seed_of(rule))) == DOCUMENTED_RUNS[name], __doc__
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("rule", WRONG_RULES.values(), ids=lambda rule: rule.name)
 def test_a_blind_search_finds_what_the_tables_say(rule: WrongRule) -> None:
-    assert cells(line(rule)) == TOLD[rule.name], __doc__
+    assert cells(line(rule)) == DOCUMENTED_RUNS[rule.name], __doc__
 
 
 def test_where_the_first_run_stays_large_the_shortest_of_each_portion_are_tried(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(wrong_rules, "PORTION", 5)
+    monkeypatch.setattr(wrong_rules, "BATCH", 5)
     rule = WRONG_RULES["own-value"]
-    runs = [play(draw(seed, rule.rules)) for seed in range(5, 10)]
+    runs = [run_plan(generate_plan(seed, rule.rules)) for seed in range(5, 10)]
     failing = [run for run in runs if not run.good]
     first, *others = sorted(failing, key=lambda run: run.seed)
     shortest = sorted(failing, key=lambda run: len(run.steps))[:SHORTEST_KEPT]
@@ -146,14 +148,14 @@ def test_where_the_first_run_stays_large_the_shortest_of_each_portion_are_tried(
 def trace_of(small: Shrunk) -> list[str]:
     """Replay a shrunk run and return the lines of its trace."""
     entries: list[Entry] = []
-    again = rehearse(small.plan, small.steps, (entries.append,))
+    again = replay_steps(small.plan, small.steps, (entries.append,))
     assert again == small
     return [json.dumps(to_json(entry)) for entry in entries]
 
 
 def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers() -> None:
     rule = WRONG_RULES["local-read"]
-    small = shrunken(seed_of(rule), rule.rules)
+    small = shrink_seed(seed_of(rule), rule.rules)
     assert small is not None
     lines = trace_of(small)
     assert lines == trace_of(small)
@@ -165,15 +167,15 @@ def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers() ->
 
 
 def test_a_run_that_breaks_nothing_is_not_shrunk() -> None:
-    outcome = play(draw(0))
-    assert shrink(draw(0), outcome.steps) is None
-    assert shrink_stuck(draw(0)) is None
+    outcome = run_plan(generate_plan(0))
+    assert shrink(generate_plan(0), outcome.steps) is None
+    assert shrink_stuck(generate_plan(0)) is None
 
 
 def test_a_run_is_made_small_only_as_one_that_breaks_the_rule_that_is_asked_for() -> None:
     rule = WRONG_RULES["no-op-at-once"]
-    plan = draw(seed_of(rule), rule.rules)
-    outcome = play(plan)
+    plan = generate_plan(seed_of(rule), rule.rules)
+    outcome = run_plan(plan)
     assert outcome.violation is not None
     small = shrink(plan, outcome.steps, outcome.violation.rule)
     assert small is not None

@@ -12,31 +12,31 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from paxos_engine.roles.assembly import Rules
+from paxos_engine.roles.config import Rules
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.values import Command, Value
-from paxos_engine.simulation.moves import Bounds, Moves, Outcomes, Spoken, State
-from paxos_engine.simulation.steps import Deliver, Input, RoleSteps
+from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, NodeState, Outcomes, State
+from paxos_engine.simulation.exhaustive.steps import Deliver, RoleSteps, SearchInput
 
-SAID: Final = Command("checker", 0, "two values are reported")
+SENTINEL: Final = Command("checker", 0, "two values are reported")
 """The value proposed when promises report two values; no client submits it."""
 
 
-class SaysThatTwoAreReported(PaxosLeaderProtocol):
+class FlagsConflictingReports(PaxosLeaderProtocol):
     """The right rule, except that it flags promises that report two different values."""
 
     def value_to_propose(self, own: Value) -> Value:
         """Propose `SENTINEL` if acceptors report different values."""
         values = {p.report.value for p in self.promises.values() if p.report is not None}
-        return SAID if len(values) > 1 else super().value_to_propose(own)
+        return SENTINEL if len(values) > 1 else super().value_to_propose(own)
 
 
 class AllMoves(Moves):
     """The turns of the real search, those included that others lead to by silent steps."""
 
-    def _without_followers(
-        self, steps: RoleSteps, outcomes: Outcomes, inputs: list[Input]
-    ) -> list[Spoken]:
+    def _without_subsumed(
+        self, steps: RoleSteps, outcomes: Outcomes, inputs: list[SearchInput]
+    ) -> list[NodeState]:
         return [*outcomes]  # one of them may be had for fewer deliveries than by way of another
 
 
@@ -48,7 +48,9 @@ class FewestDeliveries:
     """
 
     def __init__(self, bounds: Bounds) -> None:
-        self._moves = AllMoves(replace(bounds, rules=Rules(leader_protocol=SaysThatTwoAreReported)))
+        self._moves = AllMoves(
+            replace(bounds, rules=Rules(leader_protocol=FlagsConflictingReports))
+        )
         self._acceptor_turns: dict[tuple[int, int], list[tuple[int, int]]] = {}
         self._leader_turns: dict[tuple[int, ...], list[tuple[int, int]]] = {}
 
@@ -62,7 +64,7 @@ class FewestDeliveries:
             if state in done:
                 continue
             done.add(state)
-            if any(value == SAID for _, value in self._moves.proposed(state[0])):
+            if any(value == SENTINEL for _, value in self._moves.proposed(state[0])):
                 return cost
             for after, more in self._after(state):
                 if after not in costs or cost + more < costs[after]:
@@ -101,7 +103,7 @@ class FewestDeliveries:
         return self._leader_turns[key]
 
 
-def _costs(outcomes: dict[int, tuple[Input, ...]]) -> list[tuple[int, int]]:
+def _costs(outcomes: dict[int, tuple[SearchInput, ...]]) -> list[tuple[int, int]]:
     return [
         (then, sum(isinstance(what, Deliver) for what in how)) for then, how in outcomes.items()
     ]

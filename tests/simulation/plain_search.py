@@ -12,24 +12,24 @@ from typing import NamedTuple
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import Role
-from paxos_engine.roles.election import Standing
+from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Accept, Accepted, Prepare
-from paxos_engine.simulation.moves import Bounds, Moves, State
-from paxos_engine.simulation.rolestate import needs_command
-from paxos_engine.simulation.steps import (
+from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
+from paxos_engine.simulation.exhaustive.rolestate import needs_command
+from paxos_engine.simulation.exhaustive.steps import (
     ACCEPTORS,
     LEADERS,
-    Act,
     Deliver,
-    Input,
-    Letters,
+    LocalEvent,
+    PacketTable,
     RoleSteps,
+    SearchInput,
     request_of,
 )
 
 
-class Seen(NamedTuple):
+class ObservableState(NamedTuple):
     """The observable part of a state: the acceptors' state and the proposals made."""
 
     acceptors: tuple[tuple[str, str, str], ...]
@@ -55,7 +55,7 @@ class PlainSearch:
         self.counts_votes = counts_votes
         self.names = (*shape.leader_names, *shape.acceptor_names)
         self.leaders = shape.leader_names
-        self.letters = Letters()
+        self.letters = PacketTable()
         self.steps = [
             RoleSteps(shape, name, self.letters, crashes=bounds.crashes, counts_votes=True)
             for name in self.names
@@ -71,10 +71,10 @@ class PlainSearch:
                     todo.append(after)
         return seen
 
-    def seen(self, state: Plain) -> Seen:
+    def seen(self, state: Plain) -> ObservableState:
         roles = [steps.role(node.state) for steps, node in zip(self.steps, state, strict=True)]
-        sent = [letter.message for node in state for letter in self.letters.of(node.sent)]
-        return Seen(
+        sent = [letter.message for node in state for letter in self.letters.decode(node.sent)]
+        return ObservableState(
             tuple(sorted(held(role) for role in roles if isinstance(role, PaxosAcceptor))),
             frozenset((str(m.number), str(m.value)) for m in sent if isinstance(m, Accept)),
         )
@@ -87,29 +87,31 @@ class PlainSearch:
                 if after != node:
                     yield (*state[:position], after, *state[position + 1 :])
 
-    def _inputs(self, position: int, state: Plain) -> Iterator[Input]:
+    def _inputs(self, position: int, state: Plain) -> Iterator[SearchInput]:
         me, role = self.names[position], self.steps[position].role(state[position].state)
         group = LEADERS if me in self.leaders else ACCEPTORS
         for sender, node in zip(self.names, state, strict=True):
-            for letter in self.letters.of(node.sent):
+            for letter in self.letters.decode(node.sent):
                 vote = letter.message if isinstance(letter.message, Accepted) else None
                 if letter.to not in (me, group):
                     continue
-                if vote is None or (self.counts_votes and not heard_twice(role, sender, vote)):
+                if vote is None or (
+                    self.counts_votes and not has_duplicate_vote(role, sender, vote)
+                ):
                     yield Deliver(sender, letter.message)
         if self.bounds.crashes:
-            yield Act.CRASH
+            yield LocalEvent.CRASH
         if isinstance(role, PaxosLeader):
-            sent = self.letters.of(state[position].sent)
+            sent = self.letters.decode(state[position].sent)
             used = {m.number for _, m in sent if isinstance(m, Prepare)}
-            claims = role.standing is Standing.FOLLOWING and not role.log.knows(1)
+            claims = role.state is LeaderState.FOLLOWING and not role.log.knows(1)
             if claims and len(used) < self.bounds.rounds:
-                yield Act.SUSPECT  # who knows instance 1 prepares others
+                yield LocalEvent.SUSPECT  # who knows instance 1 prepares others
             if needs_command(role):
                 yield request_of(me)
 
 
-def heard_twice(leader: Role, voter: str, vote: Accepted) -> bool:
+def has_duplicate_vote(leader: Role, voter: str, vote: Accepted) -> bool:
     """Return whether a leader holds a vote twice; more copies would only lengthen its list."""
     assert isinstance(leader, PaxosLeader)
     record = leader.learner.records.get(1)
@@ -118,14 +120,14 @@ def heard_twice(leader: Role, voter: str, vote: Accepted) -> bool:
 
 
 def held(acceptor: PaxosAcceptor) -> tuple[str, str, str]:
-    protocol = acceptor._at(1)
+    protocol = acceptor._load(1)
     return (str(protocol.promised), str(protocol.accepted_number), str(protocol.accepted_value))
 
 
-def seen_by_search(moves: Moves, state: State) -> Seen:
+def seen_by_search(moves: Moves, state: State) -> ObservableState:
     """Return the observable part of a state of the real search."""
     roles = [moves.acceptor_steps.role(moves.acceptor(each).state) for each in state[1:]]
-    return Seen(
+    return ObservableState(
         tuple(sorted(held(role) for role in roles if isinstance(role, PaxosAcceptor))),
         frozenset((str(number), str(value)) for number, value in moves.proposed(state[0])),
     )

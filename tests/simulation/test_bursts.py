@@ -7,11 +7,11 @@ from collections import Counter
 import pytest
 
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Duplicated, Entry, Lost, Sent
 from paxos_engine.roles.messages import KINDS, Accepts, Replies, Requests
-from paxos_engine.simulation.plan import Ask, Plan
-from paxos_engine.simulation.trial import play
+from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
+from paxos_engine.simulation.trial import run_plan
 
 HOSTILE = LinkFaults(delay=0.005, distribution="exponential", loss=0.25, duplicate=0.25)
 BURSTS = 6
@@ -32,21 +32,21 @@ class Fates:
                 self.seen[entry.event.name, self._kinds[ident]] += 1
 
 
-def bursts(seed: int, batch: int) -> Plan:
+def bursts(seed: int, batch: int) -> SimulationPlan:
     """Return a plan in which two clients ask for twenty commands at once, again and again."""
     asks = tuple(
-        Ask(0.5 + burst * 0.25, client, f"incr {client}.{n % 3}")
+        PlannedCommand(0.5 + burst * 0.25, client, f"incr {client}.{n % 3}")
         for burst in range(BURSTS)
         for client in ("C1", "C2")
         for n in range(20)
     )
-    return Plan(seed, Shape(clients=2, batch=batch), HOSTILE, asks=asks)
+    return SimulationPlan(seed, ProtocolConfig(clients=2, batch=batch), HOSTILE, asks=asks)
 
 
 @pytest.mark.parametrize("batch", [1, 16])
 def test_each_command_of_a_burst_is_answered_once_whatever_is_lost_or_doubled(batch: int) -> None:
     fates = Fates()
     for seed in (1, 2):
-        assert play(bursts(seed, batch), (fates.observe,)).verdict == "good"
+        assert run_plan(bursts(seed, batch), (fates.observe,)).verdict == "good"
     of_many = {"requests", "replies"} if batch > 1 else {"requests", "accepts", "replies"}
     assert {*fates.seen} >= {(fate, kind) for fate in ("lost", "duplicated") for kind in of_many}

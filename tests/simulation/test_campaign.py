@@ -10,8 +10,8 @@ from typing import ParamSpec, TypeVar
 import pytest
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
-from paxos_engine.roles.assembly import Rules
 from paxos_engine.roles.client import PaxosClient
+from paxos_engine.roles.config import Rules
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.messages import Envelope, Reply
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
@@ -25,9 +25,9 @@ from paxos_engine.simulation.campaign import (
     Tally,
     play_campaign,
     play_seeds,
-    portions,
+    seed_batches,
 )
-from paxos_engine.simulation.players import local_players, player_here
+from paxos_engine.simulation.executors import local_players, player_here
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -40,7 +40,7 @@ HALF = WRONG_RULES["half-is-enough"].rules
 """Rules under which every run fails at once, for tests of scheduling order."""
 
 
-class Lazy(Executor):
+class ManualExecutor(Executor):
     """An executor that runs its oldest task only on request."""
 
     def __init__(self) -> None:
@@ -141,9 +141,9 @@ def test_a_defect_is_a_failure_with_a_seed_and_one_line() -> None:
         assert text in tally.failures[BREAKS_OFF].text
 
 
-def test_only_a_few_portions_are_under_way_at_a_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(campaigns, "LOOK_AFTER", 0.0)
-    lazy, looks = Lazy(), 0
+def test_only_a_few_seed_batches_are_in_flight_at_a_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(campaigns, "POLL_SECONDS", 0.0)
+    lazy, looks = ManualExecutor(), 0
 
     def watch(tally: Tally) -> None:
         nonlocal looks
@@ -166,7 +166,7 @@ def test_once_stopped_nothing_more_is_begun_and_what_was_played_is_kept() -> Non
     assert tally.runs == seen[0] < 1_000
 
 
-class PlaysOne(Lazy):
+class FailingExecutor(ManualExecutor):
     """An executor that runs its first batch of seeds and then fails."""
 
     def __init__(self, error: Exception) -> None:
@@ -191,17 +191,17 @@ class PlaysOne(Lazy):
         (ModuleNotFoundError("No module named 'x'"), "ModuleNotFoundError: No module named 'x'"),
     ],
 )
-def test_what_was_played_before_the_players_broke_is_not_lost(error: Exception, words: str) -> None:
+def test_results_from_before_an_executor_failure_are_kept(error: Exception, words: str) -> None:
     with pytest.raises(CampaignBroken) as broken:
-        play_campaign(range(40), PlaysOne(error), 1, HALF)
+        play_campaign(range(40), FailingExecutor(error), 1, HALF)
     assert str(broken.value) == words
     assert broken.value.tally.runs == 5
 
 
 @pytest.mark.parametrize("runs", [0, 1, 7, 8, 9, 100, 1_000])
 def test_portions_are_the_whole_range_and_the_last_ones_are_short(runs: int) -> None:
-    pieces = list(portions(range(5, 5 + runs)))
+    pieces = list(seed_batches(range(5, 5 + runs)))
     assert [seed for piece in pieces for seed in piece] == list(range(5, 5 + runs))
     assert [len(piece) for piece in pieces] == sorted(map(len, pieces), reverse=True)
-    assert all(len(piece) <= campaigns.PORTION for piece in pieces)
+    assert all(len(piece) <= campaigns.SEEDS_PER_TASK for piece in pieces)
     assert not pieces or len(pieces[-1]) == 1

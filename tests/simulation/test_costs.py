@@ -13,35 +13,35 @@ from typing import Any
 
 import pytest
 
-from paxos_engine.roles.assembly import Shape
 from paxos_engine.roles.client import PaxosClient
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.simulation.plan import Plan
+from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import World
 from paxos_engine.wire.codec import Codec
 
 COMMANDS = 640
 """Commands per windowed measurement; a fifth is enough when they are sent one by one."""
 
-CALM_AFTER = 3.0
+WARM_UP_SECONDS = 3.0
 """Seconds until there is a primary and an open session."""
 
 SYNCS_OF_A_WINDOW = 5.2
 """5 acceptors for each window; the 2 leaders, every tenth of a second, share one in ten windows."""
 
 
-class WiredWorld(World):
+class DatagramCountingWorld(World):
     """A world that counts the UDP datagrams that its messages would need."""
 
     packed = 0
     _codec = Codec("here", b"key")
 
-    def _carry(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
+    def _transmit(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
         messages = [envelope.message for envelope in envelopes]
         self.packed += len(self._codec.encode(sender, 1, [to], messages))
-        super()._carry(sender, to, envelopes)
+        super()._transmit(sender, to, envelopes)
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,12 +58,12 @@ class Cost:
 class Bench:
     """A calm cluster of two leaders and five acceptors, whose client keeps a window full."""
 
-    def __init__(self, shape: Shape) -> None:
+    def __init__(self, shape: ProtocolConfig) -> None:
         self.kinds: Counter[str] = Counter()
-        self.world = WiredWorld(Plan(1, shape), (self._take,))
+        self.world = DatagramCountingWorld(SimulationPlan(1, shape), (self._take,))
         self.world.run(1.0)
         self.submit(["first"])
-        self.world.run(CALM_AFTER)
+        self.world.run(WARM_UP_SECONDS)
 
     def _take(self, entry: Entry) -> None:
         self.kinds[entry.event.name] += 1
@@ -76,8 +76,10 @@ class Bench:
             return role.submit(value, now)[1]
 
         actions = [partial(act, value) for value in values]
-        self.world.cast.turn("C1", [], actions, self.world.cast.clocks["C1"].local(self.world.now))
-        self.world._look_ahead("C1")
+        self.world.cluster.turn(
+            "C1", [], actions, self.world.cluster.clocks["C1"].local(self.world.now)
+        )
+        self.world._schedule_wakeup("C1")
 
     @property
     def _client(self) -> PaxosClient:
@@ -98,7 +100,7 @@ class Bench:
 
 def cost_of_a_command(window: int, padding: str = "", **options: Any) -> Cost:
     """Return the cost per command with `window` commands in flight."""
-    shape, commands = Shape(**options), COMMANDS if window > 1 else COMMANDS // 5
+    shape, commands = ProtocolConfig(**options), COMMANDS if window > 1 else COMMANDS // 5
     busy, idle = Bench(shape), Bench(shape)
     for first in range(0, commands, window):
         busy.submit([f"set k{n % 9} {n}{padding}" for n in range(first, first + window)])

@@ -11,15 +11,14 @@ import pytest
 
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.assembly import RIGHT, Rules
-from paxos_engine.scenarios.fitting import BEYOND, NEED_A_CRASH
+from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
-from paxos_engine.simulation.exhaustive import Search, Searched
-from paxos_engine.simulation.moves import Bounds, Spoken, State
-from paxos_engine.simulation.playing import play_path
-from paxos_engine.simulation.rolestate import frozen
-from paxos_engine.simulation.steps import RoleSteps
-from paxos_engine.simulation.story import tell_path
+from paxos_engine.scenarios.wrong_rules.search_limits import BEYOND, NEED_A_CRASH
+from paxos_engine.simulation.exhaustive.counterexample import play_path, tell_path
+from paxos_engine.simulation.exhaustive.moves import Bounds, NodeState, State
+from paxos_engine.simulation.exhaustive.rolestate import frozen
+from paxos_engine.simulation.exhaustive.search import Search, Searched
+from paxos_engine.simulation.exhaustive.steps import RoleSteps
 from tests.simulation.plain_search import PlainSearch, seen_by_search
 
 ONE_ROUND = Bounds(rounds=1)
@@ -48,8 +47,8 @@ def described(search: Search) -> set[object]:
     """Return the states without acceptor names or the ids that each search assigns anew."""
     moves = search.moves
 
-    def node(steps: RoleSteps, spoken: Spoken) -> Hashable:
-        return (frozen(steps.role(spoken.state)), frozenset(moves.letters.of(spoken.sent)))
+    def node(steps: RoleSteps, spoken: NodeState) -> Hashable:
+        return (frozen(steps.role(spoken.state)), frozenset(moves.messages.decode(spoken.sent)))
 
     def cluster(state: State) -> Hashable:
         acceptors = Counter(node(moves.acceptor_steps, moves.acceptor(a)) for a in state[1:])

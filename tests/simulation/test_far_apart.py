@@ -6,20 +6,20 @@ from collections import Counter
 
 import pytest
 
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, Entry, Sent
 from paxos_engine.roles.messages import Accept
-from paxos_engine.simulation.plan import Ask, Plan
+from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
 from paxos_engine.simulation.world import World
 
 COMMANDS = 100
-FIRST = 6.0
+WARM_UP_SECONDS = 6.0
 """Seconds until there is a primary, even if each reply takes half a second."""
 
-LEARNED = 30
+WARM_UP_COMMANDS = 30
 """Commands until the primary has a good RTT estimate."""
 
-TO_EACH = 6
+RECIPIENTS = 6
 """Five acceptors, and the other leader."""
 
 
@@ -35,9 +35,9 @@ def test_where_every_message_takes_long_each_accept_is_sent_once(way: float) -> 
             case Answered(outcome=outcome):
                 answered.append(outcome)
 
-    asks = tuple(Ask(FIRST + n / 10, "C1", f"v{n}") for n in range(COMMANDS))
-    world = World(Plan(1, Shape(), asks=asks, latency=(way, way + 0.01)), (see,))
-    world.run(FIRST + COMMANDS / 10 + 10)
+    asks = tuple(PlannedCommand(WARM_UP_SECONDS + n / 10, "C1", f"v{n}") for n in range(COMMANDS))
+    world = World(SimulationPlan(1, ProtocolConfig(), asks=asks, latency=(way, way + 0.01)), (see,))
+    world.run(WARM_UP_SECONDS + COMMANDS / 10 + 10)
     assert answered == ["chosen"] * COMMANDS
-    later = {count for instance, count in accepts.items() if instance > LEARNED}
-    assert later == {TO_EACH}
+    later = {count for instance, count in accepts.items() if instance > WARM_UP_COMMANDS}
+    assert later == {RECIPIENTS}

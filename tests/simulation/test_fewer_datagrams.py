@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import play
-from tests.work import seeds
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import run_plan
+from tests.work_budget import seeds
 
 
 @seeds(10, many=100)
 def test_asking_a_quorum_first_costs_no_run_its_safety_or_its_end(seeds: range) -> None:
-    for plan in map(draw, seeds):
-        assert play(replace(plan, shape=replace(plan.shape, thrifty=True))).good, plan.seed
+    for plan in map(generate_plan, seeds):
+        assert run_plan(replace(plan, shape=replace(plan.shape, thrifty=True))).good, plan.seed
 
 
 @seeds(10, many=100)
 def test_telling_votes_to_one_leader_costs_no_run_its_safety_or_its_end(seeds: range) -> None:
-    for plan in map(draw, seeds):
-        shape = replace(plan.shape, distinguished=True, thrifty=plan.seed % 2 == 1)
-        assert play(replace(plan, shape=shape)).good, plan.seed
+    for plan in map(generate_plan, seeds):
+        config = replace(plan.shape, distinguished=True, thrifty=plan.seed % 2 == 1)
+        assert run_plan(replace(plan, shape=config)).good, plan.seed

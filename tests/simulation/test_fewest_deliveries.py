@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.simulation.moves import Bounds
+from paxos_engine.simulation.exhaustive.moves import Bounds
 from tests.simulation.fewest_deliveries import FewestDeliveries
 
-THE_LEAST = 16
+MIN_DELIVERIES = 16
 
 
 @pytest.mark.soak
@@ -16,7 +16,7 @@ def test_no_leader_hears_of_two_values_before_the_sixteenth_delivery() -> None:
     search = FewestDeliveries(Bounds(acceptors=3, leaders=3, rounds=1))
     # when every state is visited in the order of the deliveries that lead to it,
     # then the first in which a leader proposes on two different reports takes sixteen.
-    assert search.until_two_are_reported() == THE_LEAST
+    assert search.until_two_are_reported() == MIN_DELIVERIES
 
 
 @pytest.mark.parametrize("rounds", [1, pytest.param(2, marks=pytest.mark.soak)])
@@ -29,4 +29,4 @@ def test_with_two_acceptors_no_leader_hears_of_two_values(rounds: int) -> None:
 @pytest.mark.soak
 def test_two_leaders_need_one_more_to_hear_that_they_are_outbid() -> None:
     search = FewestDeliveries(Bounds(acceptors=3, leaders=2, rounds=2))
-    assert search.until_two_are_reported() == THE_LEAST + 1
+    assert search.until_two_are_reported() == MIN_DELIVERIES + 1

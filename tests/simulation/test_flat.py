@@ -12,11 +12,11 @@ import pytest
 
 from paxos_engine.checks import agreement, deliveries, history, recent
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.roles.assembly import Rules, Shape
+from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
-from paxos_engine.simulation.plan import Ask, Plan
+from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
 from paxos_engine.simulation.world import World
 from paxos_engine.trace import matrix
 from paxos_engine.trace.view import ClusterView
@@ -24,29 +24,29 @@ from paxos_engine.trace.view import ClusterView
 Reader: TypeAlias = Callable[[Entry], object]
 """A bound method that receives every trace entry; its object is measured."""
 
-NO_DATA: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)
+CODE_TYPES: Final = (type, ModuleType, FunctionType, BuiltinFunctionType)
 """Types that a node refers to but does not own."""
 
-EVERY: Final = 50
+SNAPSHOT_EVERY: Final = 50
 """Instances between two snapshots."""
 
 QUIET: Final = 1.0
 """Idle seconds after which the log is compacted up to the last snapshot."""
 
 
-def held(root: object) -> int:
+def count_objects(root: object) -> int:
     """Count every object that can be reached from `root`, code left out."""
     seen, waiting = {id(root)}, deque([root])
     while waiting:
         for found in gc.get_referents(waiting.pop()):
-            if id(found) not in seen and not isinstance(found, NO_DATA):
+            if id(found) not in seen and not isinstance(found, CODE_TYPES):
                 seen.add(id(found))
                 waiting.append(found)
     return len(seen)
 
 
-def grown(
-    some: int, many: int, shape: Shape, readers: Mapping[str, Reader] | None = None
+def growth(
+    some: int, many: int, config: ProtocolConfig, readers: Mapping[str, Reader] | None = None
 ) -> dict[str, float]:
     """Return, by node and reader, how much more it held after `some` commands than before.
 
@@ -57,29 +57,31 @@ def grown(
         some: commands after which nothing may grow any more; a fifth of them fills whole intervals
             of snapshots.
         many: how many are asked, on a hundred keys.
-        shape: the cluster.
+        config: the cluster.
         readers: what follows the trace.
     """
     readers = readers or {}
     portion = some // 5
     lasts = 0.003 * portion + QUIET
     asks = (
-        Ask(n // portion * lasts + n % portion * 0.003, f"C{n % 2 + 1}", f"set k{n % 100} {n}")
+        PlannedCommand(
+            n // portion * lasts + n % portion * 0.003, f"C{n % 2 + 1}", f"set k{n % 100} {n}"
+        )
         for n in range(many)
     )
-    running = World(Plan(seed=1, shape=shape, asks=tuple(asks)), readers.values())
-    objects: dict[str, list[int]] = {name: [] for name in (*running.cast.nodes, *readers)}
-    records: dict[str, list[int]] = {name: [] for name in (*running.cast.nodes, *readers)}
+    running = World(SimulationPlan(seed=1, shape=config, asks=tuple(asks)), readers.values())
+    objects: dict[str, list[int]] = {name: [] for name in (*running.cluster.nodes, *readers)}
+    records: dict[str, list[int]] = {name: [] for name in (*running.cluster.nodes, *readers)}
     leader = running.node("L2").role
     assert isinstance(leader, PaxosLeader)
     for number in range(1, many // portion + 1):
         running.run(number * lasts - 0.003)
         assert leader.log.applied_up_to >= number * portion
-        for name, node in running.cast.nodes.items():
-            objects[name].append(held(node.role))
-            records[name].append(running.cast.disks[name].held)
+        for name, node in running.cluster.nodes.items():
+            objects[name].append(count_objects(node.role))
+            records[name].append(running.cluster.disks[name].held)
         for name, reader in readers.items():
-            objects[name].append(held(reader))
+            objects[name].append(count_objects(reader))
             records[name].append(0)
     return {
         name: max(max(row[5:]) / max(1, *row[:5]) for row in (objects[name], records[name]))
@@ -87,11 +89,11 @@ def grown(
     }
 
 
-def test_it_counts_what_grows() -> None:
+def test_the_object_count_detects_growth() -> None:
     rows: dict[str, Any] = {"rows": []}
-    before = held(rows)
+    before = count_objects(rows)
     rows["rows"] += [object() for _ in range(10)]
-    assert held(rows) == before + 10
+    assert count_objects(rows) == before + 10
 
 
 @pytest.mark.parametrize(
@@ -105,33 +107,40 @@ def test_it_counts_what_grows() -> None:
 def test_what_nodes_and_disks_hold_after_many_commands_is_what_they_held_after_some(
     mode: str, some: int, many: int
 ) -> None:
-    shape = Shape(leaders=2, acceptors=3, clients=2, mode=mode, snapshot_every=EVERY)
-    found = grown(some, many, shape)
+    config = ProtocolConfig(
+        leaders=2, acceptors=3, clients=2, mode=mode, snapshot_every=SNAPSHOT_EVERY
+    )
+    found = growth(some, many, config)
     assert {name for name, factor in found.items() if factor > 1.2} == set(), found
 
 
 def test_what_view_and_checks_remember_has_a_bound_too(monkeypatch: pytest.MonkeyPatch) -> None:
     """Their bounds are wider than what a test can fill; here they are narrow."""
     for module, bound in (
-        (agreement, "REMEMBERED"),
-        (deliveries, "RECENT"),
+        (agreement, "MAX_RECENT_DECISIONS"),
+        (deliveries, "GENERATION_SIZE"),
         (history, "STATES_KEPT"),
         (recent, "KEPT"),
-        (matrix, "KEPT"),
+        (matrix, "MIN_INSTANCES_KEPT"),
     ):
         monkeypatch.setattr(module, bound, 50)
-    shape = Shape(leaders=2, acceptors=3, clients=2, snapshot_every=EVERY)
-    view, checker = ClusterView(), SafetyChecker(shape.quorums)
+    config = ProtocolConfig(leaders=2, acceptors=3, clients=2, snapshot_every=SNAPSHOT_EVERY)
+    view, checker = ClusterView(), SafetyChecker(config.quorums)
     readers = {"view": view.apply, "checks": checker.observe}
-    found = grown(500, 1_000, shape, readers)
+    found = growth(500, 1_000, config, readers)
     assert checker.violation is None
     assert {name for name in readers if found[name] > 1.2} == set(), found
 
 
-def test_a_log_that_drops_nothing_is_found_by_that() -> None:
+def test_a_log_that_is_never_compacted_is_detected() -> None:
     class Hoards(ReplicatedLog):
         def compact(self, up_to: int) -> int:
             return up_to
 
-    shape = Shape(acceptors=3, clients=2, snapshot_every=EVERY, rules=Rules(log=Hoards))
-    assert {name for name, factor in grown(250, 500, shape).items() if factor > 1.5} == {"L1", "L2"}
+    config = ProtocolConfig(
+        acceptors=3, clients=2, snapshot_every=SNAPSHOT_EVERY, rules=Rules(log=Hoards)
+    )
+    assert {name for name, factor in growth(250, 500, config).items() if factor > 1.5} == {
+        "L1",
+        "L2",
+    }

@@ -6,18 +6,18 @@ import random
 
 import pytest
 
-from paxos_engine.checks.linear import check_linearizable
+from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.roles.assembly import RIGHT, Rules, Shape
+from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import BecamePrimary, Entry, SnapshotMade
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.values import Command
-from paxos_engine.simulation.plan import Act, Ask, Plan
-from paxos_engine.simulation.trial import play
+from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
+from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.world import World
-from tests.work import one_in
+from tests.work_budget import one_in
 
 KINDS = ("get {k}", "get {k}", "set {k} {n}", "incr {k}.n", "get {k}.n", "cas {k} {m} {n}")
 
@@ -25,46 +25,48 @@ KINDS = ("get {k}", "get {k}", "set {k} {n}", "incr {k}.n", "get {k}.n", "cas {k
 class AnswersFromItsOwnState(PaxosLeader):
     """A leader that answers reads at once, from what it has applied: fast, and wrong (S26)."""
 
-    def _request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
+    def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         if isinstance(command.value, str) and command.value.startswith("get "):
             found = self.log.machine.apply(command.value).result
             at = max(1, self.log.applied_up_to)
             effects.send(node, Reply(command.client, command.sequence, at, found))
         else:
-            return super()._request(node, command, now, effects)
+            return super()._on_request(node, command, now, effects)
         return False
 
 
-def plan(seed: int, rules: Rules = RIGHT) -> Plan:
+def plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     """Return a plan in which primaries change, and a leader returns that has missed much.
 
     L3 is paused as primary and goes on with old ideas; L1 is away while the logs are dropped, and
     then is the only one left to lead.
     """
     rng = random.Random(seed)
-    shape = Shape(leaders=3, acceptors=3, clients=4, seed=seed, snapshot_every=8, rules=rules)
+    config = ProtocolConfig(
+        leaders=3, acceptors=3, clients=4, seed=seed, snapshot_every=8, rules=rules
+    )
     asks = []
     for number in range(240):
         value = rng.choice(KINDS).format(k=rng.choice("ab"), n=number, m=rng.randrange(240))
-        asks.append(Ask(rng.uniform(0.0, 12.0), rng.choice(shape.client_names), value))
+        asks.append(PlannedCommand(rng.uniform(0.0, 12.0), rng.choice(config.client_names), value))
     acts = (
-        Act(2.0, "pause", ("L3",)),
-        Act(3.0, "fail", ("L1",)),
-        Act(5.0, "recover", ("L3",)),
-        Act(8.0, "recover", ("L1",)),
-        Act(8.2, "crash", ("L3",)),
-        Act(8.3, "crash", ("L2",)),
-        Act(11.0, "recover", ("L2",)),
-        Act(11.0, "recover", ("L3",)),
+        PlannedFault(2.0, "pause", ("L3",)),
+        PlannedFault(3.0, "fail", ("L1",)),
+        PlannedFault(5.0, "recover", ("L3",)),
+        PlannedFault(8.0, "recover", ("L1",)),
+        PlannedFault(8.2, "crash", ("L3",)),
+        PlannedFault(8.3, "crash", ("L2",)),
+        PlannedFault(11.0, "recover", ("L2",)),
+        PlannedFault(11.0, "recover", ("L3",)),
     )
     faults = LinkFaults(delay=0.02, longest=0.5, loss=0.05, duplicate=0.1, reorder=0.1, gap=0.1)
-    return Plan(seed, shape, faults, acts, tuple(sorted(asks)), storm=13.0)
+    return SimulationPlan(seed, config, faults, acts, tuple(sorted(asks)), storm=13.0)
 
 
 @pytest.mark.parametrize("seed", one_in(2, range(4)))
 def test_reads_are_linearizable_across_takeovers_and_a_late_leader(seed: int) -> None:
     entries: list[Entry] = []
-    outcome = play(plan(seed), (entries.append,))
+    outcome = run_plan(plan(seed), (entries.append,))
     assert outcome.good, outcome.verdict
     assert check_linearizable(entries) is None
     primaries = [e.node for e in entries if isinstance(e.event, BecamePrimary)]

@@ -8,14 +8,14 @@ import pytest
 
 from paxos_engine import JournalError, Rules, read_past, read_trace, write_trace
 from paxos_engine.journal import past as module
-from paxos_engine.roles.assembly import RIGHT
+from paxos_engine.roles.config import RIGHT
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run, record_small
-from paxos_engine.simulation.failing import shrunken
-from paxos_engine.trace.jsonform import to_line
-from tests.canon import CANON, played
-from tests.work import one_in
+from paxos_engine.simulation.record_failures import shrink_seed
+from paxos_engine.trace.json_codec import to_line
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.work_budget import one_in
 
 WRONG = WRONG_RULES["half-is-enough"].rules
 """A wrong rule whose first run fails and shrinks quickly."""
@@ -24,14 +24,14 @@ WRONG = WRONG_RULES["half-is-enough"].rules
 @pytest.fixture(autouse=True)
 def _nothing_at_hand(monkeypatch: pytest.MonkeyPatch) -> None:
     """Disable the entry cache, so that every entry is regenerated from the turns."""
-    monkeypatch.setattr(module, "AT_HAND", 0)
+    monkeypatch.setattr(module, "CACHED_ENTRIES", 0)
 
 
-def differs(path: Path, rules: Rules = RIGHT) -> str:
+def first_difference(path: Path, rules: Rules = RIGHT) -> str:
     """Replay a recording and return the first line that differs."""
     written = [to_line(entry) for entry in read_trace(path) if entry.event.name != "turns"]
     past = read_past(path, rules)
-    past._newest.clear()
+    past._cache.clear()
     again = [to_line(e) for e in past.entries(0, past.newest) if e.event.name != "turns"]
     pairs = zip(written, again, strict=True)
     return next((f"{was!r}\n{now!r}" for was, now in pairs if was != now), "")
@@ -41,24 +41,24 @@ def differs(path: Path, rules: Rules = RIGHT) -> str:
 def test_the_recording_of_a_seed_carries_its_turns(tmp_path: Path, seed: int) -> None:
     path = tmp_path / "run.jsonl.zst"
     record_run(seed, path)
-    assert differs(path) == ""
+    assert first_difference(path) == ""
 
 
-def test_the_recording_of_a_small_failing_run_does_too(tmp_path: Path) -> None:
-    small = shrunken(0, WRONG)
+def test_the_recording_of_a_shrunk_run_carries_its_turns(tmp_path: Path) -> None:
+    small = shrink_seed(0, WRONG)
     assert small is not None
     record_small(small, tmp_path / "small.jsonl")
-    assert differs(tmp_path / "small.jsonl", WRONG) == ""
+    assert first_difference(tmp_path / "small.jsonl", WRONG) == ""
 
 
-@pytest.mark.parametrize("name", one_in(6, CANON))
-def test_the_recording_of_a_scenario_does_too(tmp_path: Path, name: str) -> None:
+@pytest.mark.parametrize("name", one_in(6, BUNDLED_SCENARIOS))
+def test_the_recording_of_a_scenario_carries_its_turns(tmp_path: Path, name: str) -> None:
     path = tmp_path / "s.jsonl"
     write_trace(path, played(name).recording)
-    assert differs(path) == ""
+    assert first_difference(path) == ""
 
 
-def test_a_node_of_a_scenario_is_had_as_it_was(tmp_path: Path) -> None:
+def test_the_past_state_of_a_node_in_a_scenario_can_be_restored(tmp_path: Path) -> None:
     path = tmp_path / "s.jsonl"
     performance = played("S01")
     write_trace(path, performance.recording)
@@ -69,8 +69,8 @@ def test_a_node_of_a_scenario_is_had_as_it_was(tmp_path: Path) -> None:
 
 
 def test_a_run_under_a_wrong_rule_says_which_rules_it_needs(tmp_path: Path) -> None:
-    scenario = next(each for each in CANON.values() if each.wrong_rule)
+    scenario = next(each for each in BUNDLED_SCENARIOS.values() if each.wrong_rule)
     write_trace(tmp_path / "w.jsonl", played(scenario.id, wrong=True).recording)
     with pytest.raises(JournalError, match="give the rules that were played"):
         read_past(tmp_path / "w.jsonl")
-    assert differs(tmp_path / "w.jsonl", WRONG_RULES[scenario.wrong_rule].rules) == ""
+    assert first_difference(tmp_path / "w.jsonl", WRONG_RULES[scenario.wrong_rule].rules) == ""

@@ -14,42 +14,44 @@ from statistics import median
 import pytest
 
 from paxos_engine.faults.profiles import PROFILES
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, BecamePrimary, Entry, Suspected
-from paxos_engine.simulation.plan import Act, Ask, Plan
+from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.world import World
-from tests.work import one_in, seeds
+from tests.work_budget import one_in, seeds
 
-SHAPE = Shape()
-BEAT = SHAPE.timing.heartbeat_every
-QUIET_FROM = 3.0
+CONFIG = ProtocolConfig()
+HEARTBEAT_INTERVAL = CONFIG.timing.heartbeat_every
+WARM_UP_SECONDS = 3.0
 """Seconds until there is a primary and its heartbeats have arrived."""
 
 
-def played(plan: Plan, until: float) -> list[Entry]:
+def played(plan: SimulationPlan, until: float) -> list[Entry]:
     """Play a plan and return its trace."""
     entries: list[Entry] = []
     World(plan, (entries.append,)).run(until)
     return entries
 
 
-def takeover(seed: int, shape: Shape, asks_before: int = 0) -> float:
+def takeover(seed: int, config: ProtocolConfig, asks_before: int = 0) -> float:
     """Let the primary fail; return how many heartbeats later the next command is answered."""
-    fails_at = QUIET_FROM + random.Random(seed).random() * BEAT
-    primary = f"L{shape.leaders}"
-    early = [Ask(fails_at - 0.0005, "C1", f"early {n}") for n in range(asks_before)]
-    asks = (Ask(0.5, "C1", "first"), *early, Ask(fails_at, "C1", "after"))
-    plan = Plan(seed, shape, asks=asks, acts=(Act(fails_at, "fail", (primary,)),))
+    fails_at = WARM_UP_SECONDS + random.Random(seed).random() * HEARTBEAT_INTERVAL
+    primary = f"L{config.leaders}"
+    early = [PlannedCommand(fails_at - 0.0005, "C1", f"early {n}") for n in range(asks_before)]
+    asks = (PlannedCommand(0.5, "C1", "first"), *early, PlannedCommand(fails_at, "C1", "after"))
+    plan = SimulationPlan(
+        seed, config, asks=asks, acts=(PlannedFault(fails_at, "fail", (primary,)),)
+    )
     for entry in played(plan, fails_at + 20.0):
         event = entry.event
         if isinstance(event, Answered) and event.sequence == len(asks):
-            return (entry.t - fails_at) / BEAT
+            return (entry.t - fails_at) / HEARTBEAT_INTERVAL
     raise AssertionError("the command is never answered")
 
 
 def suspicions(entries: Iterable[Entry]) -> int:
     """Count the suspicions raised after there is a primary."""
-    return sum(isinstance(e.event, Suspected) and e.t > QUIET_FROM for e in entries)
+    return sum(isinstance(e.event, Suspected) and e.t > WARM_UP_SECONDS for e in entries)
 
 
 @pytest.mark.parametrize(("leaders", "under_way"), one_in(3, product((2, 3, 5), (0, 16))))
@@ -57,7 +59,7 @@ def suspicions(entries: Iterable[Entry]) -> int:
 def test_the_next_command_after_a_failure_is_answered_within_three_heartbeats(
     leaders: int, under_way: int, seeds: range
 ) -> None:
-    took = [takeover(seed, Shape(leaders=leaders), under_way) for seed in seeds]
+    took = [takeover(seed, ProtocolConfig(leaders=leaders), under_way) for seed in seeds]
     assert median(took) <= 2.7
     assert max(took) <= 3.0
 
@@ -68,39 +70,43 @@ def test_a_primary_that_leads_is_seldom_suspected_whatever_the_network_does(
     profile: str, at_most: int, seeds: range
 ) -> None:
     for seed in seeds:
-        plan = Plan(seed, SHAPE, faults=PROFILES[profile])
-        assert suspicions(played(plan, QUIET_FROM + 60.0)) <= at_most
+        plan = SimulationPlan(seed, CONFIG, faults=PROFILES[profile])
+        assert suspicions(played(plan, WARM_UP_SECONDS + 60.0)) <= at_most
 
 
 @pytest.mark.parametrize("seconds", [-30.0, 3.0, 30.0])
 def test_a_clock_that_jumps_makes_nobody_suspect_a_primary_that_leads(seconds: float) -> None:
     jumps = tuple(
-        Act(QUIET_FROM + 5.0 * number, "clock jump", (name,), seconds)
+        PlannedFault(WARM_UP_SECONDS + 5.0 * number, "clock jump", (name,), seconds)
         for number, name in enumerate(("L1", "A1", "A2"), start=1)
     )
-    assert suspicions(played(Plan(1, SHAPE, acts=jumps), QUIET_FROM + 30.0)) == 0
+    assert suspicions(played(SimulationPlan(1, CONFIG, acts=jumps), WARM_UP_SECONDS + 30.0)) == 0
 
 
 @pytest.mark.parametrize("rate", [0.3, 0.7, 1.5, 2.0])
 def test_a_clock_that_runs_slow_or_fast_makes_nobody_suspect_one(rate: float) -> None:
-    turned = (Act(QUIET_FROM, "clock", ("L1",), rate),)
-    assert suspicions(played(Plan(1, SHAPE, acts=turned), QUIET_FROM + 30.0)) == 0
+    turned = (PlannedFault(WARM_UP_SECONDS, "clock", ("L1",), rate),)
+    assert suspicions(played(SimulationPlan(1, CONFIG, acts=turned), WARM_UP_SECONDS + 30.0)) == 0
 
 
 def test_a_leader_that_stood_still_suspects_nobody_when_it_goes_on() -> None:
     stood_still = (
-        Act(QUIET_FROM, "pause", ("L1",)),
-        Act(QUIET_FROM + 10.0, "recover", ("L1",)),
+        PlannedFault(WARM_UP_SECONDS, "pause", ("L1",)),
+        PlannedFault(WARM_UP_SECONDS + 10.0, "recover", ("L1",)),
     )
-    assert suspicions(played(Plan(1, SHAPE, acts=stood_still), QUIET_FROM + 20.0)) == 0
+    assert (
+        suspicions(played(SimulationPlan(1, CONFIG, acts=stood_still), WARM_UP_SECONDS + 20.0)) == 0
+    )
 
 
 def test_a_claim_that_no_acceptor_hears_gives_way_to_whoever_leads() -> None:
-    shape = Shape(leaders=2, acceptors=3)
-    deaf = [("L2", acceptor) for acceptor in shape.acceptor_names]
+    config = ProtocolConfig(leaders=2, acceptors=3)
+    deaf = [("L2", acceptor) for acceptor in config.acceptor_names]
     links = [*deaf, *((to, sender) for sender, to in deaf), ("C1", "L1"), ("L1", "C1")]
     entries: list[Entry] = []
-    world = World(Plan(1, shape, asks=(Ask(2.0, "C1", "x"),)), (entries.append,))
+    world = World(
+        SimulationPlan(1, config, asks=(PlannedCommand(2.0, "C1", "x"),)), (entries.append,)
+    )
     for link in links:
         world.faults.cut(*link)
     world.run(10.0)

@@ -12,15 +12,15 @@ from typing import TypeAlias
 
 from paxos_engine.storage.device import Device, SystemDevice
 
-Life: TypeAlias = Callable[[Path, Device], None]
+ProcessRun: TypeAlias = Callable[[Path, Device], None]
 """The work of one process on a directory, until it finishes or is killed."""
 
 
-class Stopped(BaseException):
+class Killed(BaseException):
     """The process is killed here."""
 
 
-class MortalDevice(SystemDevice):
+class CrashingDevice(SystemDevice):
     """Allows `calls_left` more calls, then raises `Killed`; an interrupted write is half done.
 
     Everything done and not yet synced can be undone, as a power cut may do: each change by itself,
@@ -28,7 +28,7 @@ class MortalDevice(SystemDevice):
     """
 
     def __init__(self) -> None:
-        self.left = 0
+        self.calls_left = 0
         self._unsynced: list[tuple[object, Callable[[], None]]] = []
         self._copies: list[int] = []
 
@@ -51,7 +51,7 @@ class MortalDevice(SystemDevice):
 
     def write(self, descriptor: int, data: bytes, offset: int) -> None:
         self._change(descriptor)
-        if not self.left:
+        if not self.calls_left:
             super().write(descriptor, data[: len(data) // 2], offset)
         self._count()
         super().write(descriptor, data, offset)
@@ -63,7 +63,7 @@ class MortalDevice(SystemDevice):
 
     def sync(self, descriptor: int) -> None:
         self._count()  # the real one is not needed: what a power cut takes is decided here
-        self._settle(os.fstat(descriptor).st_ino)
+        self._mark_synced(os.fstat(descriptor).st_ino)
 
     def rename(self, old: Path, new: Path) -> None:
         self._count()
@@ -91,12 +91,12 @@ class MortalDevice(SystemDevice):
 
     def sync_directory(self, path: Path) -> None:
         self._count()
-        self._settle(path)
+        self._mark_synced(path)
 
     def _count(self) -> None:
-        if not self.left:
-            raise Stopped
-        self.left -= 1
+        if not self.calls_left:
+            raise Killed
+        self.calls_left -= 1
 
     def _change(self, descriptor: int) -> None:
         copy = os.open(f"/proc/self/fd/{descriptor}", os.O_RDWR)
@@ -109,7 +109,7 @@ class MortalDevice(SystemDevice):
 
         self._unsynced.append((os.fstat(descriptor).st_ino, undo))
 
-    def _settle(self, key: object) -> None:
+    def _mark_synced(self, key: object) -> None:
         self._unsynced = [change for change in self._unsynced if change[0] != key]
 
 
@@ -119,7 +119,7 @@ def _restore(path: Path, content: bytes) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class CrashState:
     """The directory left by one combination of crash points and lost changes.
 
     `finished` holds whether each run completed; `description` identifies the combination.
@@ -128,10 +128,10 @@ class Ending:
     path: Path
     finished: tuple[bool, ...]
     changes: int
-    story: str
+    description: str
 
 
-def every_ending(base: Path, prepared: Path | None, *lives: Life) -> Iterator[Ending]:
+def every_crash_state(base: Path, prepared: Path | None, *runs: ProcessRun) -> Iterator[CrashState]:
     """Yield every state in which the consecutive `runs` can leave the directory.
 
     Each run is killed after each of its calls, or completes. After the last run the power is cut,
@@ -142,44 +142,44 @@ def every_ending(base: Path, prepared: Path | None, *lives: Life) -> Iterator[En
         prepared: a directory to copy as the initial state, or None.
         runs: the work of each process.
     """
-    yield from _endings(base, prepared, lives, ())
+    yield from _crash_states(base, prepared, runs, ())
 
 
-def _endings(
-    base: Path, prepared: Path | None, lives: Sequence[Life], stops: tuple[int, ...]
-) -> Iterator[Ending]:
-    if len(stops) == len(lives):
+def _crash_states(
+    base: Path, prepared: Path | None, runs: Sequence[ProcessRun], stops: tuple[int, ...]
+) -> Iterator[CrashState]:
+    if len(stops) == len(runs):
         mask = 0
         while True:
-            ending = _live(base / "data", prepared, lives, stops, mask)
-            yield ending
+            state = _run_and_crash(base / "data", prepared, runs, stops, mask)
+            yield state
             mask += 1
-            if mask >= 1 << ending.changes:
+            if mask >= 1 << state.changes:
                 return
     stop = 0
     while True:
-        for ending in _endings(base, prepared, lives, (*stops, stop)):
-            yield ending
-        if ending.finished[len(stops)]:
+        for state in _crash_states(base, prepared, runs, (*stops, stop)):
+            yield state
+        if state.finished[len(stops)]:
             return
         stop += 1
 
 
-def _live(
-    path: Path, prepared: Path | None, lives: Sequence[Life], stops: tuple[int, ...], mask: int
-) -> Ending:
+def _run_and_crash(
+    path: Path, prepared: Path | None, runs: Sequence[ProcessRun], stops: tuple[int, ...], mask: int
+) -> CrashState:
     shutil.rmtree(path, ignore_errors=True)
     if prepared is not None:
         shutil.copytree(prepared, path)
-    device = MortalDevice()
+    device = CrashingDevice()
     finished = []
-    for life, stop in zip(lives, stops, strict=True):
-        device.left = stop
+    for run, stop in zip(runs, stops, strict=True):
+        device.calls_left = stop
         done = False
-        with contextlib.suppress(Stopped):
-            life(path, device)
+        with contextlib.suppress(Killed):
+            run(path, device)
             done = True
         finished.append(done)
     changes = device.changes
     device.cut(mask)
-    return Ending(path, tuple(finished), changes, f"stopped after {stops} calls, lost {mask:b}")
+    return CrashState(path, tuple(finished), changes, f"stopped after {stops} calls, lost {mask:b}")

@@ -12,9 +12,9 @@ from paxos_engine.roles.effects import Record
 from paxos_engine.storage.datadir import DataDir
 from paxos_engine.storage.device import Device
 from paxos_engine.storage.disk import StorageError
-from paxos_engine.storage.durable import DurableDisk, log_files
-from tests.storage.powercut import Ending, Life, every_ending
-from tests.storage.test_durable import RECORDS, write
+from paxos_engine.storage.wal import DurableDisk, log_files
+from tests.storage.powercut import CrashState, ProcessRun, every_crash_state
+from tests.storage.test_wal import RECORDS, write
 
 KEPT = RECORDS[2:6]
 MORE = RECORDS[6:]
@@ -30,29 +30,29 @@ def opened(path: Path, device: Device | None = None) -> Iterator[DurableDisk]:
         disk._release()
 
 
-def live(act: Callable[[DurableDisk], None]) -> Life:
+def process_run(act: Callable[[DurableDisk], None]) -> ProcessRun:
     """Return a run that opens the disk and calls `act` on it."""
 
-    def life(path: Path, device: Device) -> None:
+    def run(path: Path, device: Device) -> None:
         with opened(path, device) as disk:
             act(disk)
 
-    return life
+    return run
 
 
-def endings(tmp_path: Path, *acts: Callable[[DurableDisk], None]) -> Iterator[Ending]:
+def crash_states(tmp_path: Path, *acts: Callable[[DurableDisk], None]) -> Iterator[CrashState]:
     """Yield every crash state of runs that start from a log of `RECORDS`."""
     prepared = tmp_path / "prepared"
     prepared.mkdir()
     write(prepared, RECORDS[:5], RECORDS[5:])
-    yield from every_ending(tmp_path, prepared, *[live(act) for act in acts])
+    yield from every_crash_state(tmp_path, prepared, *[process_run(act) for act in acts])
 
 
-def found(ending: Ending) -> tuple[list[Record], int]:
+def recover(state: CrashState) -> tuple[list[Record], int]:
     """Return the records and the mark that the next start finds."""
-    with opened(ending.path) as disk:
-        assert len(log_files(ending.path)) == 1
-        assert not list(ending.path.glob("*.new"))
+    with opened(state.path) as disk:
+        assert len(log_files(state.path)) == 1
+        assert not list(state.path.glob("*.new"))
         return disk.records(), disk.mark
 
 
@@ -72,8 +72,8 @@ def replace(disk: DurableDisk) -> None:
 
 
 def test_opening_a_log_changes_nothing_in_it(tmp_path: Path) -> None:
-    for ending in endings(tmp_path, do_nothing):
-        assert found(ending) == (RECORDS, len(RECORDS)), ending.story
+    for state in crash_states(tmp_path, do_nothing):
+        assert recover(state) == (RECORDS, len(RECORDS)), state.description
 
 
 def test_a_batch_is_there_as_a_whole_once_its_sync_has_returned_and_not_in_part_before(
@@ -81,54 +81,54 @@ def test_a_batch_is_there_as_a_whole_once_its_sync_has_returned_and_not_in_part_
 ) -> None:
     before, after = (RECORDS, len(RECORDS)), (RECORDS + MORE, len(RECORDS + MORE))
     seen = []
-    for ending in endings(tmp_path, append_more):
-        seen.append(found(ending))
-        assert seen[-1] in ([after] if ending.finished[0] else [before, after]), ending.story
+    for state in crash_states(tmp_path, append_more):
+        seen.append(recover(state))
+        assert seen[-1] in ([after] if state.finished[0] else [before, after]), state.description
     assert before in seen
 
 
 def test_a_replacement_is_there_as_a_whole_or_the_log_before_it(tmp_path: Path) -> None:
     before, after = (RECORDS, len(RECORDS)), (KEPT, len(RECORDS))
     seen = []
-    for ending in endings(tmp_path, replace):
-        seen.append(found(ending))
-        assert seen[-1] in ([after] if ending.finished[0] else [before, after]), ending.story
+    for state in crash_states(tmp_path, replace):
+        seen.append(recover(state))
+        assert seen[-1] in ([after] if state.finished[0] else [before, after]), state.description
     assert before in seen
 
 
 def test_a_replacement_that_was_killed_outlives_a_power_cut_at_the_next_start(
     tmp_path: Path,
 ) -> None:
-    for ending in endings(tmp_path, replace, do_nothing):
-        records, mark = found(ending)
-        assert records in (RECORDS, KEPT), ending.story
+    for state in crash_states(tmp_path, replace, do_nothing):
+        records, mark = recover(state)
+        assert records in (RECORDS, KEPT), state.description
         assert mark == len(RECORDS)
 
 
-def test_what_is_synced_behind_a_replacement_or_its_remains_is_kept(tmp_path: Path) -> None:
-    for ending in endings(tmp_path, replace, append_more):
-        records, mark = found(ending)
-        if ending.finished[1]:
-            assert records in (RECORDS + MORE, KEPT + MORE), ending.story
+def test_records_synced_after_a_complete_or_interrupted_replacement_survive(tmp_path: Path) -> None:
+    for state in crash_states(tmp_path, replace, append_more):
+        records, mark = recover(state)
+        if state.finished[1]:
+            assert records in (RECORDS + MORE, KEPT + MORE), state.description
             assert mark == len(RECORDS + MORE)
 
 
 def test_a_wiped_log_never_comes_back_once_the_wipe_has_returned(tmp_path: Path) -> None:
     lost = 0
-    for ending in endings(tmp_path, DurableDisk.wipe):
-        if not ending.finished[0] and log_files(ending.path):
-            assert found(ending) == (RECORDS, len(RECORDS)), ending.story
+    for state in crash_states(tmp_path, DurableDisk.wipe):
+        if not state.finished[0] and log_files(state.path):
+            assert recover(state) == (RECORDS, len(RECORDS)), state.description
             continue
         lost += 1
-        with pytest.raises(StorageError, match="holds no log"), opened(ending.path):
+        with pytest.raises(StorageError, match="holds no log"), opened(state.path):
             pass
     assert lost
 
 
 def test_a_clean_stop_that_is_cut_short_loses_nothing(tmp_path: Path) -> None:
-    for ending in endings(tmp_path, DurableDisk.close):
-        assert found(ending) == (RECORDS, len(RECORDS)), ending.story
-        with opened(ending.path) as disk:
+    for state in crash_states(tmp_path, DurableDisk.close):
+        assert recover(state) == (RECORDS, len(RECORDS)), state.description
+        with opened(state.path) as disk:
             assert not disk.notice
 
 
@@ -158,19 +158,21 @@ def use(path: Path, device: Device) -> None:
 
 
 def test_a_cluster_whose_making_was_cut_short_can_be_made(tmp_path: Path) -> None:
-    for ending in every_ending(tmp_path, None, make):
-        ending.path.mkdir(exist_ok=True)
-        data = DataDir(ending.path / "new" / "data", ["L1"], ["A1"])
-        assert not data.broken, ending.story
+    for state in every_crash_state(tmp_path, None, make):
+        state.path.mkdir(exist_ok=True)
+        data = DataDir(state.path / "new" / "data", ["L1"], ["A1"])
+        assert not data.broken, state.description
         assert {disk.mark for disk in data.disks.values()} == {0}
         data.close()
 
 
-def test_what_a_new_cluster_has_written_is_kept_by_every_directory_above_it(
+def test_a_new_clusters_records_survive_with_all_parent_directories(
     tmp_path: Path,
 ) -> None:
-    for ending in every_ending(tmp_path, None, use):
-        if ending.finished[0]:
-            data = DataDir(ending.path / "new" / "data", ["L1"], ["A1"])
-            assert [disk.records() for disk in data.disks.values()] == [MORE, MORE], ending.story
+    for state in every_crash_state(tmp_path, None, use):
+        if state.finished[0]:
+            data = DataDir(state.path / "new" / "data", ["L1"], ["A1"])
+            assert [disk.records() for disk in data.disks.values()] == [MORE, MORE], (
+                state.description
+            )
             data.close()

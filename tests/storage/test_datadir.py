@@ -18,8 +18,8 @@ from paxos_engine.roles.effects import RoundRecord
 from paxos_engine.storage.datadir import DataDir
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import EMPTY_NOTE, DamagedLog, InUse, StorageError
-from paxos_engine.storage.logfile import read_header
 from paxos_engine.storage.manifest import read_manifest, write_manifest
+from paxos_engine.storage.wal_format import read_header
 from tests.storage.devices import FullDevice
 
 NODES = ["L1", "A1", "A2", "A3"]
@@ -79,7 +79,7 @@ def test_a_cluster_json_of_a_later_program_is_a_clear_error(path: Path) -> None:
         open_dir(path)
 
 
-def say_creating(path: Path) -> None:
+def mark_as_creating(path: Path) -> None:
     """Reset the state in cluster.json to "creating"."""
     known = read_manifest(path)
     assert known is not None
@@ -93,15 +93,15 @@ def test_a_cluster_that_was_only_being_made_is_made_anew(tmp_path: Path) -> None
         log.write_bytes(log.read_bytes()[: read_header(log.read_bytes(), "")[1]] + bytes(100))
     (tmp_path / "A2" / "log-00000001").unlink()
     (tmp_path / "A2" / "log-00000001.new").write_bytes(b"half")
-    say_creating(tmp_path)
+    mark_as_creating(tmp_path)
     again = open_dir(tmp_path)
     assert not again.broken
     assert {disk.mark for disk in again.disks.values()} == {0}
     again.close()
 
 
-def test_what_holds_records_is_never_made_anew(path: Path) -> None:
-    say_creating(path)
+def test_a_directory_with_records_is_never_recreated(path: Path) -> None:
+    mark_as_creating(path)
     with pytest.raises(StorageError, match="holds records"):
         open_dir(path)
     assert (path / "A1" / "log-00000001").exists()
@@ -143,7 +143,7 @@ data.close()
 """
 
 
-def rot(directory: Path) -> str:
+def flip_bit(directory: Path) -> str:
     """Flip a bit in a record in the middle of the log."""
     log = directory / "log-00000001"
     data = bytearray(log.read_bytes())
@@ -152,32 +152,34 @@ def rot(directory: Path) -> str:
     return r"log-00000001 is damaged at offset \d+"
 
 
-def lose(directory: Path) -> str:
+def remove_directory(directory: Path) -> str:
     """Remove the directory."""
     shutil.rmtree(directory)
     return "A1 is missing.*--allow-empty-disk"
 
 
-def empty(directory: Path) -> str:
+def remove_log(directory: Path) -> str:
     """Remove the log."""
     (directory / "log-00000001").unlink()
     return "holds no log.*so it does neither"
 
 
-def exchange(directory: Path) -> str:
+def copy_foreign_log(directory: Path) -> str:
     """Replace the log with that of another node."""
     shutil.copy(directory.parent / "A2" / "log-00000001", directory)
     return "belongs to A2"
 
 
-def forbid(directory: Path) -> str:
+def make_unreadable(directory: Path) -> str:
     """Replace the log file with a directory."""
     (directory / "log-00000001").unlink()
     (directory / "log-00000001").mkdir()
     return "A1 cannot be used: Is a directory"
 
 
-@pytest.mark.parametrize("harm", [rot, lose, empty, exchange, forbid])
+@pytest.mark.parametrize(
+    "harm", [flip_bit, remove_directory, remove_log, copy_foreign_log, make_unreadable]
+)
 def test_a_node_that_cannot_be_used_is_broken_and_the_others_go_on(
     path: Path, harm: Callable[[Path], str]
 ) -> None:
@@ -203,7 +205,7 @@ def test_with_less_than_a_quorum_or_no_leader_every_reason_is_named(path: Path) 
             (path / f"{node}-away").rename(path / node)
 
 
-@pytest.mark.parametrize("harm", [lose, empty])
+@pytest.mark.parametrize("harm", [remove_directory, remove_log])
 def test_an_empty_disk_that_is_allowed_is_noted_as_unsafe(
     path: Path, harm: Callable[[Path], str]
 ) -> None:
@@ -215,17 +217,17 @@ def test_an_empty_disk_that_is_allowed_is_noted_as_unsafe(
 
 
 def test_the_flag_for_empty_disks_allows_no_damaged_one(path: Path) -> None:
-    rot(path / "A1")
+    flip_bit(path / "A1")
     data = open_dir(path, allow_empty=True)
     assert list(data.broken) == ["A1"]
     data.close()
 
 
 def test_a_cluster_that_found_no_room_can_be_made_once_there_is_some(tmp_path: Path) -> None:
-    for room in range(0, 720, 30):
-        path = tmp_path / str(room)
+    for free_bytes in range(0, 720, 30):
+        path = tmp_path / str(free_bytes)
         with pytest.raises(StorageError, match=f"{path} cannot be used: No space left on device"):
-            DataDir(path, ["L1"], ["A1", "A2", "A3"], device=FullDevice(room))
+            DataDir(path, ["L1"], ["A1", "A2", "A3"], device=FullDevice(free_bytes))
         data = open_dir(path)
         assert not data.broken
         assert {disk.held for disk in data.disks.values()} == {0}

@@ -33,7 +33,7 @@ def test_a_sync_is_a_full_one_where_there_is_one(monkeypatch):
 
 
 @pytest.mark.parametrize("error", [errno.ENOTSUP, errno.ENOTTY, errno.EINVAL])
-def test_a_file_system_without_it_gets_a_plain_sync(monkeypatch, error):
+def test_a_file_system_without_full_sync_gets_a_plain_fsync(monkeypatch, error):
     assert sync(monkeypatch, error) == [FULL, "fsync"]
 
 

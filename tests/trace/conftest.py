@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.trace.telling import Story
+from tests.trace.view_feeder import ViewFeeder
 
 
 @pytest.fixture
-def story() -> Story:
-    return Story()
+def story() -> ViewFeeder:
+    return ViewFeeder()

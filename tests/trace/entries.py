@@ -42,24 +42,26 @@ _BY_TYPE: dict[Any, st.SearchStrategy[Any]] = {
 }
 
 
-def of(hint: Any) -> st.SearchStrategy[Any]:
+def strategy_for(hint: Any) -> st.SearchStrategy[Any]:
     """Return a strategy for a declared type."""
     if hint in _BY_TYPE:
         return _BY_TYPE[hint]
     origin, arguments = typing.get_origin(hint), typing.get_args(hint)
     if origin is tuple and arguments[-1] is Ellipsis:
-        return st.lists(of(arguments[0]), max_size=3).map(tuple)
+        return st.lists(strategy_for(arguments[0]), max_size=3).map(tuple)
     if origin is tuple:
-        return st.tuples(*[of(argument) for argument in arguments])
+        return st.tuples(*[strategy_for(argument) for argument in arguments])
     if origin in (types.UnionType, typing.Union):
-        return st.one_of([st.none() if a is types.NoneType else of(a) for a in arguments])
+        return st.one_of([st.none() if a is types.NoneType else strategy_for(a) for a in arguments])
     raise TypeError(f"no strategy for {hint}")
 
 
 def instances_of(kind: type[Any]) -> st.SearchStrategy[Any]:
     """Return a strategy for an event or a message."""
     hints = typing.get_type_hints(kind)
-    return st.builds(kind, **{field.name: of(hints[field.name]) for field in fields(kind)})
+    return st.builds(
+        kind, **{field.name: strategy_for(hints[field.name]) for field in fields(kind)}
+    )
 
 
 def entries_of(event: type[Event]) -> st.SearchStrategy[Entry]:

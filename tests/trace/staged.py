@@ -23,7 +23,7 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope, Heartbeat, HeartbeatReply
-from paxos_engine.trace.jsonform import to_line
+from paxos_engine.trace.json_codec import to_line
 from tests.roles.stage import Stage
 
 
@@ -48,13 +48,13 @@ class TracedStage(Stage):
         """Append an event to the trace."""
         self.lines.append(to_line(Entry(len(self.lines), self.now, node, event)))
 
-    def hand_over(self, envelope: Envelope) -> None:
+    def deliver_envelope(self, envelope: Envelope) -> None:
         """Deliver one message, unless one end is down."""
         if envelope.to in self.failed or envelope.sender in self.failed:
             self.say(envelope.to, Lost(envelope.id, envelope.sender, "failed"))
             return
         self.say(envelope.to, Delivered(envelope.id, envelope.sender))
-        super().hand_over(envelope)
+        super().deliver_envelope(envelope)
 
     def lose(self, envelope: Envelope) -> None:
         """Lose one message that is in flight."""
@@ -90,9 +90,9 @@ class TracedStage(Stage):
         applied = role.log.applied_up_to if isinstance(role, PaxosLeader) else 0
         self.say(name, Restarted(promised, votes, applied, len(records)))
         self.roles[name] = role
-        self._carry_out(name, role.start(self.now))
+        self._apply_effects(name, role.start(self.now))
 
-    def _carry_out(self, name: str, effects: Effects) -> None:
+    def _apply_effects(self, name: str, effects: Effects) -> None:
         for event in effects.events:
             self.say(name, event)
         if effects.records:
@@ -101,16 +101,16 @@ class TracedStage(Stage):
         first = self._count + 1
         for at, told in enumerate(effects.messages, first):
             self.say(name, Sent(f"{name}.{at}", told.to, told.message, told.after))
-        super()._carry_out(name, effects)
+        super()._apply_effects(name, effects)
 
-    def _judge(self, node: str, event: Event) -> None:
+    def _check_agreement(self, node: str, event: Event) -> None:
         """Check nothing: the tests check the finished trace."""
 
 
-BEATS = (Heartbeat, HeartbeatReply)
+HEARTBEAT_TYPES = (Heartbeat, HeartbeatReply)
 
 
-def play(stage: TracedStage, seed: int, steps: int, *, forget: bool = False) -> list[bytes]:
+def run_randomly(stage: TracedStage, seed: int, steps: int, *, forget: bool = False) -> list[bytes]:
     """Run a random schedule on `stage` and return the trace.
 
     Leaders wake in turn, messages are held until another leader's phase ends, lost and doubled.
@@ -140,13 +140,13 @@ def _step(stage: TracedStage, rng: random.Random, step: int, forget: bool) -> No
         # Mostly the oldest ones, so that something is chosen; sometimes one that is long overdue.
         near = stage.in_flight[: rng.choice((1, 4, len(stage.in_flight)))]
         envelope = rng.choice(near)
-        if chance < 0.16 and not isinstance(envelope.message, BEATS):
+        if chance < 0.16 and not isinstance(envelope.message, HEARTBEAT_TYPES):
             stage.double(envelope)
         elif chance < 0.22:
             stage.lose(envelope)
         else:
             stage.in_flight.remove(envelope)
-            stage.hand_over(envelope)
+            stage.deliver_envelope(envelope)
 
 
 def outvote(stage: TracedStage) -> list[bytes]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 
 from paxos_engine import Cluster, ClusterConfig
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import (
     Delivered,
     FaultsChanged,
@@ -15,15 +15,15 @@ from paxos_engine.roles.events import (
     TimerRanOut,
     Waiting,
 )
-from paxos_engine.runtime.node import TAKE_AT_MOST
-from paxos_engine.simulation.plan import Act, Ask, Plan
-from paxos_engine.simulation.swarm import draw
+from paxos_engine.runtime.node import MAX_PER_TURN
+from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
+from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
 from paxos_engine.wire.codec import Codec
 from paxos_engine.wire.pump import MessagePump
 
 
-def trace_of(plan: Plan, seconds: float) -> list:
+def trace_of(plan: SimulationPlan, seconds: float) -> list:
     entries = []
     World(plan, (entries.append,)).run(seconds)
     return entries
@@ -33,7 +33,7 @@ def test_a_message_names_one_that_its_sender_was_handed_before_or_what_was_due()
     for seed in range(6):
         handed: set[tuple[str, str]] = set()
         due: set[str] = set()
-        for entry in trace_of(draw(seed), 4.0):
+        for entry in trace_of(generate_plan(seed), 4.0):
             match entry.event:
                 case Delivered(message=message):
                     handed.add((entry.node, message))
@@ -47,11 +47,11 @@ def test_a_message_names_one_that_its_sender_was_handed_before_or_what_was_due()
 
 
 def test_a_primary_that_hears_no_quorum_says_that_it_falls_silent_and_when_that_is_over() -> None:
-    shape = Shape(leaders=1, acceptors=3)
-    acts = (Act(2.0, "partition", ("L1", "C1", "A1")), Act(4.0, "heal"))
-    plan = Plan(seed=1, shape=shape, acts=acts, asks=(Ask(1.0, "C1", "x"),))
-    said = [e.event for e in trace_of(plan, 6.0) if isinstance(e.event, FellSilent)]
-    assert [(event.heard, event.needed, event.over) for event in said] == [
+    config = ProtocolConfig(leaders=1, acceptors=3)
+    acts = (PlannedFault(2.0, "partition", ("L1", "C1", "A1")), PlannedFault(4.0, "heal"))
+    plan = SimulationPlan(seed=1, shape=config, acts=acts, asks=(PlannedCommand(1.0, "C1", "x"),))
+    emitted = [e.event for e in trace_of(plan, 6.0) if isinstance(e.event, FellSilent)]
+    assert [(event.heard, event.needed, event.over) for event in emitted] == [
         (("A1",), 2, False),
         (("A1", "A2", "A3"), 2, True),
     ]
@@ -72,21 +72,23 @@ def test_the_slow_disk_of_one_node_is_told_and_is_that_nodes_alone() -> None:
 def test_commands_that_the_client_has_not_taken_up_are_told_until_it_has() -> None:
     cluster = Cluster(ClusterConfig(leaders=1, acceptors=1))
     reader = cluster.trace.reader()
-    futures = [cluster.submit(str(number)) for number in range(TAKE_AT_MOST + 10)]
+    futures = [cluster.submit(str(number)) for number in range(MAX_PER_TURN + 10)]
     with cluster:
         for future in futures:
             future.result(60)
-    told = [entry.event for entry in reader.drain() if isinstance(entry.event, Waiting)]
-    assert [event.count for event in told] == [10, 0]
+    reported = [entry.event for entry in reader.drain() if isinstance(entry.event, Waiting)]
+    assert [event.count for event in reported] == [10, 0]
 
 
 def test_datagrams_that_the_system_drops_are_told() -> None:
-    said = []
+    emitted = []
     receiver = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     receiver.setblocking(False)
     receiver.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2_048)
     receiver.bind(("127.0.0.1", 0))
-    pump = MessagePump("A1", receiver, Codec("x", b""), {}, lambda node, event: said.append(event))
+    pump = MessagePump(
+        "A1", receiver, Codec("x", b""), {}, lambda node, event: emitted.append(event)
+    )
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for _ in range(60):
             sender.sendto(bytes(500), receiver.getsockname())
@@ -95,5 +97,5 @@ def test_datagrams_that_the_system_drops_are_told() -> None:
     received = len(pump.receive_all(100))
     refused = pump.counts["refused"]
     pump.close()
-    (overflow,) = [event for event in said if isinstance(event, Overflowed)]
+    (overflow,) = [event for event in emitted if isinstance(event, Overflowed)]
     assert overflow.count == 60 - refused - received

@@ -12,9 +12,9 @@ import pytest
 from paxos_engine.roles.events import Applied, Entry, GapFilled, GapFound, Header
 from paxos_engine.roles.values import NOOP, Command
 from paxos_engine.trace.gaplog import GapLog
-from paxos_engine.trace.replay import read_trace
+from paxos_engine.trace.reader import read_trace
 from paxos_engine.trace.view import ClusterView
-from tests.canon import played
+from tests.bundled_scenarios import played
 
 TRACES = Path(__file__).parent.parent / "tui" / "traces"
 NAMES = sorted(path.stem for path in TRACES.glob("*.jsonl"))
@@ -31,7 +31,7 @@ def contents(thing: Any) -> Any:
     if not type(thing).__module__.startswith("paxos_engine.trace"):
         return thing
     names = getattr(type(thing), "__slots__", None) or vars(thing)
-    own = [name for name in names if name not in ("_handlers", "_older", "_shared_up_to")]
+    own = [name for name in names if name not in ("_handlers", "_load_older", "_shared_up_to")]
     return {name: contents(getattr(thing, name)) for name in own}
 
 
@@ -60,16 +60,20 @@ def test_the_recorded_traces_fill_every_table_of_a_view() -> None:
             view.apply(entry)
             if number % 20 == 0:
                 filled |= {name for name in _tables(view) if len(_tables(view)[name])}
-    missing = {"_gaps._passed", "matrix.again", "matrix.conflicts"}  # which the next tests have
+    missing = {
+        "_gaps._closed",
+        "matrix.duplicates",
+        "matrix.conflicts",
+    }  # which the next tests have
     assert set(_tables(ClusterView())) - filled == missing
 
 
 def test_a_gap_that_ended_in_passing_is_the_same_line_in_every_table_of_a_copy() -> None:
     gaps = GapLog()
-    gaps.found(1.0, "L1", GapFound(3, "takeover"))
-    gaps.passed("L1", 3, "learned")
+    gaps.on_found(1.0, "L1", GapFound(3, "takeover"))
+    gaps.close("L1", 3, "learned")
     copy = gaps.copy()
-    copy.filled(2.0, "L1", GapFilled(3, "takeover", "no-op", NOOP))
+    copy.on_filled(2.0, "L1", GapFilled(3, "takeover", "no-op", NOOP))
     assert [line.outcome for line in copy.lines] == ["no-op"]
     assert [line.outcome for line in gaps.lines] == ["learned"]
 

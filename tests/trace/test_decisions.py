@@ -14,9 +14,9 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NOOP, ProposalNumber
-from paxos_engine.simulation.swarm import draw
+from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace.decisions import Decisions
+from paxos_engine.trace.decisions import DecisionDetector
 from paxos_engine.trace.view import ClusterView
 
 ONE, TWO = ProposalNumber(1, 1), ProposalNumber(2, 2)
@@ -27,7 +27,7 @@ class Votes:
 
     def __init__(self) -> None:
         self.said: list[tuple[str, Event]] = []
-        self.decisions = Decisions(
+        self.decisions = DecisionDetector(
             2, lambda node, *events: self.said.extend((node, e) for e in events)
         )
 
@@ -91,7 +91,7 @@ def test_votes_from_before_the_trace_count_and_are_not_said_again() -> None:
     assert [instance for _, instance, *_ in votes.chosen] == [2]
 
 
-def test_what_a_trace_says_is_chosen_is_what_its_votes_say() -> None:
+def test_the_decisions_in_a_trace_match_its_votes() -> None:
     for seed in range(8):
         view, said = ClusterView(), dict[int, ProposalNumber]()
 
@@ -102,6 +102,6 @@ def test_what_a_trace_says_is_chosen_is_what_its_votes_say() -> None:
                 said[entry.event.instance] = entry.event.number
                 assert view.chosen_number(entry.event.instance) == entry.event.number
 
-        plan = draw(seed)
+        plan = generate_plan(seed)
         World(plan, (observe,)).run(plan.storm)
         assert len(said) == view.chosen_count

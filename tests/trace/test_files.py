@@ -15,9 +15,9 @@ import pytest
 from paxos_engine.roles.events import Entry, Header, Synced
 from paxos_engine.trace import files
 from paxos_engine.trace.files import DamagedFile, compressor, file_lines
-from paxos_engine.trace.jsonform import TraceFormatError
+from paxos_engine.trace.json_codec import TraceFormatError
+from paxos_engine.trace.reader import read_trace
 from paxos_engine.trace.recorder import TraceWriter
-from paxos_engine.trace.replay import read_trace
 
 if sys.version_info < (3, 14):
     from backports import zstd
@@ -90,8 +90,8 @@ def test_the_ordinary_tools_read_it_as_one_file(tmp_path: Path, name: str, tool:
     write(tmp_path / name, 3)
     write(tmp_path / "plain", 3)
     with (tmp_path / name).open("rb") as file:
-        said = subprocess.run([tool], stdin=file, capture_output=True, check=True, timeout=60)
-    assert said.stdout == (tmp_path / "plain").read_bytes()
+        output = subprocess.run([tool], stdin=file, capture_output=True, check=True, timeout=60)
+    assert output.stdout == (tmp_path / "plain").read_bytes()
 
 
 def test_the_standard_library_reads_it_as_one_file(tmp_path: Path) -> None:
@@ -116,13 +116,13 @@ def test_what_other_tools_compressed_as_one_block_is_read(tmp_path: Path) -> Non
 @pytest.mark.parametrize("name", NAMES)
 def test_a_file_cut_anywhere_opens_up_to_the_last_whole_block(tmp_path: Path, name: str) -> None:
     sizes = write(tmp_path / name, 3, each=2)
-    whole = list(read_trace(tmp_path / name))
+    all_entries = list(read_trace(tmp_path / name))
     data = (tmp_path / name).read_bytes()
     for length in range(sizes[0], len(data)):
         (tmp_path / name).write_bytes(data[:length])
         recording = read_trace(tmp_path / name)
         read = list(recording)
-        assert read == whole[: len(read)]
+        assert read == all_entries[: len(read)]
         complete = sum(size <= length for size in sizes) - 1
         assert len(read) >= 1 + 2 * complete
         if name in COMPRESSED:
@@ -136,22 +136,22 @@ def test_a_flipped_bit_costs_its_block_and_never_becomes_another_value(
     tmp_path: Path, name: str
 ) -> None:
     sizes = write(tmp_path / name, 4)
-    whole = list(read_trace(tmp_path / name))
+    all_entries = list(read_trace(tmp_path / name))
     data = (tmp_path / name).read_bytes()
     rng = random.Random(1)
     silent = 0
     for _ in range(300):
-        place = rng.randrange(sizes[1], len(data))  # in one of the blocks behind the second
+        offset = rng.randrange(sizes[1], len(data))  # in one of the blocks behind the second
         changed = bytearray(data)
-        changed[place] ^= 1 << rng.randrange(8)
+        changed[offset] ^= 1 << rng.randrange(8)
         (tmp_path / name).write_bytes(changed)
         recording = read_trace(tmp_path / name)
         read = list(recording)
-        assert read == whole[: len(read)]
-        before = sum(size <= place for size in sizes) - 1
+        assert read == all_entries[: len(read)]
+        before = sum(size <= offset for size in sizes) - 1
         assert len(read) >= 1 + 10 * before
         silent += recording.damage is None
-        assert recording.damage is not None or read == whole
+        assert recording.damage is not None or read == all_entries
     assert silent < 30  # a gzip header has fields that stand for nothing
 
 
@@ -168,7 +168,9 @@ def test_damage_in_the_first_block_is_one_clear_line(tmp_path: Path, name: str) 
 
 @pytest.mark.parametrize("form", NAMES)
 @pytest.mark.parametrize("name", [*NAMES, "63"])
-def test_what_a_file_holds_counts_and_not_its_name(tmp_path: Path, form: str, name: str) -> None:
+def test_compression_is_detected_by_content_not_by_name(
+    tmp_path: Path, form: str, name: str
+) -> None:
     """The name of a pipe says nothing."""
     write(tmp_path / form, 2)
     (tmp_path / form).rename(tmp_path / name)
@@ -193,10 +195,10 @@ def test_zeros_behind_a_block_are_no_damage(tmp_path: Path, name: str, size: int
     """Tapes, block devices and some copies fill up what is behind the end."""
     path = tmp_path / name
     write(path, 2)
-    whole = list(read_trace(path))
+    all_entries = list(read_trace(path))
     path.write_bytes(path.read_bytes() + bytes(size))
     recording = read_trace(path)
-    assert list(recording) == whole
+    assert list(recording) == all_entries
     assert recording.damage is None
 
 
@@ -210,7 +212,7 @@ def test_anything_else_behind_a_block_is_damage(tmp_path: Path, name: str) -> No
     assert recording.damage is not None
 
 
-def test_what_is_wrong_with_a_block_is_said_to_the_last_letter(tmp_path: Path) -> None:
+def test_the_error_for_a_corrupt_block_is_not_truncated(tmp_path: Path) -> None:
     (tmp_path / "t.zst").write_bytes(bytes(range(128, 228)))
     with pytest.raises(DamagedFile, match=r"\(.*: Unknown frame descriptor\)$"):
         list(file_lines(tmp_path / "t.zst"))
@@ -220,7 +222,7 @@ def test_a_block_longer_than_what_is_held_back_is_handed_out_before_its_end(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(files, "READ_BYTES", 100)
-    monkeypatch.setattr(files, "HELD_BYTES", 1_000)
+    monkeypatch.setattr(files, "MAX_UNVERIFIED_BYTES", 1_000)
     text = b"".join(b"line %d\n" % n for n in range(1_000))
     (tmp_path / "t.gz").write_bytes(gzip.compress(text)[:-8] + bytes(8))
     read: list[bytes] = []
@@ -229,11 +231,11 @@ def test_a_block_longer_than_what_is_held_back_is_handed_out_before_its_end(
     assert 800 < len(read) < 1_000
 
 
-def test_little_that_unpacks_to_very_much_is_refused_and_takes_no_memory(
+def test_a_decompression_bomb_is_refused_in_bounded_memory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(files, "LINE_BYTES", 1 << 20)
-    monkeypatch.setattr(files, "HELD_BYTES", 1 << 18)
+    monkeypatch.setattr(files, "MAX_LINE_BYTES", 1 << 20)
+    monkeypatch.setattr(files, "MAX_UNVERIFIED_BYTES", 1 << 18)
     squeeze = zlib.compressobj(wbits=31)
     bomb = b"".join(squeeze.compress(bytes(1 << 20)) for _ in range(50)) + squeeze.flush()
     (tmp_path / "t.gz").write_bytes(bomb)

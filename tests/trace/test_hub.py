@@ -7,7 +7,7 @@ import threading
 import pytest
 
 from paxos_engine.roles.events import Entry, Event, Header, Skipped, Synced
-from paxos_engine.trace.hub import PATIENCE, Trace, TraceReader
+from paxos_engine.trace.hub import MAX_STALLED_DRAINS, Trace, TraceReader
 
 HEADER = Header(("A1",), ("L1",), (1, 1), "multi", 0, {})
 
@@ -38,7 +38,7 @@ def test_a_reader_gets_the_header_and_then_everything_in_order() -> None:
     assert rest == [Entry(i + 1, 1.5, "A1", event(i)) for i in range(3)]
 
 
-def test_each_reader_gets_all_of_it() -> None:
+def test_each_reader_gets_every_entry() -> None:
     trace = new_trace()
     readers = [trace.reader(), trace.reader(), trace.reader(limit=100)]
     publish(trace, 3)
@@ -82,9 +82,9 @@ def test_a_number_whose_entry_is_still_on_its_way_is_waited_for() -> None:
     trace = new_trace()
     reader = trace.reader()
     late = Entry(1, 0.0, "A1", event(1))
-    next(trace._numbers)  # another thread has drawn 1 and not appended yet
+    next(trace._seq_counter)  # another thread has drawn 1 and not appended yet
     trace.publish("A2", event(2))
-    for _ in range(PATIENCE + 2):
+    for _ in range(MAX_STALLED_DRAINS + 2):
         assert seqs(reader.drain()) in ([0], [])
     reader.offer(late)
     assert seqs(reader.drain()) == [1, 2]
@@ -94,7 +94,7 @@ def test_the_entry_that_closes_a_hole_is_reached_however_little_is_drained_at_on
     trace = new_trace()
     reader = trace.reader()
     reader.drain()
-    next(trace._numbers)
+    next(trace._seq_counter)
     publish(trace, 3)
     reader.offer(Entry(1, 0.0, "A1", event(1)))
     drained = [seqs(reader.drain(2)) for _ in range(4)]
@@ -126,15 +126,15 @@ def test_a_reader_that_catches_up_misses_nothing_more() -> None:
 def test_a_bounded_reader_gives_up_a_hole_that_stays_and_drops_what_comes_too_late() -> None:
     trace = new_trace()
     reader = trace.reader(limit=10)
-    next(trace._numbers)
+    next(trace._seq_counter)
     trace.publish("A2", event(2))
-    drained = [reader.drain() for _ in range(PATIENCE)]
+    drained = [reader.drain() for _ in range(MAX_STALLED_DRAINS)]
     assert [entry.event for entry in drained[-1]] == [Skipped(1), event(2)]
     reader.offer(Entry(1, 0.0, "A1", event(1)))
     assert (reader.drain(), reader.missed, reader.backlog) == ([], 1, 0)
 
 
-def test_the_missed_and_the_read_make_up_the_whole() -> None:
+def test_missed_and_read_entries_add_up_to_the_total() -> None:
     trace = new_trace()
     reader = trace.reader(limit=7)
     read = 0
@@ -164,7 +164,7 @@ def test_many_threads_make_one_order_that_keeps_the_order_of_each() -> None:
     trace = new_trace()
     reader = trace.reader()
     each, names = 2_000, ("A1", "A2", "A3", "A4")
-    threads = [threading.Thread(target=_speak, args=(trace, name, each)) for name in names]
+    threads = [threading.Thread(target=_publish_as, args=(trace, name, each)) for name in names]
     for thread in threads:
         thread.start()
     late = trace.reader()
@@ -176,7 +176,7 @@ def test_many_threads_make_one_order_that_keeps_the_order_of_each() -> None:
     assert tail == entries[len(entries) - len(tail) :]
 
 
-def _speak(trace: Trace, name: str, count: int) -> None:
+def _publish_as(trace: Trace, name: str, count: int) -> None:
     for number in range(count):
         trace.publish(name, event(number))
 

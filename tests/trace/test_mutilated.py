@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.trace.mutilate import mutilated
-from tests.trace.staged import TracedStage, play
-from tests.trace.test_stranger import agreed, simulated
+from tests.trace.mutate import mutated
+from tests.trace.staged import TracedStage, run_randomly
+from tests.trace.test_stranger import agreed_verdict, simulated
 
 RECORDED = Path(__file__).parents[1] / "tui" / "traces"
 FEW = (300, 20)
@@ -36,7 +36,7 @@ def trace(source: str, which: str | int) -> list[bytes]:
         case "simulator", int():
             return simulated(which)[:1_000]
     assert isinstance(which, int)
-    return play(TracedStage(), which, 300)
+    return run_randomly(TracedStage(), which, 300)
 
 
 CASES = [(source, which) for source, many in SOURCES.items() for which in many]
@@ -49,12 +49,12 @@ CASES = [(source, which) for source, many in SOURCES.items() for which in many]
         *(pytest.param(*case, *MANY, marks=pytest.mark.soak) for case in CASES),
     ],
 )
-def test_both_say_the_same_of_a_mutilated_trace(
+def test_both_checkers_agree_on_a_mutated_trace(
     source: str, which: str | int, length: int | None, count: int
 ) -> None:
     lines = trace(source, which)[:length]
-    assert agreed(lines)[0] == "safe"
-    wounds = islice(mutilated(lines, seed=5), count)
-    said = Counter(agreed(each.lines, each.what)[0] for each in wounds)
-    assert set(said) == {"safe", "violated"}
-    assert said["violated"] > count // 10
+    assert agreed_verdict(lines)[0] == "safe"
+    wounds = islice(mutated(lines, seed=5), count)
+    verdicts = Counter(agreed_verdict(each.lines, each.what)[0] for each in wounds)
+    assert set(verdicts) == {"safe", "violated"}
+    assert verdicts["violated"] > count // 10

@@ -29,7 +29,7 @@ def write(path: Path, data: bytes) -> None:
     close_file(file)
 
 
-def test_who_reads_the_old_file_keeps_it(path: Path) -> None:
+def test_a_reader_of_the_old_file_keeps_it(path: Path) -> None:
     with path.open("rb") as reader:
         write(path, b"new")
         assert reader.read() == b"of before"
@@ -61,7 +61,7 @@ def test_a_second_writer_is_refused_until_the_first_one_closes(path: Path) -> No
 
 
 @pytest.mark.parametrize("is_there", [True, False])
-def test_of_many_that_begin_at_once_one_gets_the_file(path: Path, is_there: bool) -> None:
+def test_only_one_of_many_concurrent_writers_gets_the_file(path: Path, is_there: bool) -> None:
     if not is_there:
         path.unlink()
     barrier = Barrier(8)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paxos_engine.trace.pages import Pages
+from paxos_engine.trace.pages import PagedMap
 
 INSTANCES = st.integers(1, 5_000)
 STEPS = st.lists(
@@ -21,9 +21,9 @@ STEPS = st.lists(
 
 
 @given(STEPS)
-def test_every_copy_goes_its_own_way(steps) -> None:
-    plain, pages = {}, Pages()
-    copies = [({}, Pages())]
+def test_copies_are_independent(steps) -> None:
+    plain, pages = {}, PagedMap()
+    copies = [({}, PagedMap())]
     for number, (what, instance) in enumerate(steps):
         match what:
             case "put":

@@ -20,9 +20,9 @@ from paxos_engine.roles.events import (
     Skipped,
 )
 from paxos_engine.trace.hub import Trace
-from paxos_engine.trace.jsonform import TraceFormatError, to_json, to_line
+from paxos_engine.trace.json_codec import TraceFormatError, to_json, to_line
+from paxos_engine.trace.reader import Damage, Recording, read_trace
 from paxos_engine.trace.recorder import Recorder, RecorderError, write_trace
-from paxos_engine.trace.replay import Damage, Recording, read_trace
 
 HEADER = Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 5, {}, command="paxos-tui run")
 FULL = Path("/dev/full")
@@ -113,7 +113,7 @@ def test_a_disk_that_is_full_is_told_once_and_nothing_piles_up() -> None:
     assert (recorder.error, recorder.backlog, reader.backlog) == (told[0], 0, 0)
 
 
-def test_text_is_a_path_too(tmp_path: Path) -> None:
+def test_a_path_may_be_a_string(tmp_path: Path) -> None:
     name = str(tmp_path / "t.jsonl.gz")
     write_trace(name, [Entry(0, 0.0, "cluster", HEADER), recovered(1)])
     assert events(read_trace(name)) == [Recovered()]
@@ -121,14 +121,14 @@ def test_text_is_a_path_too(tmp_path: Path) -> None:
     assert judge_trace(name).verdict == "safe"
 
 
-def test_a_trace_may_begin_with_the_mark_that_windows_puts_before_a_text() -> None:
+def test_a_trace_may_begin_with_a_byte_order_mark() -> None:
     header, entry = lines(recovered(1))
     recording = Recording([b"\xef\xbb\xbf" + header, entry])
     assert events(recording) == [Recovered()]
     assert recording.damage is None
 
 
-def test_a_trace_in_the_other_encoding_of_windows_is_told_as_that() -> None:
+def test_a_trace_in_utf_16_is_reported_as_such() -> None:
     text = b"".join(lines()).decode().encode("utf-16")
     with pytest.raises(TraceFormatError, match=r"no UTF-8 at byte 1 \(it looks like UTF-16\)"):
         Recording(text.splitlines(keepends=True))
@@ -219,7 +219,7 @@ def test_a_number_that_nobody_announces_as_missing_is_a_hole_before_its_line() -
     assert found[3] == "4 entries are missing before line 5"
 
 
-def test_a_hole_that_is_announced_is_no_other() -> None:
+def test_an_announced_hole_is_not_counted_twice() -> None:
     skipped = Entry(2, 0.0, "trace", Skipped(5))
     assert holes(recovered(1), skipped, recovered(7)) == ["", "", "", ""]
 
@@ -247,7 +247,9 @@ def test_the_number_of_an_event_that_is_left_out_is_not_missing() -> None:
         ([b"[" * 100_000 + b"\n"], "line 1: not JSON"),
     ],
 )
-def test_what_is_no_trace_is_refused_in_one_line(text: list[bytes], complaint: str) -> None:
+def test_a_file_that_is_not_a_trace_is_refused_in_one_line(
+    text: list[bytes], complaint: str
+) -> None:
     with pytest.raises(TraceFormatError, match=complaint) as caught:
         Recording(text, "run.jsonl")
     assert str(caught.value).startswith("run.jsonl")

@@ -14,20 +14,20 @@ from typing import Any
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, SafetyChecker
-from paxos_engine.checks.linear import LINEARIZABLE
+from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.events import Entry, Header, Violation
 from paxos_engine.scenarios import wrong_rules
-from paxos_engine.scenarios.form import Scenario
+from paxos_engine.scenarios.model import Scenario
 from paxos_engine.simulation import trial
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.trace.jsonform import to_line
-from paxos_engine.trace.replay import Recording
-from tests.canon import CANON, played
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.reader import Recording
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
-from tests.trace.staged import TracedStage, play
+from tests.trace.staged import TracedStage, run_randomly
 from tests.trace.stranger import judge
-from tests.work import one_in
+from tests.work_budget import one_in
 
 STRANGER = Path(__file__).parent / "stranger.py"
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
@@ -35,7 +35,7 @@ REAL = sorted(path for path in TRACES if path.stem != "durable")
 """All recorded traces except the one that starts from existing disks."""
 
 
-def ours(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
+def engine_verdict(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
     """Return the engine's verdict, the line of the first violation, and the rules broken."""
     recording = Recording(lines)
     checker = SafetyChecker.of(recording.header)
@@ -54,9 +54,9 @@ def ours(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
     return "violated" if claims else "not checked" if unchecked else "safe", 0, claims
 
 
-def agreed(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
+def agreed_verdict(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
     """Run both checkers on a trace, assert that they agree, and return the verdict."""
-    mine, theirs = ours(lines), judge(lines)
+    mine, theirs = engine_verdict(lines), judge(lines)
     assert mine[:2] == theirs[:2], (what, mine, theirs)
     assert mine[2] & theirs[2] or not mine[2], (what, mine, theirs)
     return mine
@@ -65,11 +65,11 @@ def agreed(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
 def simulated(seed: int) -> list[bytes]:
     """Return the trace of the simulated run of `seed`, with its faults."""
     entries: list[Entry] = []
-    trial.play(draw(seed), (entries.append,))
+    trial.run_plan(generate_plan(seed), (entries.append,))
     return [to_line(entry) for entry in entries]
 
 
-def test_the_stranger_is_short_and_knows_nothing_of_ours() -> None:
+def test_the_independent_checker_is_short_and_imports_no_engine_code() -> None:
     text = STRANGER.read_text(encoding="utf-8")
     assert len(text.splitlines()) < 200
     imported = {
@@ -110,18 +110,18 @@ def test_both_call_a_recording_of_the_real_cluster_safe(tmp_path: Path) -> None:
             for future in [*before, *after]:
                 future.result(60)
     lines = path.read_bytes().splitlines(keepends=True)
-    assert agreed(lines) == ("safe", 0, set())
+    assert agreed_verdict(lines) == ("safe", 0, set())
     assert {"crashed", "restarted", "snapshot"} <= {json.loads(line)["event"] for line in lines}
 
 
 @pytest.mark.parametrize("path", REAL, ids=lambda path: path.stem)
 def test_both_call_the_traces_of_the_screens_safe(path: Path) -> None:
-    assert agreed(path.read_bytes().splitlines(keepends=True)) == ("safe", 0, set())
+    assert agreed_verdict(path.read_bytes().splitlines(keepends=True)) == ("safe", 0, set())
 
 
 @pytest.mark.parametrize("seed", one_in(3, range(12)))
 def test_both_call_a_simulated_run_safe(seed: int) -> None:
-    assert agreed(simulated(seed)) == ("safe", 0, set())
+    assert agreed_verdict(simulated(seed)) == ("safe", 0, set())
 
 
 RULES = [  # each with a seed that finds it out
@@ -143,49 +143,52 @@ def follows(rule: type) -> dict[str, Any]:
 
 @pytest.mark.parametrize(("rule", "steps", "seed"), RULES)
 def test_both_catch_a_wrong_rule_at_the_same_line(rule: type, steps: int, seed: int) -> None:
-    assert agreed(play(TracedStage(), seed, steps))[0] == "safe"
-    assert agreed(play(TracedStage(**follows(rule)), seed, steps))[0] == "violated"
+    assert agreed_verdict(run_randomly(TracedStage(), seed, steps))[0] == "safe"
+    assert agreed_verdict(run_randomly(TracedStage(**follows(rule)), seed, steps))[0] == "violated"
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("rule", "steps", "seed"), RULES)
 def test_both_say_the_same_of_whatever_a_wrong_rule_does(rule: type, steps: int, seed: int) -> None:
-    said = [agreed(play(TracedStage(**follows(rule)), n, steps))[0] for n in range(seed, seed + 50)]
-    assert "violated" in said
+    verdicts = [
+        agreed_verdict(run_randomly(TracedStage(**follows(rule)), n, steps))[0]
+        for n in range(seed, seed + 50)
+    ]
+    assert "violated" in verdicts
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_both_catch_who_forgets_in_a_crash(seed: int) -> None:
-    verdict, _, broken = agreed(play(TracedStage(), seed, 200, forget=True))
+def test_both_checkers_catch_a_node_that_forgets_in_a_crash(seed: int) -> None:
+    verdict, _, broken = agreed_verdict(run_randomly(TracedStage(), seed, 200, forget=True))
     assert (verdict, broken) == ("violated", {"what is durable survives a restart"})
 
 
 def test_both_say_not_checked_of_holes_and_of_damage() -> None:
-    lines = play(TracedStage(), 1, 200)
+    lines = run_randomly(TracedStage(), 1, 200)
     raw = {**json.loads(lines[-1]), "seq": 10**6, "event": "skipped", "count": 3}
     skipped = json.dumps(raw).encode() + b"\n"
-    assert agreed([*lines, skipped]) == ("not checked", 0, set())
+    assert agreed_verdict([*lines, skipped]) == ("not checked", 0, set())
     for damage in (b"{oops\n", b"{}\n", b"\xff\n", lines[3]):
-        assert agreed([*lines, damage])[0] == "not checked"
+        assert agreed_verdict([*lines, damage])[0] == "not checked"
 
 
 def test_both_say_not_checked_when_a_line_was_taken_out() -> None:
     """All but the last, and the first behind the header: there a recording may begin and end."""
-    lines = play(TracedStage(), 1, 40)
+    lines = run_randomly(TracedStage(), 1, 40)
     for at in range(2, len(lines) - 1):
-        assert agreed([*lines[:at], *lines[at + 1 :]])[0] == "not checked", lines[at]
-    assert agreed([lines[0], *lines[2:]])[0] in ("safe", "violated")
-    assert agreed(lines[:-1]) == ("safe", 0, set())
+        assert agreed_verdict([*lines[:at], *lines[at + 1 :]])[0] == "not checked", lines[at]
+    assert agreed_verdict([lines[0], *lines[2:]])[0] in ("safe", "violated")
+    assert agreed_verdict(lines[:-1]) == ("safe", 0, set())
 
 
 def test_both_hold_only_agreement_against_what_comes_after_a_hole() -> None:
     """Lines are missing: who sent what was delivered afterwards is not known."""
-    lines = play(TracedStage(), 1, 300)
+    lines = run_randomly(TracedStage(), 1, 300)
     half = len(lines) // 2
     raw = {**json.loads(lines[half]), "event": "skipped", "count": 1}
     hole = json.dumps(raw).encode() + b"\n"
     rest = [line for line in lines[half + 1 :] if b'"sent"' not in line]
-    assert agreed([*lines[:half], hole, *rest]) == ("not checked", 0, set())
+    assert agreed_verdict([*lines[:half], hole, *rest]) == ("not checked", 0, set())
 
 
 def test_both_ask_of_a_long_promise_only_the_page_about_the_instance_and_the_last() -> None:
@@ -193,27 +196,27 @@ def test_both_ask_of_a_long_promise_only_the_page_about_the_instance_and_the_las
     header = Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
 
     def verdict(*named: str) -> tuple[str, set[str]]:
-        history = History().say("cluster", header).prepare("L1", n(2))
+        history = History().emit("cluster", header).prepare("L1", n(2))
         history.promise("A2", n(2)).page("A2", n(2)).promise("A1", n(2))
         for cursor in (1, 5, 9):
             history.page("A1", n(2), first=1, cursor=cursor, covers_to=cursor + 3, final=False)
         history.page("A1", n(2), first=1, cursor=13).propose("L1", n(2), 6, cmd("x"), named)
-        said, _, rules = agreed([to_line(entry) for entry in history.entries])
-        return said, rules
+        verdicts, _, rules = agreed_verdict([to_line(entry) for entry in history.entries])
+        return verdicts, rules
 
     assert verdict("A2.1", "A1.2", "A1.4") == ("safe", set())
     for named in (("A2.1", "A1.2", "A1.3"), ("A2.1", "A1.1", "A1.4"), ("A2.1", "A1.2")):
         assert verdict(*named) == ("violated", {"a quorum promises before a value is proposed"})
 
 
-@pytest.mark.parametrize("scenario", one_in(2, CANON.values()), ids=CANON)
+@pytest.mark.parametrize("scenario", one_in(2, BUNDLED_SCENARIOS.values()), ids=BUNDLED_SCENARIOS)
 def test_they_agree_on_every_scenario_under_the_right_and_the_wrong_rule(
     scenario: Scenario,
 ) -> None:
-    assert agreed([to_line(entry) for entry in played(scenario.id).entries])[0] == "safe"
+    assert agreed_verdict([to_line(entry) for entry in played(scenario.id).entries])[0] == "safe"
     if scenario.wrong is not None:
         performance = played(scenario.id, wrong=True)
         seen_by_clients_only = scenario.wrong.violates == LINEARIZABLE.name
         broken = scenario.wrong.violates and not seen_by_clients_only
-        verdict = agreed([to_line(entry) for entry in performance.entries])[0]
+        verdict = agreed_verdict([to_line(entry) for entry in performance.entries])[0]
         assert verdict == "violated" if broken else verdict in ("safe", "violated")

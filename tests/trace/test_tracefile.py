@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from paxos_engine.roles.events import Entry, Header, Synced
 from paxos_engine.trace import files, tracefile
-from paxos_engine.trace.jsonform import TraceFormatError, to_line
-from paxos_engine.trace.keptfile import KeptFile
+from paxos_engine.trace.json_codec import TraceFormatError, to_line
+from paxos_engine.trace.pinned_file import PinnedFile
+from paxos_engine.trace.reader import read_trace
 from paxos_engine.trace.recorder import TraceWriter
-from paxos_engine.trace.replay import read_trace
 from paxos_engine.trace.tracefile import Place, TraceFile
 
 HEADER = Entry(0, 0.0, "cluster", Header(("A1",), ("L1",), (1, 1), "multi", 0, {}))
@@ -33,7 +33,7 @@ def write(path: Path, last: int, each: int = 25) -> list[Entry]:
     return all_of_it
 
 
-def looked_through(path: Path) -> TraceFile:
+def scanned(path: Path) -> TraceFile:
     file = TraceFile(path)
     while file.look():
         pass
@@ -47,11 +47,11 @@ def small_pieces(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_what_follows_any_place_is_what_a_reading_from_the_start_gives(
+def test_reading_from_any_position_matches_reading_from_the_start(
     tmp_path: Path, name: str
 ) -> None:
     written = write(tmp_path / name, 200)
-    file = looked_through(tmp_path / name)
+    file = scanned(tmp_path / name)
     assert file.header == HEADER.event
     assert file.lines == 201
     for line in (1, 2, 24, 25, 26, 99, 150, 200, 201):
@@ -66,10 +66,10 @@ def test_a_place_far_behind_is_reached_without_reading_what_is_before_it(
     tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     written = write(tmp_path / name, 200)
-    file = looked_through(tmp_path / name)
+    file = scanned(tmp_path / name)
     starts: list[int] = []
 
-    def noting(file: KeptFile, start: int = 0) -> object:
+    def noting(file: PinnedFile, start: int = 0) -> object:
         starts.append(start)
         return files.file_lines(file, start)
 
@@ -84,7 +84,7 @@ def test_a_single_compressed_block_of_another_tool_is_read_from_its_beginning(
     written = write(tmp_path / "t.jsonl", 200)
     path = tmp_path / "t.jsonl.gz"
     path.write_bytes(gzip.compress((tmp_path / "t.jsonl").read_bytes()))
-    file = looked_through(path)
+    file = scanned(path)
     assert file.lines == 201
     assert list(file.read(Place(150, written[149]))) == written[150:]
 
@@ -94,7 +94,7 @@ def test_what_is_written_meanwhile_is_found(tmp_path: Path, name: str) -> None:
     path = tmp_path / name
     writer = TraceWriter(path)
     writer.write([HEADER, *entries(1, 40)])
-    file = looked_through(path)
+    file = scanned(path)
     assert file.lines == 41
     assert not file.look()
     writer.write(entries(41, 90))
@@ -109,7 +109,7 @@ def test_a_line_that_is_only_half_written_is_read_when_it_is_whole(tmp_path: Pat
     path = tmp_path / "t.jsonl"
     half = to_line(entries(3, 3)[0])
     path.write_bytes(b"".join(map(to_line, [HEADER, *entries(1, 2)])) + half[:20])
-    file = looked_through(path)
+    file = scanned(path)
     reader = file.read(file.start)
     assert list(reader) == entries(1, 2)
     assert str(reader.damage) == "damaged at line 4: it ends in the middle"
@@ -126,13 +126,13 @@ def test_a_cut_file_opens_up_to_the_cut_and_says_where_that_is(tmp_path: Path, n
     path = tmp_path / name
     written = write(path, 200)
     path.write_bytes(path.read_bytes()[: path.stat().st_size * 2 // 3])
-    file = looked_through(path)
-    whole = read_trace(path)
-    known = list(whole)
+    file = scanned(path)
+    full_trace = read_trace(path)
+    known = list(full_trace)
     assert 100 < len(known) < 200
     reader = file.read(Place(50, written[49]))
     assert list(reader) == known[50:]
-    assert reader.damage == whole.damage is not None
+    assert reader.damage == full_trace.damage is not None
 
 
 def test_a_file_that_is_no_trace_is_refused(tmp_path: Path) -> None:
@@ -142,12 +142,10 @@ def test_a_file_that_is_no_trace_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_it_stays_the_recording_that_was_opened_when_another_takes_its_name(
-    tmp_path: Path, name: str
-) -> None:
+def test_an_open_recording_survives_replacement_of_its_path(tmp_path: Path, name: str) -> None:
     path = tmp_path / name
     written = write(path, 50)
-    file = looked_through(path)
+    file = scanned(path)
     write(path, 300)
     assert not file.look()
     assert file.lines == 51
@@ -157,11 +155,11 @@ def test_it_stays_the_recording_that_was_opened_when_another_takes_its_name(
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_what_another_program_writes_over_it_is_no_part_of_it(tmp_path: Path, name: str) -> None:
+def test_data_overwritten_by_another_program_is_not_read(tmp_path: Path, name: str) -> None:
     """As `cp` does it: both files have the same numbers on the same lines."""
     path, other = tmp_path / name, tmp_path / f"other-{name}"
     written = write(path, 50)
-    file = looked_through(path)
+    file = scanned(path)
     writer = TraceWriter(other)
     writer.write([HEADER, *(replace(entry, t=9.0) for entry in entries(1, 300))])
     writer.close()

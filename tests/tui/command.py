@@ -15,7 +15,7 @@ PROGRAM = (sys.executable, "-m", "paxos_tui")
 """The command for a subprocess, for tests that need a terminal, a signal or an exit code."""
 
 
-class Done(NamedTuple):
+class CliResult(NamedTuple):
     """The exit code and output of one invocation."""
 
     returncode: int
@@ -23,7 +23,7 @@ class Done(NamedTuple):
     stderr: str
 
 
-def call(*arguments: str) -> Done:
+def call(*arguments: str) -> CliResult:
     """Run the program without a terminal."""
     before, code = gc.get_threshold(), 0
     with (
@@ -38,4 +38,4 @@ def call(*arguments: str) -> Done:
             code = int(leaving.code or 0)
         finally:
             gc.set_threshold(*before)  # it sets its process, which here is ours
-    return Done(code, out.getvalue(), err.getvalue())
+    return CliResult(code, out.getvalue(), err.getvalue())

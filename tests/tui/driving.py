@@ -17,17 +17,17 @@ from textual.widgets import Input, Static
 
 from paxos_engine import Cluster, ClusterConfig, ClusterView, Entry, read_trace
 from paxos_tui.console.app import PaxosApp
-from paxos_tui.console.screens.offers import offered
+from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.screens.prompt import PromptScreen
 from paxos_tui.console.widgets.drawn import Drawn
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.timeline.sources import ListedTrace, Source
-from paxos_tui.timeline.story import Story
-from paxos_tui.timeline.timeline import Recorded, Timeline, Told
+from paxos_tui.timeline.sources import MemorySource, Source
+from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.timeline import RecordedTimeline, ScenarioTimeline, Timeline
 
-PATIENCE = 60.0
+TIMEOUT = 60.0
 
-QUICK: dict[str, Any] = {"election_timeout": 1.0, "heartbeat_every": 0.1}
+FAST_FAILOVER: dict[str, Any] = {"election_timeout": 1.0, "heartbeat_every": 0.1}
 """Timing for a quick failover that a busy machine does not trigger by accident."""
 
 TRACES = Path(__file__).parent / "traces"
@@ -35,11 +35,11 @@ TRACES = Path(__file__).parent / "traces"
 
 def lines_of(widget: Drawn) -> list[str]:
     """Return what a widget shows, line by line."""
-    width, height = widget.room()
+    width, height = widget.drawable_size()
     return ["".join(part.text for part in widget.line(y, width).parts) for y in range(height)]
 
 
-class Console:
+class ConsoleDriver:
     """Drives a console as a user would: presses keys and reads the screen."""
 
     def __init__(self, app: PaxosApp, pilot: Pilot[None]) -> None:
@@ -52,7 +52,7 @@ class Console:
         """Press keys, waiting after each for the cursor and the screen to settle."""
         for key in keys:
             await self.pilot.press(key)
-            await self.until(lambda: self.app.timeline.playback.goal is None)
+            await self.until(lambda: self.app.timeline.cursor.target is None)
             self.app.frame()
 
     def press_at_once(self, text: str) -> None:
@@ -76,9 +76,9 @@ class Console:
 
     async def go_up_to(self, words: str) -> None:
         """Move the cursor up to the row that contains `words`."""
-        while words not in self.here():
+        while words not in self.cursor_row():
             await self.press("up")
-            assert "start" not in self.said(), words
+            assert "start" not in self.last_message(), words
 
     async def why(self, *keys: str) -> str:
         """Press keys that explain something, and return the explanation."""
@@ -98,7 +98,7 @@ class Console:
 
     async def until(self, holds: Callable[[], object]) -> None:
         """Wait until `holds()` is true; on timeout, fail with the screen's content."""
-        end, pause = time.monotonic() + PATIENCE, 0.01
+        end, pause = time.monotonic() + TIMEOUT, 0.01
         while not holds():
             assert time.monotonic() < end, self.screen()
             await asyncio.sleep(pause)  # to look costs as much as what is waited for
@@ -106,32 +106,32 @@ class Console:
 
     async def settle(self) -> None:
         """Wait until the cursor has reached its target and the recording is fully indexed."""
-        playback = self.app.timeline.playback
-        await self.until(lambda: playback.is_surveyed and playback.goal is None)
+        playback = self.app.timeline.cursor
+        await self.until(lambda: playback.is_indexed and playback.target is None)
         self.app.frame()
         await self.pilot.pause()
 
-    async def says(self, text: str) -> None:
+    async def wait_for_status(self, text: str) -> None:
         """Wait until the status line contains `text`."""
-        await self.until(lambda: text in self.said() or text in self.status())
+        await self.until(lambda: text in self.last_message() or text in self.status())
 
-    async def asks(self, text: str) -> None:
+    async def wait_for_question(self, text: str) -> None:
         """Wait until a question dialog contains `text`."""
-        await self.until(lambda: text in self.asked())
+        await self.until(lambda: text in self.question_text())
 
-    async def shows(self, text: str) -> None:
+    async def wait_for_text(self, text: str) -> None:
         """Wait until `text` appears anywhere on the main screen."""
         await self.until(lambda: self.app.frame() or text in self.screen())
 
-    async def hides(self, widget: Widget) -> None:
+    async def wait_until_hidden(self, widget: Widget) -> None:
         """Wait until the layout hides `widget`."""
         await self.until(lambda: not widget.size)
 
-    async def stands(self, node: str, status: str) -> None:
+    async def wait_for_node(self, node: str, status: str) -> None:
         """Wait until `node` is shown with `status`."""
         await self.until(lambda: self.view.nodes[node].status == status)
 
-    async def answered(self, count: int) -> None:
+    async def wait_for_answers(self, count: int) -> None:
         """Wait until `count` commands are shown as answered."""
         await self.until(lambda: self.view.answered == count)
 
@@ -145,7 +145,7 @@ class Console:
     @property
     def position(self) -> int:
         """The number of events up to the cursor."""
-        return self.app.timeline.playback.position
+        return self.app.timeline.cursor.position
 
     def screen(self) -> str:
         """Return everything on the main screen that is drawn, as text."""
@@ -158,7 +158,7 @@ class Console:
         """Return the lines of the ladder, without its heading."""
         return lines_of(self.app.main.ladder)[1:]
 
-    def here(self) -> str:
+    def cursor_row(self) -> str:
         """Return the row at the cursor, which is marked."""
         return next((line for line in self.ladder() if line.startswith(">")), "")
 
@@ -170,19 +170,19 @@ class Console:
         """Return the status line."""
         return self.app.main._status.text
 
-    def said(self) -> str:
+    def last_message(self) -> str:
         """Return the last message shown to the user."""
-        return self.app.talk._said.text
+        return self.app.dialogs._message.text
 
     def progress(self) -> str:
         """Return the text that shows the position in the recording."""
         return self.app.main._progress.text
 
-    def told(self) -> str:
+    def narration(self) -> str:
         """Return the scenario's narration."""
         return self.app.main._narration.text
 
-    def asked(self) -> str:
+    def question_text(self) -> str:
         """Return the text of the question dialog, once it is shown."""
         texts = self.app.screen.query(Static)
         return str(texts.first().content) if texts else ""
@@ -195,13 +195,13 @@ class Console:
         """Return the text of each row of a list, row 0 first."""
         table = self.pane(name)
         table.view = self.view
-        table.stamp(self.view)
+        table.fingerprint(self.view)
         count = table.row_count()
         return ["".join(part.text for part in table.row(n, width)) for n in range(count)]
 
     def footer(self) -> list[str]:
         """Return what the footer offers, in order."""
-        return [action.word for action in offered(self.app.timeline)]
+        return [action.footer_label for action in footer_actions(self.app.timeline)]
 
     def palette(self) -> set[str]:
         """Return the names of the command palette's entries."""
@@ -223,13 +223,13 @@ class Console:
 @asynccontextmanager
 async def open_console(
     size: tuple[int, int] = (120, 36), config: ClusterConfig | None = None
-) -> AsyncIterator[Console]:
+) -> AsyncIterator[ConsoleDriver]:
     """Open the console over a real cluster; `conftest.py` lists the tests that may."""
-    cluster = Cluster(config or ClusterConfig(**QUICK, past_bytes=1 << 24))
+    cluster = Cluster(config or ClusterConfig(**FAST_FAILOVER, past_bytes=1 << 24))
     app = PaxosApp(cluster)
     async with app.run_test(size=size) as pilot:
-        console = Console(app, pilot)
-        await console.until(lambda: app.main.is_whole and is_settled(console.view))
+        console = ConsoleDriver(app, pilot)
+        await console.until(lambda: app.main.is_fully_mounted and is_settled(console.view))
         yield console
 
 
@@ -238,26 +238,26 @@ def recorded(state: str) -> list[Entry]:
     return list(read_trace(TRACES / f"{state}.jsonl"))
 
 
-def timeline_of(run: str | Sequence[Entry] | Source | Story) -> Timeline:
+def timeline_of(run: str | Sequence[Entry] | Source | NarratedScenario) -> Timeline:
     """Return the timeline of a run; a string names a recorded trace."""
-    if isinstance(run, Story):
-        return Told(run)
+    if isinstance(run, NarratedScenario):
+        return ScenarioTimeline(run)
     entries = recorded(run) if isinstance(run, str) else run
-    source = ListedTrace(entries) if isinstance(entries, Sequence) else entries
-    return Recorded(source, "paxos-tui replay t.jsonl")
+    source = MemorySource(entries) if isinstance(entries, Sequence) else entries
+    return RecordedTimeline(source, "paxos-tui replay t.jsonl")
 
 
 @asynccontextmanager
 async def open_run(
-    run: str | Sequence[Entry] | Source | Story = "load",
+    run: str | Sequence[Entry] | Source | NarratedScenario = "load",
     size: tuple[int, int] = (120, 36),
     **options: Any,
-) -> AsyncIterator[Console]:
+) -> AsyncIterator[ConsoleDriver]:
     """Open the console on a finished run; read-only tests need no cluster."""
     app = PaxosApp(timeline=timeline_of(run), fps=20, **options)
     async with app.run_test(size=size) as pilot:
-        console = Console(app, pilot)
-        await console.until(lambda: app.main.is_whole and not app.timeline.is_opening)
+        console = ConsoleDriver(app, pilot)
+        await console.until(lambda: app.main.is_fully_mounted and not app.timeline.is_opening)
         await console.settle()
         yield console
 
@@ -265,7 +265,7 @@ async def open_run(
 @asynccontextmanager
 async def open_trace(
     run: str | Sequence[Entry] = "load", size: tuple[int, int] = (120, 36), **options: Any
-) -> AsyncIterator[Console]:
+) -> AsyncIterator[ConsoleDriver]:
     """Open a recorded trace at its end."""
     async with open_run(run, size, **options) as console:
         await console.press("end")

@@ -109,22 +109,22 @@ STATES: dict[str, Callable[[Cluster], None]] = {
 }
 
 
-def _places(lines: list[str], event: str) -> list[int]:
+def _line_indexes(lines: list[str], event: str) -> list[int]:
     return [n for n, line in enumerate(lines) if json.loads(line)["event"] == event]
 
 
 def _while_gaps_are_filled(lines: list[str]) -> list[str]:
-    found, filled = _places(lines, "gap_found"), _places(lines, "gap_filled")
+    found, filled = _line_indexes(lines, "gap_found"), _line_indexes(lines, "gap_filled")
     return lines[: max(found[-1], filled[2]) + 1]
 
 
 def _in_mid_burst(lines: list[str]) -> list[str]:
-    return lines[: _places(lines, "answered")[60] + 1]
+    return lines[: _line_indexes(lines, "answered")[60] + 1]
 
 
 def _before_the_last_sync(lines: list[str]) -> list[str]:
     """Cut the trace at the point with the most unsynced writes."""
-    return lines[: _places(lines, "accepted")[-1] + 1]
+    return lines[: _line_indexes(lines, "accepted")[-1] + 1]
 
 
 CUTS: dict[str, Callable[[list[str]], list[str]]] = {

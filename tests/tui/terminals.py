@@ -16,13 +16,13 @@ from pathlib import Path
 from types import TracebackType
 from typing import IO
 
-PATIENCE = 120.0
+TIMEOUT = 120.0
 """Seconds to wait for expected output."""
 
 _ESCAPES = re.compile(rb"\x1b(?:\[[0-9;?<>=]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-Z\\-_])")
 
 
-def _take_terminal() -> None:
+def _set_controlling_terminal() -> None:
     """Make standard input the controlling terminal, whose death is a SIGHUP."""
     fcntl.ioctl(0, termios.TIOCSCTTY, 0)
 
@@ -59,7 +59,7 @@ class Terminal:
         self.child = subprocess.Popen(
             command, stdin=self._theirs, stderr=self._theirs,
             stdout=self._theirs if output is None else output, env=kept, cwd=cwd,
-            start_new_session=True, preexec_fn=_take_terminal if controls else None,
+            start_new_session=True, preexec_fn=_set_controlling_terminal if controls else None,
         )  # fmt: skip
 
     def __enter__(self) -> Terminal:
@@ -73,7 +73,7 @@ class Terminal:
     ) -> None:
         if self.child.poll() is None:
             self.child.kill()
-            self.child.wait(PATIENCE)
+            self.child.wait(TIMEOUT)
         self.hang_up()
 
     @property
@@ -82,7 +82,7 @@ class Terminal:
         return _ESCAPES.sub(b"", self.raw).decode("utf-8", "replace")
 
     @property
-    def gave_back(self) -> bool:
+    def is_restored(self) -> bool:
         """Whether the terminal is as it was before the program began."""
         return self._modes() == self.modes
 
@@ -94,24 +94,24 @@ class Terminal:
         """Type keys; a lone surrogate stands for a byte that is not UTF-8."""
         os.write(self._ours, keys.encode(errors="surrogateescape"))
 
-    def see(self, *words: str) -> None:
+    def expect(self, *words: str) -> None:
         """Read until all of `words` have appeared since the last call; fail on timeout."""
         seen = len(self.text)
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT
         while not all(each in self.text[seen:] for each in words):
             assert time.monotonic() < end, f"no {words!r} in {self.text[seen:][-2000:]!r}"
             assert self._read() or self.child.poll() is None, f"it ended: {self.text[-2000:]!r}"
 
-    def see_raw(self, sequence: bytes, times: int = 1) -> None:
+    def expect_raw(self, sequence: bytes, times: int = 1) -> None:
         """Read until `sequence` occurs `times` times in all output so far."""
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT
         while self.raw.count(sequence) < times:
             assert time.monotonic() < end, f"no {sequence!r}"
             assert self._read() or self.child.poll() is None, f"it ended: {self.text[-2000:]!r}"
 
-    def end(self) -> int:
+    def read_until_exit(self) -> int:
         """Read until the program is gone; return its exit code."""
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT
         while time.monotonic() < end:
             gone = self.child.poll() is not None
             if not self._read() and gone:
@@ -120,7 +120,7 @@ class Terminal:
 
     def wait(self) -> int:
         """Wait for the program to exit, without reading its output; return its exit code."""
-        return self.child.wait(PATIENCE)
+        return self.child.wait(TIMEOUT)
 
     def stop_reading(self) -> None:
         """Stop accepting output, so that the program's writes block."""

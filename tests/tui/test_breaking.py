@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
-from paxos_tui.console import submitting
+from paxos_tui.console.handlers import submit
 from paxos_tui.console.screens.prompt import ConfirmScreen
-from tests.tui.driving import PATIENCE, QUICK, open_console
+from tests.tui.driving import FAST_FAILOVER, TIMEOUT, open_console
 
 
 @pytest.mark.parametrize(
@@ -24,19 +24,19 @@ from tests.tui.driving import PATIENCE, QUICK, open_console
 async def test_breaking_the_nodes_of_a_durable_cluster_under_load_loses_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, keys: tuple[str, ...], step: int
 ) -> None:
-    monkeypatch.setattr(submitting, "MOST_WAITING", 20)  # on a busy machine too, nothing piles up
-    config = ClusterConfig(data_dir=tmp_path / "data", **QUICK)
+    monkeypatch.setattr(submit, "MAX_PENDING", 20)  # on a busy machine too, nothing piles up
+    config = ClusterConfig(data_dir=tmp_path / "data", **FAST_FAILOVER)
     async with open_console(config=config) as console:
         await console.press("w")
         await console.until(lambda: console.view.answered >= 10)
         for node in console.cluster.nodes[::step]:
-            console.app.main.look_at(node)
+            console.app.main.select_node(node)
             await console.press(*keys)
             await console.until(lambda node=node: console.view.nodes[node].status != "up")
             await console.press("f")
-            await console.stands(node, "up")
+            await console.wait_for_node(node, "up")
         await console.press("w")
-        submitted = console.app.submit._worked
+        submitted = console.app.submit._workload_count
         await console.until(lambda: console.view.answered == submitted)
         await console.until(lambda: len({console.cluster.applied(n) for n in ("L1", "L2")}) == 1)
         history = [value for _, value in console.cluster.history("L1") if value is not None]
@@ -45,28 +45,32 @@ async def test_breaking_the_nodes_of_a_durable_cluster_under_load_loses_nothing(
         assert console.view.unknown == 0
     with Cluster(config) as again:  # and what the console has left on disk is all of it
         assert again.applied("L1")[0] >= submitted
-        assert again.submit("after").result(PATIENCE).instance > submitted
+        assert again.submit("after").result(TIMEOUT).instance > submitted
 
 
 async def test_capital_f_writes_off_a_leader_for_which_the_logs_wait_and_f_brings_it_back() -> None:
-    config = ClusterConfig(**QUICK, snapshot_every=20, retain=100)
+    config = ClusterConfig(**FAST_FAILOVER, snapshot_every=20, retain=100)
     async with open_console(config=config) as console:
-        console.app.main.look_at("L1")
+        console.app.main.select_node("L1")
         await console.press("F")
-        await console.says("L1 is up")
+        await console.wait_for_status("L1 is up")
         await console.press("f", "b")
         await console.type("500")  # more than the logs and the window of the client together
-        await console.shows("the logs are full, and wait for L1: bring it back, or write it off.")
+        await console.wait_for_text(
+            "the logs are full, and wait for L1: bring it back, or write it off."
+        )
         await console.press("F")
         await console.until(lambda: isinstance(console.app.screen, ConfirmScreen))
         await console.press("enter")
-        await console.answered(500)
+        await console.wait_for_answers(500)
         assert console.view.written_off == ("L1",)
-        await console.says("L1 is written off. Nothing waits for its snapshots any more.")
-        await console.shows("L1 is written off. ")
+        await console.wait_for_status(
+            "L1 is written off. Nothing waits for its snapshots any more."
+        )
+        await console.wait_for_text("L1 is written off. ")
         assert "logs" not in console.status()
         await console.press("F")
-        await console.says("L1 is already written off")
+        await console.wait_for_status("L1 is already written off")
         await console.press("f")
         await console.until(lambda: console.view.nodes["L1"].applied_up_to >= 500)
         assert console.view.written_off == ()

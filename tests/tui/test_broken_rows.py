@@ -7,8 +7,8 @@ import pytest
 from paxos_engine import Entry, Ladder, Violation, read_trace, write_trace
 from paxos_engine.roles.events import Restarted, Synced
 from paxos_tui.picture.plain import rows_of
-from paxos_tui.timeline.story import Story
-from tests.canon import CANON, played
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import open_run
 
 
@@ -16,7 +16,9 @@ def broken(rows):
     return [(row.node, row.subject) for row in rows if row.violation]
 
 
-@pytest.mark.parametrize("name", [name for name in CANON if CANON[name].wrong_rule])
+@pytest.mark.parametrize(
+    "name", [name for name in BUNDLED_SCENARIOS if BUNDLED_SCENARIOS[name].wrong_rule]
+)
 def test_a_row_is_marked_if_and_only_if_a_step_breaks_an_invariant(name):
     performance = played(name, True)
     rows = [*rows_of(performance.entries)]
@@ -54,7 +56,7 @@ def test_an_earlier_copy_of_a_ladder_tells_the_same_violation():
 
 
 async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
-    async with open_run(Story(played("S07", True))) as console:
+    async with open_run(NarratedScenario(played("S07", True))) as console:
         await console.press("end")
         await console.go_up_to("RULE BROKEN: L2 learned instance 4 from 0 distinct acceptors, 2 n")
         assert "NOT SAFE" in console.top()
@@ -62,7 +64,7 @@ async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
         assert "learned from a quorum of distinct acceptors" in explained
         assert "L1 believes that #4 holds 'c'" in explained
         await console.press("escape", "up")
-        assert "L2 leads" in console.here()
+        assert "L2 leads" in console.cursor_row()
         assert "NOT SAFE" not in console.top()
 
 
@@ -73,24 +75,24 @@ def test_the_promise_that_hides_a_vote_is_blamed_and_not_the_one_before():
 
 @pytest.mark.parametrize("name", ["S10b", "S14"])
 async def test_each_step_up_moves_the_marker_and_never_goes_forward_in_time(name):
-    async with open_run(Story(played(name, True))) as console:
+    async with open_run(NarratedScenario(played(name, True))) as console:
         await console.press("end")
         for _ in range(12):
-            row, position = console.here(), console.position
+            row, position = console.cursor_row(), console.position
             await console.press("up")
-            assert console.here() != row
+            assert console.cursor_row() != row
             assert console.position <= position
 
 
 async def test_enter_on_votes_for_several_instances_explains_the_one_with_two_values():
-    async with open_run(Story(played("S24", True))) as console:
+    async with open_run(NarratedScenario(played("S24", True))) as console:
         await console.press("end")
         await console.go_up_to("accepted #3 to #5")
         assert "#3" in (await console.why("enter")).splitlines()[0]
 
 
 async def test_two_chosen_values_and_the_outcome_are_not_painted_as_good():
-    async with open_run(Story(played("S24", True))) as console:
+    async with open_run(NarratedScenario(played("S24", True))) as console:
         await console.press("end")
         assert console.app.main._narration._lines[-1][-1].paint == "fault"
         rows = [at for at, text in enumerate(console.rows("instances")) if "#3" in text]

@@ -21,10 +21,10 @@ from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.checks.promises import NEVER_LESS
 from paxos_engine.roles.events import Entry, Header, Skipped, Violation
 from paxos_engine.roles.machine import Outcome
-from paxos_engine.trace.jsonform import to_line
+from paxos_engine.trace.json_codec import to_line
 from paxos_engine.trace.recorder import TraceWriter
 from paxos_tui.commands.check import lines
-from tests.canon import played
+from tests.bundled_scenarios import played
 from tests.checks.histories import History, cmd, n
 from tests.tui.command import call
 
@@ -32,14 +32,14 @@ HEADER = Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {}, "anoth
 X, Y = cmd("x", 1), cmd("y", 2)
 
 
-def quiet() -> History:
+def safe_history() -> History:
     """Return a history in which an acceptor has promised and nothing is wrong."""
     return History().submit(X).prepare("L2", n(2, 2)).promise("A2", n(2, 2))
 
 
-def broken() -> History:
+def unsafe_history() -> History:
     """Return the same history, and the acceptor breaks its promise."""
-    return quiet().promise("A2", n(1), 3)
+    return safe_history().promise("A2", n(1), 3)
 
 
 def write(path: Path, history: History) -> Path:
@@ -59,7 +59,7 @@ def verdict(path: Path) -> dict[str, Any]:
 
 
 def test_a_trace_that_breaks_no_rule_is_safe(tmp_path: Path) -> None:
-    done = call("check", str(write(tmp_path / "t.jsonl", quiet())))
+    done = call("check", str(write(tmp_path / "t.jsonl", safe_history())))
     assert done.returncode == 0
     assert "verdict    safe" in done.stdout
     assert f"checks     {len(SafetyChecker.INVARIANTS)} invariants" in done.stdout
@@ -69,7 +69,7 @@ def test_a_trace_that_breaks_no_rule_is_safe(tmp_path: Path) -> None:
 
 
 def test_the_first_violation_is_named_with_the_lines_that_prove_it(tmp_path: Path) -> None:
-    path = write(tmp_path / "t.jsonl", broken())
+    path = write(tmp_path / "t.jsonl", unsafe_history())
     done = call("check", str(path))
     assert done.returncode == 1
     assert f"verdict    VIOLATED: {NEVER_LESS}" in done.stdout
@@ -83,23 +83,23 @@ def test_the_first_violation_is_named_with_the_lines_that_prove_it(tmp_path: Pat
     assert json.loads(numbered[7 - 1])["number"] == [1, "L1"]
 
 
-def test_what_a_program_is_told_is_the_same(tmp_path: Path) -> None:
-    said = verdict(write(tmp_path / "t.jsonl", broken()))
-    assert (said["code"], said["verdict"]) == (1, "violated")
-    assert said["violation"]["rule"] == NEVER_LESS
-    assert [proof["line"] for proof in said["proof"]] == [5, 7]
-    assert said["checks"] == [rule.name for rule in SafetyChecker.INVARIANTS]
-    assert said["events"] == len(broken().entries) + 1
+def test_the_json_report_names_the_same_violation(tmp_path: Path) -> None:
+    report = verdict(write(tmp_path / "t.jsonl", unsafe_history()))
+    assert (report["code"], report["verdict"]) == (1, "violated")
+    assert report["violation"]["rule"] == NEVER_LESS
+    assert [proof["line"] for proof in report["proof"]] == [5, 7]
+    assert report["checks"] == [rule.name for rule in SafetyChecker.INVARIANTS]
+    assert report["events"] == len(unsafe_history().entries) + 1
 
 
 def test_a_trace_with_a_hole_is_not_checked_and_never_called_safe(tmp_path: Path) -> None:
-    path = write(tmp_path / "t.jsonl", quiet().say("trace", Skipped(7)))
+    path = write(tmp_path / "t.jsonl", safe_history().emit("trace", Skipped(7)))
     done = call("check", str(path))
     assert done.returncode == 3
     assert "verdict    not checked: 7 entries of the trace were missed" in done.stdout
 
 
-def without(path: Path, number: int) -> Path:
+def remove_line(path: Path, number: int) -> Path:
     """Take one line out of a file, as an editor does."""
     numbered = path.read_bytes().splitlines(keepends=True)
     path.write_bytes(b"".join([*numbered[: number - 1], *numbered[number:]]))
@@ -107,22 +107,22 @@ def without(path: Path, number: int) -> Path:
 
 
 def test_a_trace_out_of_which_a_line_was_taken_is_not_checked(tmp_path: Path) -> None:
-    done = call("check", str(without(write(tmp_path / "t.jsonl", quiet()), 4)))
+    done = call("check", str(remove_line(write(tmp_path / "t.jsonl", safe_history()), 4)))
     assert done.returncode == 3
     assert "verdict    not checked: 1 entry is missing before line 4" in done.stdout
 
 
-def test_what_is_missing_accuses_nobody(tmp_path: Path) -> None:
+def test_missing_events_cause_no_false_violation(tmp_path: Path) -> None:
     """The acceptor promises less than before; without the line between, who knows why."""
-    path = without(write(tmp_path / "t.jsonl", broken()), 6)
+    path = remove_line(write(tmp_path / "t.jsonl", unsafe_history()), 6)
     assert (verdict(path)["code"], verdict(path)["verdict"]) == (3, "not checked")
 
 
-def test_an_accusation_behind_a_hole_says_that_there_is_one(tmp_path: Path) -> None:
-    history = quiet().choose(1, X).vote("A2", n(2), 1, Y).vote("A3", n(2), 1, Y)
+def test_a_violation_after_skipped_events_mentions_the_hole(tmp_path: Path) -> None:
+    history = safe_history().choose(1, X).vote("A2", n(2), 1, Y).vote("A3", n(2), 1, Y)
     path = write(tmp_path / "t.jsonl", history)
     assert "hole" not in call("check", str(path)).stdout
-    done = call("check", str(without(path, 4)))
+    done = call("check", str(remove_line(path, 4)))
     assert done.returncode == 1
     hole = "1 entry is missing before line 4"
     assert f"The trace has a hole before that: {hole}." in done.stdout
@@ -135,29 +135,29 @@ def test_a_damaged_trace_is_read_up_to_the_damage_and_not_checked(
 ) -> None:
     path = tmp_path / f"t.jsonl{ending}"
     writer = TraceWriter(path)
-    writer.write([Entry(0, 0.0, "cluster", HEADER), *quiet().entries])
-    writer.write(quiet().promise("A3", n(2, 2)).entries[len(quiet().entries) :])
+    writer.write([Entry(0, 0.0, "cluster", HEADER), *safe_history().entries])
+    writer.write(safe_history().promise("A3", n(2, 2)).entries[len(safe_history().entries) :])
     writer.close()
     path.write_bytes(path.read_bytes()[:-9])
-    said = verdict(path)
-    assert (said["code"], said["verdict"]) == (3, "not checked")
-    assert said["damage"]["line"] == said["events"] + 1 >= 6
+    report = verdict(path)
+    assert (report["code"], report["verdict"]) == (3, "not checked")
+    assert report["damage"]["line"] == report["events"] + 1 >= 6
     done = call("check", str(path))
-    assert f"DAMAGED    {path} is damaged at line {said['damage']['line']}: " in done.stdout
+    assert f"DAMAGED    {path} is damaged at line {report['damage']['line']}: " in done.stdout
 
 
 def test_a_violation_stands_whatever_is_damaged_behind_it(tmp_path: Path) -> None:
-    path = write(tmp_path / "t.jsonl", broken())
+    path = write(tmp_path / "t.jsonl", unsafe_history())
     with path.open("ab") as file:
         file.write(b"{oops\n")
-    said = verdict(path)
-    assert (said["code"], said["verdict"]) == (1, "violated")
-    assert said["damage"] == {"line": 9, "reason": said["damage"]["reason"]}
+    report = verdict(path)
+    assert (report["code"], report["verdict"]) == (1, "violated")
+    assert report["damage"] == {"line": 9, "reason": report["damage"]["reason"]}
 
 
 def test_a_violation_that_only_the_trace_itself_reports_is_believed(tmp_path: Path) -> None:
     claim = Violation(ONE_VALUE, (3,), "two values, I saw it")
-    path = write(tmp_path / "t.jsonl", quiet().say("checker", claim))
+    path = write(tmp_path / "t.jsonl", safe_history().emit("checker", claim))
     done = call("check", str(path))
     assert done.returncode == 1
     assert f"VIOLATED, as the recording itself reports: {ONE_VALUE}" in done.stdout
@@ -165,7 +165,7 @@ def test_a_violation_that_only_the_trace_itself_reports_is_believed(tmp_path: Pa
 
 
 def test_quorums_that_do_not_meet_are_a_violation_on_the_first_line(tmp_path: Path) -> None:
-    path = write(tmp_path / "t.jsonl", quiet())
+    path = write(tmp_path / "t.jsonl", safe_history())
     path.write_text(path.read_text().replace('"phase1": 2', '"phase1": 1', 1))
     done = call("check", str(path))
     assert done.returncode == 1
@@ -179,7 +179,7 @@ def overtaking(path: Path, *, wrong: bool) -> Path:
     return path
 
 
-def test_what_only_clients_see_to_be_wrong_is_found(tmp_path: Path) -> None:
+def test_a_linearizability_violation_is_found(tmp_path: Path) -> None:
     """A command was answered and had no effect, while every node kept every rule."""
     done = call("check", str(overtaking(tmp_path / "t.jsonl", wrong=True)))
     assert done.returncode == 1
@@ -190,13 +190,13 @@ def test_what_only_clients_see_to_be_wrong_is_found(tmp_path: Path) -> None:
     assert "invariants and linearizability" in done.stdout
 
 
-def test_what_clients_saw_and_nobody_can_judge_in_time_is_not_called_safe(
+def test_an_undecided_linearizability_check_is_not_called_safe(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(offline, "MOST_STEPS", -1_000)
-    said = verdict(overtaking(tmp_path / "t.jsonl", wrong=False))
-    assert (said["code"], said["verdict"]) == (3, "not checked")
-    assert said["why_not_checked"].startswith(f"whether {LINEARIZABLE.name}: not decided within")
+    monkeypatch.setattr(offline, "MAX_STEPS", -1_000)
+    report = verdict(overtaking(tmp_path / "t.jsonl", wrong=False))
+    assert (report["code"], report["verdict"]) == (3, "not checked")
+    assert report["why_not_checked"].startswith(f"whether {LINEARIZABLE.name}: not decided within")
 
 
 class Shouting:
@@ -221,13 +221,13 @@ def test_of_a_state_machine_of_ones_own_linearizability_is_not_asked(tmp_path: P
     words = " ".join(done.stdout.split())
     reason = "the cluster ran another state machine ('get k' returned \"'get k'!\")"
     assert f"linearizability not checked: {reason}." in words
-    said = verdict(path)
-    assert said["verdict"] == "safe"
-    assert said["checks_left_out"] == [LINEARIZABLE.name]
+    report = verdict(path)
+    assert report["verdict"] == "safe"
+    assert report["checks_left_out"] == [LINEARIZABLE.name]
 
 
 def test_events_that_are_unknown_here_are_counted(tmp_path: Path) -> None:
-    path = write(tmp_path / "t.jsonl", quiet())
+    path = write(tmp_path / "t.jsonl", safe_history())
     with path.open("a") as file:
         file.write('{"seq": 5, "t": 1, "node": "A1", "event": "teleported"}\n')
     done = call("check", str(path))
@@ -244,7 +244,7 @@ def test_events_that_are_unknown_here_are_counted(tmp_path: Path) -> None:
         (None, "No such file"),
     ],
 )
-def test_what_is_no_trace_is_one_clear_line(
+def test_a_file_that_is_not_a_trace_gives_a_one_line_error(
     tmp_path: Path, content: bytes | None, words: str
 ) -> None:
     path = tmp_path / "t.jsonl"
@@ -260,14 +260,14 @@ def test_what_is_no_trace_is_one_clear_line(
 def test_a_recording_of_the_demo_is_safe(tmp_path: Path) -> None:
     path = tmp_path / "t.jsonl.zst"
     assert call("run", "--commands", "100", "--record", str(path)).returncode == 0
-    said = verdict(path)
-    assert (said["code"], said["verdict"]) == (0, "safe")
-    assert said["instances"] >= 100
-    assert said["command"].startswith("paxos-tui run --commands 100")
+    report = verdict(path)
+    assert (report["code"], report["verdict"]) == (0, "safe")
+    assert report["instances"] >= 100
+    assert report["command"].startswith("paxos-tui run --commands 100")
 
 
 def test_no_line_for_a_person_is_wider_than_a_hundred_columns(tmp_path: Path) -> None:
-    path = write(tmp_path / "t.jsonl", broken())
-    said = list(lines(Path("t.jsonl"), judge_trace(path)))
-    assert all(len(line) <= 100 for line in said)
-    assert len(said) < 16
+    path = write(tmp_path / "t.jsonl", unsafe_history())
+    report = list(lines(Path("t.jsonl"), judge_trace(path)))
+    assert all(len(line) <= 100 for line in report)
+    assert len(report) < 16

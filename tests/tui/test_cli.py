@@ -70,7 +70,7 @@ def test_the_report_for_a_person_names_what_counts() -> None:
         assert words in done.stdout
 
 
-def test_what_an_even_number_of_acceptors_is_worth_is_said() -> None:
+def test_an_even_number_of_acceptors_gets_a_warning() -> None:
     done = call("run", "--commands", "3", "--acceptors", "4")
     assert done.returncode == 0
     assert "4 acceptors: 3 make a quorum, 1 may fail, no more than with 3" in done.stderr
@@ -100,9 +100,9 @@ def test_a_recording_replaces_one_of_before_as_the_help_says(tmp_path: Path) -> 
     assert call("run", "--commands", "1", "--record", str(trace)).returncode == 0
     assert read_trace(trace).header.command.startswith("paxos-tui run --commands 1")
     for command in ((), ("run",), ("play",), ("explore",)):
-        said = " ".join(call(*command, "--help").stdout.split())
-        assert " is replaced." in said, command
-    assert "replace earlier ones." in said  # what explore saves by itself
+        text = " ".join(call(*command, "--help").stdout.split())
+        assert " is replaced." in text, command
+    assert "replace earlier ones." in text  # what explore saves by itself
 
 
 def test_a_cluster_that_cannot_start_leaves_a_recording_of_before(tmp_path: Path) -> None:
@@ -174,8 +174,8 @@ def test_a_file_in_place_of_a_command_is_answered_with_what_opens_it(
     path.touch()
     done = call(str(path))
     assert (done.returncode, done.stdout) == (2, "")
-    said = f"paxos-tui: {str(path)!r} is a file. To open it: paxos-tui {opens} {path}\n"
-    assert done.stderr == said
+    text = f"paxos-tui: {str(path)!r} is a file. To open it: paxos-tui {opens} {path}\n"
+    assert done.stderr == text
 
 
 def test_a_process_of_its_own_leaves_with_the_same_words_and_codes() -> None:
@@ -223,10 +223,10 @@ def test_help_and_version_read_well_and_load_no_textual() -> None:
 def test_the_keys_that_help_names_do_what_it_says(
     command: tuple[str, ...], keys: dict[str, str]
 ) -> None:
-    does = {action.shown: action.name for action in ACTIONS}
-    said = call(*command, "--help").stdout.split()
+    does = {action.key_label: action.name for action in ACTIONS}
+    text = call(*command, "--help").stdout.split()
     for key, name in keys.items():
-        assert key in said
+        assert key in text
         assert does[key] == name
 
 

@@ -22,5 +22,5 @@ def test_commands_options_and_values_are_completed(typed: str, offered: str) -> 
         "COMP_WORDS": typed,
         "COMP_CWORD": str(len(typed.split()) - 1),
     }
-    said = CliRunner().invoke(cli, prog_name="paxos-tui", env=asked)
-    assert said.output == f"plain,{offered}\n"
+    completions = CliRunner().invoke(cli, prog_name="paxos-tui", env=asked)
+    assert completions.output == f"plain,{offered}\n"

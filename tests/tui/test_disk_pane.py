@@ -25,5 +25,5 @@ def test_a_vote_that_is_not_durable_is_a_fault_since_its_answer_waits() -> None:
     assert pending("A1", AcceptedValue(1, NUMBER, NOOP, 1)) == ("1 !", "fault")
 
 
-def test_what_a_leader_learned_is_none_since_nobody_waits_for_it() -> None:
+def test_an_unsynced_learned_value_is_not_shown_as_a_fault() -> None:
     assert pending("L1", Learned(1, NUMBER, NOOP, "votes", ("A1",), mark=1)) == ("1", "plain")

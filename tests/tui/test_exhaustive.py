@@ -43,19 +43,19 @@ def test_a_wrong_rule_is_shown_step_by_step_and_recorded(tmp_path: Path) -> None
 
 def test_a_path_that_is_longer_than_the_search_went_says_why() -> None:
     data = {"turns": 1, "refusals": 1, "path": ["A1 accepts", "A1 refuses", "L1 learns"]}
-    told = [*_violated({**data, "broken": []})]
-    assert told[0] == "verdict    VIOLATED: two values are learned after 1 turn"
-    assert told[2] == "The path, with 1 refusal and how two leaders then learn:"
+    report_lines = [*_violated({**data, "broken": []})]
+    assert report_lines[0] == "verdict    VIOLATED: two values are learned after 1 turn"
+    assert report_lines[2] == "The path, with 1 refusal and how two leaders then learn:"
 
 
-def test_a_search_that_is_not_whole_leaves_with_three() -> None:
+def test_an_incomplete_search_exits_with_three() -> None:
     asked = ("--exhaustive", "--max-states", "50", "--mode", "classic", "--json")
     code, out, _ = call("explore", *asked)
-    said = json.loads(out)
+    report = json.loads(out)
     assert code == 3
-    assert (said["verdict"], said["mode"], said["crashes"]) == ("not whole", "classic", False)
-    assert said["not_whole"] == "it gave up at 50 states"
-    assert said["states"] >= 50
+    assert (report["verdict"], report["mode"], report["crashes"]) == ("not whole", "classic", False)
+    assert report["not_whole"] == "it gave up at 50 states"
+    assert report["states"] >= 50
 
 
 def test_a_rule_about_the_disk_is_searched_with_crashes() -> None:
@@ -73,7 +73,7 @@ def test_a_rule_about_the_disk_is_searched_with_crashes() -> None:
         ("--rounds 1", "--rounds needs --exhaustive"),
     ],
 )
-def test_what_cannot_be_asked_is_refused_in_one_line(arguments: str, said: str) -> None:
+def test_invalid_options_are_refused_in_one_line(arguments: str, said: str) -> None:
     code, out, err = call("explore", *arguments.split())
     assert (code, out) == (2, "")
     assert said in err

@@ -32,9 +32,9 @@ def test_each_question_has_its_answer(asked: tuple[str, ...], said: str) -> None
     done = call("explain", GAP, *asked)
     assert done.returncode == 0, done.stderr
     assert done.stdout.startswith(said)
-    told = json.loads(call("explain", GAP, *asked, "--json").stdout)
-    assert told["about"].startswith(said)
-    assert all(type(seq) is int for each in told["because"] for seq in each["events"])
+    report = json.loads(call("explain", GAP, *asked, "--json").stdout)
+    assert report["about"].startswith(said)
+    assert all(type(seq) is int for each in report["because"] for seq in each["events"])
 
 
 def test_a_word_is_explained_without_a_recording() -> None:
@@ -57,7 +57,9 @@ def test_a_word_is_explained_without_a_recording() -> None:
         (("--word", "zebra"), "'zebra' is not explained here"),
     ],
 )
-def test_what_cannot_be_answered_is_one_line(asked: tuple[str, ...], complaint: str) -> None:
+def test_an_unanswerable_question_gives_a_one_line_error(
+    asked: tuple[str, ...], complaint: str
+) -> None:
     done = call("explain", *asked)
     assert (done.returncode, done.stdout) == (2, "")
     assert complaint in done.stderr
@@ -71,7 +73,7 @@ def test_a_client_of_a_scenario_is_explained(tmp_path: Path) -> None:
 
 
 def test_a_late_command_is_explained_with_its_events(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(explain, "LOOKED_AT", 20)
+    monkeypatch.setattr(explain, "EVIDENCE_ENTRIES", 20)
     assert "It was submitted at" in call("explain", GAP, "--command", "C1#3").stdout
 
 

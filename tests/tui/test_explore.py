@@ -22,10 +22,10 @@ import pytest
 from paxos_engine import Rules
 from paxos_engine.simulation import BREAKS_OFF, LIVENESS, Failures, Tally
 from paxos_tui.commands.explore import NothingToShrink, explore, explore_shrunk
-from paxos_tui.commands.explore_report import Asked, Report, Saved
+from paxos_tui.commands.explore_report import CampaignReport, CampaignRequest, SavedFailure
 from paxos_tui.commands.explore_text import WIDTH, lines
 from tests.tui.command import PROGRAM, call
-from tests.tui.terminals import PATIENCE, Terminal
+from tests.tui.terminals import TIMEOUT, Terminal
 
 
 def in_another_process(command: str, directory: Path, hash_seed: str) -> None:
@@ -72,7 +72,9 @@ def test_the_report_for_a_program_is_one_object() -> None:
 
 
 def report_of(tally: Tally, **changes: Any) -> str:
-    return "\n".join(lines(Report(Asked(100, 7), tally, 2.0, "2 processes", **changes)))
+    return "\n".join(
+        lines(CampaignReport(CampaignRequest(100, 7), tally, 2.0, "2 processes", **changes))
+    )
 
 
 def test_failures_are_told_the_most_frequent_first_with_file_and_command() -> None:
@@ -81,9 +83,11 @@ def test_failures_are_told_the_most_frequent_first_with_file_and_command() -> No
         "seldom": Failures(1, [9], "once"),
         "often": Failures(12, [*range(7, 17)], "a long story " * 12),
     }
-    saved = Saved("often", 7, "d/failure-seed7.jsonl.gz", "paxos-tui explore --record f", "small")
-    said = report_of(tally, saved=[saved])
-    assert said.index("often: 12 runs") < said.index("seldom: 1 run\n")
+    saved = SavedFailure(
+        "often", 7, "d/failure-seed7.jsonl.gz", "paxos-tui explore --record f", "small"
+    )
+    output = report_of(tally, saved=[saved])
+    assert output.index("often: 12 runs") < output.index("seldom: 1 run\n")
     for words in (
         "13 OF 100 RUNS FAILED",
         "seeds    7, 8, 9, 10, 11, 12, 13, 14, 15, 16, ...",
@@ -94,22 +98,22 @@ def test_failures_are_told_the_most_frequent_first_with_file_and_command() -> No
         "6.7 minutes of virtual time",
         "50.0 runs and 60,000 events a second",
     ):
-        assert words in said
-    assert max(map(len, said.splitlines())) <= WIDTH
+        assert words in output
+    assert max(map(len, output.splitlines())) <= WIDTH
 
 
 def test_a_campaign_that_ended_early_says_so_and_how_it_leaves() -> None:
     tally = Tally(runs=40, events=48_000)
     assert "40 of 100, seeds 7 to 106" in report_of(tally)
     assert "stopped    before the end" in report_of(tally, signal=2)
-    assert "BROKEN OFF nobody plays" in report_of(tally, broken="nobody plays")
+    assert "BROKEN OFF nobody plays" in report_of(tally, abort_reason="nobody plays")
     assert "nothing was played" in report_of(Tally(), signal=2)
-    asked = Asked(100, 7)
+    asked = CampaignRequest(100, 7)
     failed = Tally(runs=2, failures={"rule": Failures(1, [7], "x")})
-    assert Report(asked, tally).exit_code == 0
-    assert Report(asked, failed).exit_code == 1
-    assert Report(asked, tally, broken="nobody plays").exit_code == 2
-    assert Report(asked, failed, signal=signal.SIGINT).exit_code == 130
+    assert CampaignReport(asked, tally).exit_code == 0
+    assert CampaignReport(asked, failed).exit_code == 1
+    assert CampaignReport(asked, tally, abort_reason="nobody plays").exit_code == 2
+    assert CampaignReport(asked, failed, signal=signal.SIGINT).exit_code == 130
 
 
 def test_large_counts_fit_their_columns() -> None:
@@ -117,10 +121,10 @@ def test_large_counts_fit_their_columns() -> None:
     tally.coverage.events["sent"] = 435_000_000
     tally.coverage.events["delivered"] = 3_600_000
     tally.coverage.pairs["fail", "voting"] = 123_456
-    said = report_of(tally)
+    output = report_of(tally)
     for count in ("435M", "3,600k", "123k"):
-        assert count in said
-    assert max(map(len, said.splitlines())) <= WIDTH
+        assert count in output
+    assert max(map(len, output.splitlines())) <= WIDTH
 
 
 # --- bad input -------------------------------------------------------------------------------
@@ -144,10 +148,10 @@ def test_bad_input_is_answered_by_one_line(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     (tmp_path / "file").touch()
-    code, _, said = call("explore", *arguments)
+    code, _, output = call("explore", *arguments)
     assert code == 2
-    assert said.startswith(f"paxos-tui: {words}")
-    assert said.count("\n") == 1
+    assert output.startswith(f"paxos-tui: {words}")
+    assert output.count("\n") == 1
 
 
 def test_dask_that_is_not_installed_is_said_in_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -155,9 +159,9 @@ def test_dask_that_is_not_installed_is_said_in_one_line(monkeypatch: pytest.Monk
     with socket.socket() as ours:  # nobody is asked; if somebody were, it would be us
         ours.bind(("127.0.0.1", 0))
         port = ours.getsockname()[1]
-        code, _, said = call("explore", "--scheduler", f"tcp://127.0.0.1:{port}")
+        code, _, output = call("explore", "--scheduler", f"tcp://127.0.0.1:{port}")
     assert code == 2
-    assert said == (
+    assert output == (
         "paxos-tui: a scheduler needs Dask: install it with pip install 'paxos-tui[dask]'\n"
     )
 
@@ -218,8 +222,8 @@ def test_the_plan_of_a_run_that_does_not_end_is_made_small_and_saved(
 ) -> None:
     from tests.simulation.test_campaign import Deaf
 
-    monkeypatch.setattr(Asked, "rules", Rules(client=Deaf))
-    report = explore(Asked(1, 0), 1, "", tmp_path)
+    monkeypatch.setattr(CampaignRequest, "rules", Rules(client=Deaf))
+    report = explore(CampaignRequest(1, 0), 1, "", tmp_path)
     (saved,) = report.saved
     assert saved.broken == LIVENESS
     assert saved.deliveries is None
@@ -227,7 +231,7 @@ def test_the_plan_of_a_run_that_does_not_end_is_made_small_and_saved(
     assert saved.command == (
         "paxos-tui explore --runs 1 --seed 0 --shrunk --record failure-seed0.jsonl.gz"
     )
-    again = explore_shrunk(Asked(1, 0), tmp_path / "again.jsonl.gz", tmp_path)
+    again = explore_shrunk(CampaignRequest(1, 0), tmp_path / "again.jsonl.gz", tmp_path)
     assert [each.size for each in again.saved] == [saved.size]
     assert (tmp_path / "again.jsonl.gz").read_bytes() == Path(saved.file).read_bytes()
 
@@ -238,7 +242,7 @@ def test_the_plan_of_a_run_that_does_not_end_is_made_small_and_saved(
 
 
 def test_the_plan_of_a_run_that_a_defect_ends_is_made_small_too(tmp_path: Path) -> None:
-    asked = Asked(1, 2, "no-duplicates")
+    asked = CampaignRequest(1, 2, "no-duplicates")
     (saved,) = explore(asked, 1, "", tmp_path).saved
     assert saved.broken == BREAKS_OFF
     assert saved.deliveries is None
@@ -255,13 +259,13 @@ def test_a_run_that_cannot_be_played_is_saved_whole(
 ) -> None:
     from tests.simulation.test_campaign import Stillborn
 
-    monkeypatch.setattr(Asked, "rules", Rules(acceptor=Stillborn))
-    report = explore(Asked(1, 0), 1, "", tmp_path)
+    monkeypatch.setattr(CampaignRequest, "rules", Rules(acceptor=Stillborn))
+    report = explore(CampaignRequest(1, 0), 1, "", tmp_path)
     (saved,) = report.saved
     assert (saved.broken, saved.size) == (BREAKS_OFF, "")
     assert "--shrunk" not in saved.command
     with pytest.raises(NothingToShrink, match="cannot be played"):
-        explore_shrunk(Asked(1, 0), None, tmp_path)
+        explore_shrunk(CampaignRequest(1, 0), None, tmp_path)
 
 
 # --- how it leaves ---------------------------------------------------------------------------
@@ -273,7 +277,7 @@ def exploring(directory: Path) -> Iterator[tuple[Terminal, list[psutil.Process]]
     command = [*PROGRAM, "explore", "--runs", "1000000", "--jobs", "2", "--save", str(directory)]
     with (directory / "report").open("wb") as output, Terminal(command, output=output) as terminal:
         while not re.search(r"[1-9]\d*/1000000", terminal.text):
-            terminal.see("/1000000")
+            terminal.expect("/1000000")
         children = psutil.Process(terminal.child.pid).children(recursive=True)
         assert len(children) >= 2
         yield terminal, children
@@ -286,9 +290,9 @@ def is_gone(process: psutil.Process) -> bool:
         return True
 
 
-def all_end(processes: list[psutil.Process]) -> None:
+def wait_for_exit(processes: list[psutil.Process]) -> None:
     """Wait until all `processes` have exited."""
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + TIMEOUT
     while not all(map(is_gone, processes)):
         assert time.monotonic() < end
         time.sleep(0.05)
@@ -301,22 +305,22 @@ def all_end(processes: list[psutil.Process]) -> None:
         pytest.param(signal.SIGTERM, False, 143, marks=pytest.mark.soak),
     ],
 )
-def test_it_ends_when_told_to_with_what_it_has_and_leaves_no_process(
+def test_a_stopped_campaign_reports_its_results_and_leaves_no_process(
     number: signal.Signals, to_all: bool, code: int, tmp_path: Path
 ) -> None:
     with exploring(tmp_path) as (terminal, children):
         (os.killpg if to_all else os.kill)(terminal.child.pid, number)
-        assert terminal.end() == code
+        assert terminal.read_until_exit() == code
         assert "0 failed" in terminal.text
         assert "Traceback" not in terminal.text
-        all_end(children)
-    said = (tmp_path / "report").read_text()
-    assert "stopped    before the end: these are the results so far" in said
-    assert " of 1,000,000, seeds 0 to 999999" in said
-    assert "runs safe, and every command was answered" in said
+        wait_for_exit(children)
+    output = (tmp_path / "report").read_text()
+    assert "stopped    before the end: these are the results so far" in output
+    assert " of 1,000,000, seeds 0 to 999999" in output
+    assert "runs safe, and every command was answered" in output
 
 
-def test_the_processes_end_with_the_one_that_made_them(tmp_path: Path) -> None:
+def test_workers_exit_with_their_parent(tmp_path: Path) -> None:
     with exploring(tmp_path) as (terminal, children):
         terminal.child.kill()
-        all_end(children)
+        wait_for_exit(children)

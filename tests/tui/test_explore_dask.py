@@ -60,8 +60,8 @@ def workers(scheduler: str, directory: Path) -> Iterator[str]:
     """Start two workers for it; return the address of the scheduler."""
     with ExitStack() as stack:
         for _ in range(2):
-            place = ("--no-nanny", "--nthreads", "1", "--local-directory", str(directory))
-            stack.enter_context(dask("worker", scheduler, *place, directory=directory))
+            worker_options = ("--no-nanny", "--nthreads", "1", "--local-directory", str(directory))
+            stack.enter_context(dask("worker", scheduler, *worker_options, directory=directory))
         program = (
             "import sys; from distributed import Client\n"
             "with Client(sys.argv[1]) as client: client.wait_for_workers(2, timeout=120)"
@@ -91,7 +91,7 @@ def test_a_machine_that_is_too_busy_for_dask_gives_it_another_chance(
     assert len(tries) > 1
 
 
-def test_where_nobody_listens_it_is_said_in_one_line() -> None:
+def test_an_unreachable_scheduler_gives_a_one_line_error() -> None:
     with (
         pytest.raises(SchedulerError, match=r"no Dask scheduler at tcp://127\.0\.0\.1:9: "),
         dask_players("tcp://127.0.0.1:9", patience=0.3),
@@ -99,7 +99,7 @@ def test_where_nobody_listens_it_is_said_in_one_line() -> None:
         pass
 
 
-def test_what_is_no_address_is_said_in_one_line() -> None:
+def test_an_invalid_address_gives_a_one_line_error() -> None:
     with (
         pytest.raises(SchedulerError, match="no Dask scheduler at what://ever: "),
         dask_players("what://ever", patience=0.3),
@@ -138,8 +138,11 @@ def test_workers_play_the_same_campaign_and_make_the_same_failure_small(
 def same_campaign(scheduler: str, asked: tuple[str, ...], directory: Path) -> None:
     """Run a campaign on Dask and locally, and compare the reports and saved files."""
     reports = []
-    for place, players in (("there", ("--scheduler", scheduler)), ("here", ("--jobs", "1"))):
-        saves = ("--save", str(directory / place))
+    for worker_options, players in (
+        ("there", ("--scheduler", scheduler)),
+        ("here", ("--jobs", "1")),
+    ):
+        saves = ("--save", str(directory / worker_options))
         done = call("explore", *asked, "--json", *players, *saves)
         assert (done.returncode, done.stderr) == (1, "")
         reports.append(json.loads(done.stdout))

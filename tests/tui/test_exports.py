@@ -14,7 +14,7 @@ from paxos_tui.console.screenshot import screenshot
 from paxos_tui.picture import mermaid
 from paxos_tui.picture.plain import rows_of
 from paxos_tui.picture.selection import Span, parse_span, select_events, select_instances
-from tests.canon import played
+from tests.bundled_scenarios import played
 from tests.tui.command import call
 from tests.tui.driving import open_trace
 
@@ -79,12 +79,12 @@ async def test_the_console_warns_of_a_long_diagram_and_saves_a_part(tmp_path, mo
     monkeypatch.setattr(mermaid, "MAX_CHARACTERS", len(part))
     async with open_trace("gap") as console:
         await console.press("y")
-        await console.says("Too long for Mermaid")
+        await console.wait_for_status("Too long for Mermaid")
         await console.press("Y", "1", "9", "9", "enter")
-        await console.asks("There are no rows for instance 199.")
+        await console.wait_for_question("There are no rows for instance 199.")
         await console.press("backspace", "backspace", "enter")
-        await console.says("Saved ")
-        assert "Too long" not in console.said()
+        await console.wait_for_status("Saved ")
+        assert "Too long" not in console.last_message()
     assert (tmp_path / "paxos-tui-ladder-instance-1.mmd").read_text(encoding="utf-8") == part
 
 

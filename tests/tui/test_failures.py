@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine import SafetyChecker
 from paxos_tui.commands.run import run_demo
-from tests.runtime.test_cluster import PATIENCE
+from tests.runtime.test_cluster import WAIT_TIMEOUT
 from tests.runtime.test_failures import Sum, bug, small
 from tests.tui.terminals import Terminal
 
@@ -23,17 +23,17 @@ main()
 
 def test_the_console_shows_a_failure_and_prints_its_traceback_at_the_end() -> None:
     with Terminal([sys.executable, "-c", BROKEN_CONSOLE], size=(160, 36)) as terminal:
-        terminal.see(" is primary.")
+        terminal.expect(" is primary.")
         terminal.type("sx\r")
-        terminal.see("every leader is broken", "ZeroDivisionError")
+        terminal.expect("every leader is broken", "ZeroDivisionError")
         assert b"Traceback" not in terminal.raw
         terminal.type("q")
-        assert terminal.end() == 1
+        assert terminal.read_until_exit() == 1
         assert b"Traceback" in terminal.raw
 
 
 def test_run_names_the_exception_that_broke_the_leaders(capsys: pytest.CaptureFixture[str]) -> None:
-    report = run_demo(small(machine=Sum), 3, [], PATIENCE)
+    report = run_demo(small(machine=Sum), 3, [], WAIT_TIMEOUT)
     report.print(as_json=False, full=False)
     printed = capsys.readouterr()
     assert not report.good
@@ -43,6 +43,6 @@ def test_run_names_the_exception_that_broke_the_leaders(capsys: pytest.CaptureFi
 
 def test_a_run_whose_checker_failed_is_not_good(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(SafetyChecker, "observe", bug)
-    report = run_demo(small(), 3, [], PATIENCE)
+    report = run_demo(small(), 3, [], WAIT_TIMEOUT)
     assert (report.chosen, report.good) == (3, False)
     assert report.failures == ("the checker stopped: ValueError: a bug",)

@@ -6,11 +6,11 @@ import pytest
 
 from paxos_tui.console.screens.main import SIDE
 from paxos_tui.picture.columns import lay_out
-from paxos_tui.picture.heads import CUT_OFF, PHASES, STANDINGS, WITH_MOST, heads
-from paxos_tui.picture.legend import HEADINGS, LEGEND, STATUS, WORDS, meanings
-from paxos_tui.picture.parts import SIGNS, text_of
+from paxos_tui.picture.heads import CUT_OFF, MAJORITY_LABELS, PHASES, STATUS_LABELS, heads
+from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, meanings
+from paxos_tui.picture.parts import GLYPHS, text_of
 from tests.tui.driving import open_trace
-from tests.work import one_in
+from tests.work_budget import one_in
 
 IN_TEXT = "…↑━▁▂▃▄▅▆▇█"
 """Characters used in text: the ellipsis, a key's name, and progress and latency bars."""
@@ -29,48 +29,50 @@ async def test_every_heading_and_every_figure_has_a_meaning() -> None:
 
 
 def test_every_word_under_the_name_of_a_node_has_a_meaning() -> None:
-    forms = [*STANDINGS.values(), *PHASES.values(), WITH_MOST, CUT_OFF[0]]
+    forms = [*STATUS_LABELS.values(), *PHASES.values(), MAJORITY_LABELS, CUT_OFF[0]]
     assert {*STATUS} == {"up", *(full for full, *_ in forms)}
     for word in ("client", "open session", *STATUS, *(word for form in forms for word in form)):
         assert meanings(word), word
 
 
 def test_every_heading_is_explained_by_its_word() -> None:
-    for word in (*WORDS, *(word for pane in HEADINGS.values() for word in pane)):
+    for word in (*NOTATION, *(word for pane in HEADINGS.values() for word in pane)):
         assert meanings(word), word
 
 
 @pytest.mark.parametrize("trace", one_in(3, ["two_primaries", "gap", "adversarial"]))
 async def test_every_sign_has_a_meaning(trace: str) -> None:
-    everywhere = {getattr(SIGNS, name) for name in LEGEND} | {SIGNS.line, SIGNS.left, *IN_TEXT}
-    everywhere.add(SIGNS.flying_left)  # the legend has its mirror image
+    everywhere = {getattr(GLYPHS, name) for name in LEGEND} | {GLYPHS.line, GLYPHS.left, *IN_TEXT}
+    everywhere.add(GLYPHS.flying_left)  # the legend has its mirror image
     async with open_trace(trace, size=(160, 48)) as console:
         assert {sign for sign in console.screen() if not sign.isascii()} <= everywhere
         for name in SIDE:
-            told = "".join(HEADINGS[name].values())
+            meanings = "".join(HEADINGS[name].values())
             drawn = {sign for row in console.rows(name) for sign in row if not sign.isascii()}
-            assert drawn <= everywhere | {*told}, name
+            assert drawn <= everywhere | {*meanings}, name
 
 
 def test_a_meaning_takes_two_lines_at_the_most() -> None:
-    assert all(len(said) <= 160 for pane in HEADINGS.values() for said in pane.values())
+    assert all(
+        len(explanation) <= 160 for pane in HEADINGS.values() for explanation in pane.values()
+    )
 
 
 async def test_a_list_explains_its_headings_and_a_node_those_over_its_column() -> None:
     async with open_trace("gap") as console:
         await console.settle()
-        said = await console.why("e")
-        assert "beat  Whether heartbeats reach it as usual." in said
-        assert "▸  the selected node" in said
+        explanation = await console.why("e")
+        assert "beat  Whether heartbeats reach it as usual." in explanation
+        assert "▸  the selected node" in explanation
         await console.press("escape")
         console.app.main.activate("disks")
-        said = await console.why("enter")
-        assert "pending  Records that are written and not on disk yet." in said
-        assert "\nbeat  " not in said
+        explanation = await console.why("enter")
+        assert "pending  Records that are written and not on disk yet." in explanation
+        assert "\nbeat  " not in explanation
 
 
 async def test_a_list_of_nodes_explains_the_one_under_the_cursor() -> None:
     async with open_trace("gap") as console:
         console.app.main.activate("disks")
-        await console.shows("last sync")
+        await console.wait_for_text("last sync")
         assert (await console.why("down", "down", "enter")).startswith("A1 is an acceptor.")

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
-from paxos_engine.trace.nodeview import BEATS
+from paxos_engine.trace.nodeview import MAX_HEARTBEATS
 from paxos_tui.console.widgets.heartbeat_pane import BUCKET_SECONDS, HeartbeatPane, beats
 from tests.tui.driving import recorded
 
 
-def heard(trace: str) -> dict[str, str]:
+def heartbeat_senders(trace: str) -> dict[str, str]:
     """Return whose heartbeats each node receives at the end of a recorded trace."""
     pane = HeartbeatPane("hearts")
     pane.view = ClusterView()
@@ -19,15 +19,20 @@ def heard(trace: str) -> dict[str, str]:
 
 def test_every_node_says_whom_it_hears_also_where_two_believe_that_they_lead() -> None:
     ours, theirs = dict.fromkeys(("A1", "A2"), "L2"), dict.fromkeys(("A3", "A4", "A5"), "L1")
-    assert heard("two_primaries") == {"★ L1": "(primary)", "★ L2": "(primary)", **ours, **theirs}
-    assert heard("gap")["L2"] == "FAILED"
+    assert heartbeat_senders("two_primaries") == {
+        "★ L1": "(primary)",
+        "★ L2": "(primary)",
+        **ours,
+        **theirs,
+    }
+    assert heartbeat_senders("gap")["L2"] == "FAILED"
 
 
 def test_where_beats_are_no_longer_remembered_there_is_no_silence() -> None:
     node = NodeView("A1", "acceptor")
-    for beat in range(2 * BEATS):
+    for beat in range(2 * MAX_HEARTBEATS):
         node.heartbeats.append(beat * BUCKET_SECONDS)
-    strip = beats(node, node.heartbeats[-1], BEATS + 9)
-    assert strip == " " * 9 + "┃" * BEATS
+    strip = beats(node, node.heartbeats[-1], MAX_HEARTBEATS + 9)
+    assert strip == " " * 9 + "┃" * MAX_HEARTBEATS
     node.heartbeats.clear()
     assert beats(node, 1.0, 4) == "····"

@@ -7,11 +7,11 @@ from io import StringIO
 import pytest
 from rich.console import Console as Terminal
 
-from paxos_tui.console.actions import ACTIONS, MOVING
+from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS
 from paxos_tui.console.screens.help import SIDE_BY_SIDE, HelpText
 from paxos_tui.console.widgets.paint import COLOURS, PAINTS
-from paxos_tui.picture.legend import HEADINGS, LEGEND, STATUS, WORDS, status
-from paxos_tui.picture.parts import ASCII, SIGNS, Signs
+from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from tests.tui.driving import open_run
 
 
@@ -22,28 +22,30 @@ def words(text: HelpText) -> str:
     return " ".join(terminal.export_text().split())
 
 
-@pytest.mark.parametrize("signs", [SIGNS, ASCII], ids=["drawn", "plain"])
-async def test_every_key_every_sign_and_every_colour_is_explained(signs: Signs) -> None:
-    async with open_run("fresh", signs=signs) as console:
+@pytest.mark.parametrize("signs", [GLYPHS, ASCII], ids=["drawn", "plain"])
+async def test_every_key_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
+    async with open_run("fresh", glyphs=signs) as console:
         await console.press("question_mark")
         await console.until(lambda: console.app.screen.query(HelpText))
-        said = words(console.app.screen.query_one(HelpText))
+        help_text = words(console.app.screen.query_one(HelpText))
     for action in ACTIONS:
-        if not action.shown.isdecimal():
-            assert f"{action.shown} {action.help}" in said
-    assert "1 to 9 Fail or recover acceptor" in said
+        if not action.key_label.isdecimal():
+            assert f"{action.key_label} {action.help}" in help_text
+    assert "1 to 9 Fail or recover acceptor" in help_text
     explained = [(getattr(signs, name), meaning) for name, (_, meaning) in LEGEND.items()]
     headings = HEADINGS["heads"].items()
     states = [(word, status(word)) for word in STATUS]
-    for sign, meaning in (*explained, *WORDS.items(), *headings, *states, *MOVING):
-        assert f"{sign} {meaning}" in said
+    for sign, meaning in (*explained, *NOTATION.items(), *headings, *states, *NAVIGATION_KEYS):
+        assert f"{sign} {meaning}" in help_text
     for meaning in COLOURS.values():
-        assert meaning in said
-    assert said.index(LEGEND["says"][1]) < said.index(ACTIONS[0].help), "signs come first"
+        assert meaning in help_text
+    assert help_text.index(LEGEND["sender"][1]) < help_text.index(ACTIONS[0].help), (
+        "signs come first"
+    )
 
 
 def test_no_sign_and_no_colour_is_left_out() -> None:
-    assert {*Signs._fields} - {*LEGEND} == {"flying_left", "line", "left"}, (
+    assert {*Glyphs._fields} - {*LEGEND} == {"flying_left", "line", "left"}, (
         "they are parts of an arrow"
     )
     backgrounds = {"cursor", "title", "badge", "doubt", "alarm"}

@@ -10,8 +10,8 @@ from click.testing import CliRunner, Result
 
 from paxos_engine import TraceFile
 from paxos_tui.cli import cli
-from paxos_tui.picture.standing import standing
-from paxos_tui.timeline.timeline import Recorded
+from paxos_tui.picture.status import status_sentences
+from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.journal.test_missing import LINES, saved
 
 SKIPPED = b'{"seq": 1, "t": 0.0, "node": "trace", "event": "skipped", "count": 299}\n'
@@ -53,20 +53,20 @@ def test_commands_name_missing_lines(tmp_path: Path, kind: str) -> None:
 
 @pytest.mark.parametrize("kind", INCOMPLETE)
 def test_the_console_names_missing_lines(tmp_path: Path, kind: str) -> None:
-    timeline = Recorded(TraceFile(saved(tmp_path, INCOMPLETE[kind])), "")
-    timeline.playback.go_to_end()
-    timeline.playback.settle()
-    status = " ".join(part.text for part in standing(timeline.view))
+    timeline = RecordedTimeline(TraceFile(saved(tmp_path, INCOMPLETE[kind])), "")
+    timeline.cursor.go_to_end()
+    timeline.cursor.finish_seek()
+    status = " ".join(part.text for part in status_sentences(timeline.view))
     assert "299 events" in status
     assert "no primary" not in status
     assert timeline.violation is None
-    assert [row.count for row in timeline.playback.rows().rungs if row.what == "missing"] == [299]
+    assert [row.count for row in timeline.cursor.rows().rungs if row.what == "missing"] == [299]
 
 
 def test_events_of_a_later_version_are_said_to_be_left_out(tmp_path: Path) -> None:
     path = saved(tmp_path, [*LINES[:9], b'{"seq": 9, "t": 1.0, "node": "L1", "event": "new"}\n'])
     assert "1 event that this version" in invoke("explain", path, "--node", "L1").output
     assert "1 event that this version" in invoke("replay", path, "--ladder").stderr
-    timeline = Recorded(TraceFile(path), "")
-    timeline.playback.survey.go(100)
+    timeline = RecordedTimeline(TraceFile(path), "")
+    timeline.cursor.index.advance(100)
     assert "unknown events are left out" in timeline.notes

@@ -20,18 +20,18 @@ from paxos_engine import (
 )
 from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised, Skipped, Synced
 from paxos_tui.console.widgets.instance_text import (
-    Facts,
     Holder,
+    InstanceFacts,
     InstanceText,
     facts_of,
     lines_of,
 )
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.instances import instance_row
-from paxos_tui.picture.parts import SIGNS, text_of
-from paxos_tui.timeline.story import Story
-from tests.canon import played
-from tests.tui.driving import Console, open_trace
+from paxos_tui.picture.parts import GLYPHS, text_of
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import played
+from tests.tui.driving import ConsoleDriver, open_trace
 
 NUMBER = ProposalNumber(3, 2)
 LONG = "set poem " + "word " * 400 + "end\x1b[2J"
@@ -62,11 +62,11 @@ def view_of(entries: list[Entry]) -> ClusterView:
     return view
 
 
-def held_by(node: str, facts: Facts) -> Holder:
+def held_by(node: str, facts: InstanceFacts) -> Holder:
     return next(holder for holder in facts.holders if holder.node == node)
 
 
-async def read(console: Console) -> str:
+async def read(console: ConsoleDriver) -> str:
     """Press Enter in the list of instances and return the details shown."""
     console.app.main.activate("instances")
     why = await console.why("enter")
@@ -81,19 +81,19 @@ async def test_a_batch_says_in_its_row_how_many_commands_and_in_full_every_one()
     )
     async with open_trace(entries, size=(80, 24)) as console:
         assert "3: a,   , set poem" in console.rows("instances")[0]
-        said = await read(console)
-        assert "chosen under 3.L2; 1 of 2 leaders learned it" in said
-        assert "value, chosen  3 commands" in said
-        assert "C1#5  a\n" in said
-        assert "C1#6  ␣␣\n" in said, "blanks can be seen"
-        assert f"C1#7  {LONG[:-4]}␛[2J" in said
+        details = await read(console)
+        assert "chosen under 3.L2; 1 of 2 leaders learned it" in details
+        assert "value, chosen  3 commands" in details
+        assert "C1#5  a\n" in details
+        assert "C1#6  ␣␣\n" in details, "blanks can be seen"
+        assert f"C1#7  {LONG[:-4]}␛[2J" in details
         box = console.app.main.why
         await console.until(lambda: box.max_scroll_y > 0)
         await console.press("pagedown")
         await console.until(lambda: box.scroll_y > 0)
 
 
-def test_who_voted_for_another_value_is_told_with_that_value() -> None:
+def test_a_vote_for_another_value_is_shown_with_that_value() -> None:
     one, two = Command("C1", 1, "one"), Command("C1", 2, "two")
     later = ProposalNumber(4, 1)
     entries = trace(*votes(two, "A3"), *votes(one, "A1", "A2", number=later))
@@ -108,7 +108,7 @@ def test_who_voted_for_another_value_is_told_with_that_value() -> None:
 
 
 async def test_two_values_chosen_for_one_instance_have_a_row_each_and_are_both_read() -> None:
-    async with open_trace(Story(played("S04", wrong=True))) as console:
+    async with open_trace(NarratedScenario(played("S04", wrong=True))) as console:
         second, first = console.rows("instances", 120)[:2]
         assert "#3" in first
         assert "X  chosen under 1.L1" in first
@@ -116,10 +116,10 @@ async def test_two_values_chosen_for_one_instance_have_a_row_each_and_are_both_r
         assert "no-op  chosen under 2.L2" in second
         for keys in ((), ("escape", "up")):
             await console.press(*keys)
-            said = await read(console)
-            assert said.startswith("#3 has two chosen values, 'X' and a no-op.")
-            assert "value 2, chosen  no-op" in said
-            assert "2 values are chosen, under 1.L1 and 2.L2" in said
+            details = await read(console)
+            assert details.startswith("#3 has two chosen values, 'X' and a no-op.")
+            assert "value 2, chosen  no-op" in details
+            assert "2 values are chosen, under 1.L1 and 2.L2" in details
 
 
 async def test_a_command_that_was_chosen_twice_is_seen_to_have_been_done_once() -> None:
@@ -137,10 +137,10 @@ async def test_a_command_that_was_chosen_twice_is_seen_to_have_been_done_once() 
 
 def test_of_a_batch_only_the_commands_are_without_effect_that_were_done_before() -> None:
     first, second, _ = BATCH.commands
-    said = list(lines_of(BATCH, {first: 3, second: 0}))
-    assert "(no effect: already applied in instance 3)" in said[0]
-    assert "(no effect: already applied in an earlier instance)" in said[1]
-    assert "no effect" not in said[2]
+    details = list(lines_of(BATCH, {first: 3, second: 0}))
+    assert "(no effect: already applied in instance 3)" in details[0]
+    assert "(no effect: already applied in an earlier instance)" in details[1]
+    assert "no effect" not in details[2]
 
 
 def test_a_vote_that_is_not_on_disk_is_called_so_and_nothing_is_chosen_by_it() -> None:
@@ -150,7 +150,7 @@ def test_a_vote_that_is_not_on_disk_is_called_so_and_nothing_is_chosen_by_it() -
     assert not facts.chosen
     assert facts.values == (value,)
     voter = held_by("A1", facts)
-    assert (voter.sign, voter.paint, voter.is_unsynced) == (SIGNS.unsynced, "fault", True)
+    assert (voter.glyph, voter.paint, voter.is_unsynced) == (GLYPHS.unsynced, "fault", True)
 
 
 def test_a_promise_that_is_not_on_disk_is_no_vote() -> None:
@@ -158,10 +158,10 @@ def test_a_promise_that_is_not_on_disk_is_no_vote() -> None:
     facts = facts_of(view_of(trace(("A1", promise))), 1)
     promised = held_by("A1", facts)
     assert promised.cell.state is CellState.PROMISED
-    assert (promised.sign, promised.is_unsynced) == (SIGNS.nothing, True)
+    assert (promised.glyph, promised.is_unsynced) == (GLYPHS.nothing, True)
 
 
-def test_what_a_value_asks_for_has_a_line_for_every_command() -> None:
+def test_a_batch_has_a_line_for_every_command() -> None:
     assert list(lines_of(NOOP)) == ["no-op: it fills the instance, and does nothing"]
     assert list(lines_of(Command("C1", 0, ""))) == ["C1#0  opens a session"]
     assert [line.split()[0] for line in lines_of(BATCH)] == ["C1#5", "C1#6", "C1#7"]
@@ -170,8 +170,8 @@ def test_what_a_value_asks_for_has_a_line_for_every_command() -> None:
 def test_an_instance_that_is_kept_no_more_says_so() -> None:
     view = ClusterView(kept=1)
     view.apply_all(trace(*votes(NOOP, "A1", "A2")))
-    view.matrix._forget_before(2)
-    assert facts_of(view, 1) == Facts("no longer kept")
+    view.matrix._evict_before(2)
+    assert facts_of(view, 1) == InstanceFacts("no longer kept")
 
 
 def test_the_value_takes_the_width_that_is_there() -> None:

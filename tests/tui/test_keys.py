@@ -9,11 +9,11 @@ import pytest
 from rich.cells import cell_len
 
 from paxos_engine import Cluster, ClusterConfig
-from paxos_tui.console import submitting
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.app import PaxosApp
+from paxos_tui.console.handlers import submit as submit_module
 from paxos_tui.console.screens.help import HelpScreen
-from tests.tui.driving import QUICK, open_console
+from tests.tui.driving import FAST_FAILOVER, open_console
 
 LARGE = "漢" * 19_000
 """A value that nearly fills a datagram."""
@@ -23,25 +23,25 @@ HARMFUL = ("[/", "[type=x, v={'a[0]'}]", "\x1b[2J", "\u202eabc", "hello [red]", 
 LEFT = {"A": "4 of 5 acceptors are up, 3 needed.", "L": "1 of 2 leaders are up."}
 
 
-def test_a_part_of_the_console_does_each_action_and_takes_what_it_is_given() -> None:
+def test_each_action_has_a_handler_that_accepts_its_arguments() -> None:
     with Cluster(ClusterConfig()) as cluster:
-        parts = PaxosApp(cluster).parts
+        parts = PaxosApp(cluster).handlers
     for action in ACTIONS:
         part, _, method = action.name.partition(".")
-        signature(getattr(parts[part], method)).bind(*action.given)
+        signature(getattr(parts[part], method)).bind(*action.args)
 
 
-async def test_what_is_submitted_is_chosen_told_and_shown() -> None:
+async def test_a_submitted_value_is_chosen_reported_and_shown() -> None:
     async with open_console() as console:
         await console.submit("")
-        await console.says("Nothing was submitted")
+        await console.wait_for_status("Nothing was submitted")
         assert not console.view.pending
         for count, (text, result) in enumerate(
             (("set a 3", "ok"), ("get a", "3"), ("cas a 7 7", "error: a is 3, not 7")), 1
         ):
             await console.submit(text)
-            await console.says(f"{text} -> {result}, in #")
-            await console.answered(count)
+            await console.wait_for_status(f"{text} -> {result}, in #")
+            await console.wait_for_answers(count)
         assert console.top().endswith(" SAFE ")
         state = console.cluster.applied("L1")[1]
         await console.until(lambda: state in "".join(console.rows("state")))
@@ -50,7 +50,7 @@ async def test_what_is_submitted_is_chosen_told_and_shown() -> None:
                 console.app.submit._submit(value)
             else:  # blanks cannot be typed as a value, but a program can submit them
                 console.cluster.submit(value)
-        await console.answered(3 + len(HARMFUL))
+        await console.wait_for_answers(3 + len(HARMFUL))
         await console.until(lambda: console.values()[3:] == list(HARMFUL))
         await console.until(lambda: console.pane("instances").row_count() == 11)
         for name in ("instances", "node", "log"):
@@ -58,114 +58,114 @@ async def test_what_is_submitted_is_chosen_told_and_shown() -> None:
             assert all(cell_len(row) <= 120 and row.isprintable() for row in rows), name
             assert any("漢…" in row or "漢 …" in row for row in rows), name
         assert "␣␣␣" in console.rows("instances")[1]
-        await console.says("漢…")
-        assert cell_len(console.said()) < 120
+        await console.wait_for_status("漢…")
+        assert cell_len(console.last_message()) < 120
         assert console.screen().replace("\n", "").isprintable()
 
 
 async def test_keys_break_nodes_and_bring_them_back() -> None:
     async with open_console() as console:
         for action in (each for each in ACTIONS if each.name == "nodes.toggle"):
-            (node,) = action.given
+            (node,) = action.args
             await console.press(action.keys)
             if node not in console.cluster.nodes:
-                await console.says(f"There is no {node} in this cluster.")
+                await console.wait_for_status(f"There is no {node} in this cluster.")
                 continue
-            await console.says(f"{node} failed. {LEFT[node[0]]}")
-            await console.stands(node, "failed")
+            await console.wait_for_status(f"{node} failed. {LEFT[node[0]]}")
+            await console.wait_for_node(node, "failed")
             await console.press(action.keys)
-            await console.says(f"{node} recovers.")
-            await console.stands(node, "up")
+            await console.wait_for_status(f"{node} recovers.")
+            await console.wait_for_node(node, "up")
         await console.press("n", "n", "f")
-        await console.stands("A1", "failed")
+        await console.wait_for_node("A1", "failed")
         await console.press("v")
-        await console.says("A1 is down (failed), so it cannot be paused.")
+        await console.wait_for_status("A1 is down (failed), so it cannot be paused.")
         await console.press("r")
-        await console.says("Every node is up again.")
-        await console.stands("A1", "up")
+        await console.wait_for_status("Every node is up again.")
+        await console.wait_for_node("A1", "up")
         await console.press("N")
         for key, kind, head in (("C", "crash", "CRASHED"), ("K", "power cut", "DOWN")):
             await console.press(key)
-            await console.asks("L2? It loses ")
+            await console.wait_for_question("L2? It loses ")
             await console.press("enter")
-            await console.stands("L2", "crashed")
+            await console.wait_for_node("L2", "crashed")
             assert console.view.nodes["L2"].status_reason == kind
-            await console.shows(head)
+            await console.wait_for_text(head)
             await console.press("f")
-            await console.stands("L2", "up")
+            await console.wait_for_node("L2", "up")
         await console.press("v")
-        await console.stands("L2", "paused")
-        await console.shows("PAUSED")
+        await console.wait_for_node("L2", "paused")
+        await console.wait_for_text("PAUSED")
         await console.press("v")
-        await console.stands("L2", "up")
+        await console.wait_for_node("L2", "up")
 
 
 async def test_a_wiped_node_stays_down_and_says_why() -> None:
     async with open_console() as console:
         for node, did in (("A3", "voted"), ("L1", "prepared")):
-            console.app.main.look_at(node)
+            console.app.main.select_node(node)
             await console.press("D")
-            await console.asks(f"Type yes to wipe {node} for good.")
-            assert f"may have {did}" in console.asked()
+            await console.wait_for_question(f"Type yes to wipe {node} for good.")
+            assert f"may have {did}" in console.question_text()
             await console.type("no")
-            await console.says(f"{node} was not wiped")
+            await console.wait_for_status(f"{node} was not wiped")
             assert console.cluster.status(node) == "up"
             await console.press("D")
             await console.type("yes")
-            await console.says(f"{node} is wiped and stays down")
-            await console.stands(node, "crashed")
-            await console.shows("WIPED")
+            await console.wait_for_status(f"{node} is wiped and stays down")
+            await console.wait_for_node(node, "crashed")
+            await console.wait_for_text("WIPED")
             await console.press("D")
-            await console.says(f"{node} is already down: wiped.")
+            await console.wait_for_status(f"{node} is already down: wiped.")
             await console.press("f")
-            await console.says(f"it may have {did}")
+            await console.wait_for_status(f"it may have {did}")
         await console.press("5", "r")
-        await console.says("A3 (wiped) cannot recover. Every other node is up.")
+        await console.wait_for_status("A3 (wiped) cannot recover. Every other node is up.")
         assert not console.cluster.is_failed("A5")
 
 
 async def test_without_a_quorum_commands_wait_and_say_why_or_are_given_up(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(submitting, "MOST_WAITING", 50)
+    monkeypatch.setattr(submit_module, "MAX_PENDING", 50)
     async with open_console(size=(80, 24)) as console:
         submit = console.app.submit
         await console.press("u")
-        await console.says("No command is waiting.")
+        await console.wait_for_status("No command is waiting.")
         await console.press("1", "2", "3")  # a refusal does not hide what the next key does
-        await console.says("A3 failed. 2 of 5 acceptors are up, 3 needed.")
+        await console.wait_for_status("A3 failed. 2 of 5 acceptors are up, 3 needed.")
         await console.submit("x" * 500)
-        await console.shows("s: 2 of 5 acceptors up, 3 needed.")
+        await console.wait_for_text("s: 2 of 5 acceptors up, 3 needed.")
         assert "xxx…' has waited " in console.status()
         await console.press("u")
-        await console.says("xxx…: the outcome is unknown. It may or may not be chosen.")
-        await console.shows("The outcome of 1 command is unknown.")
+        await console.wait_for_status("xxx…: the outcome is unknown. It may or may not be chosen.")
+        await console.wait_for_text("The outcome of 1 command is unknown.")
         assert (console.cluster.agreed, console.view.answered) == (0, 0)
 
         await console.press("b")  # a burst waits for answers, and is given up with the rest
         await console.type(" 1000000 ")
-        await console.shows("burst: 999950 to go")
+        await console.wait_for_text("burst: 999950 to go")
         await console.press("question_mark")  # and keys are answered meanwhile
         await console.until(lambda: isinstance(console.app.screen, HelpScreen))
         await console.close()
         await console.press("u")
-        await console.says("Stopped waiting. The outcome is unknown")
+        await console.wait_for_status("Stopped waiting. The outcome is unknown")
         await console.until(lambda: not console.cluster.unanswered)
         assert not submit.notes()
 
         await console.press("W")  # a workload is held back, and nothing of it is made up later
         await console.type("1000")
-        await console.shows("workload 1000/s, held back")
+        await console.wait_for_text("workload 1000/s, held back")
         await console.until(lambda: console.cluster.unanswered == 50)
-        assert submit._worked == 50
+        assert submit._workload_count == 50
         await console.press("w", "3")
-        await console.answered(50)
-        assert submit._worked == 50
+        await console.wait_for_answers(50)
+        assert submit._workload_count == 50
         await console.press("w")
-        await console.until(lambda: submit._worked > 50)
+        await console.until(lambda: submit._workload_count > 50)
         await console.press("w", "b")
         await console.type("200")
-        await console.answered(submit._worked + 200)
+        await console.wait_for_answers(submit._workload_count + 200)
         values = console.values()
         assert len(values) == len(set(values)), "no value comes twice"
 
@@ -174,14 +174,14 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
     async with open_console() as console:
         faults = console.cluster.faults
         await console.press("a")
-        await console.shows(" NETWORK HOSTILE ")
+        await console.wait_for_text(" NETWORK HOSTILE ")
         seen = [faults.profile]
         for key in ("a", "A", "A", "A", "A"):
             await console.press(key)
             seen.append(faults.profile)
         assert seen == ["hostile", "calm", "jittery", "lossy", "hostile", "calm"]
         await console.press("d")
-        await console.shows(" DISKS SLOW ")
+        await console.wait_for_text(" DISKS SLOW ")
         await console.press("d")
         assert faults.disk_delay == 0.0
 
@@ -192,22 +192,22 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
             ("L1 |", "A group is empty."),
         ):
             await console.type(wrong)
-            await console.asks(reason)
+            await console.wait_for_question(reason)
             assert not faults.is_partitioned
         await console.type("L1 A1 | L2,A2")
-        await console.shows(" SPLIT: 3 of 5 connected ")
+        await console.wait_for_text(" SPLIT: 3 of 5 connected ")
         assert faults.to_dict()["groups"] == [["A1", "L1"], ["A2", "L2"], ["A3", "A4", "A5"]]
         await console.press("h")
         assert not faults.is_partitioned
         await console.press("h")
-        await console.says("There is no partition.")
+        await console.wait_for_status("There is no partition.")
 
         await console.until(lambda: len(console.view.primaries) == 1)
         (first,) = console.view.primaries
         await console.press("x")
-        await console.shows("L1 and L2 believe that they are primary.")
+        await console.wait_for_text("L1 and L2 believe that they are primary.")
         await console.submit("one history")
-        await console.answered(1)
+        await console.wait_for_answers(1)
         await console.press("h")
         await console.until(lambda: console.view.primaries not in ([first], []))
         await console.until(lambda: len(console.view.primaries) == 1)
@@ -216,43 +216,43 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
             await console.press("p")  # again, where nobody was primary at that moment
         (failed,) = filter(console.cluster.is_failed, console.cluster.leaders)
         (other,) = {*console.cluster.leaders} - {failed}
-        await console.shows(f"{other}★")
+        await console.wait_for_text(f"{other}★")
         assert f"{failed}★" not in console.screen()
         assert f"recover {failed}" in console.footer()
         await console.press("p")
-        await console.stands(failed, "up")
+        await console.wait_for_node(failed, "up")
         assert "fail primary" in console.footer()
         await console.until(lambda: console.values("L1") == console.values("L2") == ["one history"])
 
         await console.press("up", "up")
-        await console.shows(" s AGO ")
+        await console.wait_for_text(" s AGO ")
         await console.press("1")
-        await console.says("A1 failed.")
+        await console.wait_for_status("A1 failed.")
         assert console.app.timeline.is_now, "what a key does has to be seen"
 
 
 async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still() -> None:
-    config = ClusterConfig(gap_fill_after=3600, past_bytes=1 << 24, **QUICK)
+    config = ClusterConfig(gap_fill_after=3600, past_bytes=1 << 24, **FAST_FAILOVER)
     async with open_console(config=config) as console:
         await console.press("g")
-        await console.says("There is no gap.")
+        await console.wait_for_status("There is no gap.")
         await console.submit("before")
-        await console.answered(1)
+        await console.wait_for_answers(1)
         primary = console.view.primaries[0]
         other = next(name for name in console.cluster.leaders if name != primary)
         for acceptor in console.cluster.acceptors:  # votes for the next one are lost to one leader
             console.cluster.faults.cut(acceptor, other)
         console.cluster.faults.cut(primary, other)
         await console.submit("missed")
-        await console.answered(2)
+        await console.wait_for_answers(2)
         console.cluster.faults.heal()
 
         await console.press("space")
-        await console.shows(" s AGO ")
+        await console.wait_for_text(" s AGO ")
         await asyncio.wrap_future(console.cluster.submit("known"))
         assert (console.view.answered, console.app.timeline.is_now) == (2, False)
         await console.press("end")
-        await console.answered(3)
+        await console.wait_for_answers(3)
         await console.press("g")
         await console.until(lambda: console.cluster.applied(other)[0] == 4)
         await console.until(lambda: not console.view.open_gaps)

@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Command, Header, Letter, Rung, read_trace, write_trace
-from paxos_engine.ladder.rungs import Setting
+from paxos_engine import Command, Header, read_trace, write_trace
+from paxos_engine.ladder.rows import FaultState, Row, RowMessage
 from paxos_engine.roles.messages import Request
 from paxos_tui.picture import plain
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.plain import rows_of
-from tests.canon import played
+from tests.bundled_scenarios import played
 from tests.tui.command import call
 
 TRACES = Path(__file__).parent / "traces"
@@ -29,13 +29,13 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def test_the_row_in_which_a_value_is_chosen_can_be_pointed_at(found: Path) -> None:
     for width in ("80", "120", "200"):
-        said = call("replay", str(found), "--ladder", "--width", width)
-        assert said.returncode == 0
+        output = call("replay", str(found), "--ladder", "--width", width)
+        assert output.returncode == 0
         (row,) = [
-            line for line in said.stdout.splitlines() if "accepted #3 2 of 3 [CHOSEN]" in line
+            line for line in output.stdout.splitlines() if "accepted #3 2 of 3 [CHOSEN]" in line
         ]
         assert "│✗" in row
-        assert max(map(len, said.stdout.splitlines())) <= int(width)
+        assert max(map(len, output.stdout.splitlines())) <= int(width)
 
 
 def test_a_diagram_has_every_node_and_says_each_thing_once(found: Path) -> None:
@@ -62,9 +62,9 @@ def test_an_arrow_back_to_a_client_is_no_request() -> None:
 def test_what_a_person_submitted_stays_text_in_a_diagram() -> None:
     header = read_trace(TRACES / "fresh.jsonl").header
     asked = Request(Command("C1", 1, "set a;b #1 <i>\nend"))
-    rung = Rung(1, 0.1, "request", Setting(), "C1", subject=asked.command.value)
-    rung.letters.append(Letter(1, 0.1, "m1", "C1", "L1", asked, fate="delivered"))
-    *_, line = diagram(header, [rung])
+    row = Row(1, 0.1, "request", FaultState(), "C1", subject=asked.command.value)
+    row.letters.append(RowMessage(1, 0.1, "m1", "C1", "L1", asked, fate="delivered"))
+    *_, line = diagram(header, [row])
     assert line == "    C1->>L1: request set a#59;b #35;1 #lt;i#gt;␊end"
 
 
@@ -76,9 +76,9 @@ def test_flags_that_do_not_go_together_are_refused(found: Path) -> None:
 def test_nodes_that_take_part_keep_their_columns_where_there_is_no_room_for_all() -> None:
     nodes = ["C1", *(f"L{n}" for n in range(1, 10)), *(f"A{n}" for n in range(1, 100))]
     columns = lay_out(nodes, 80, {"C1", "L9", "A1", "A50", "A99"})
-    assert {"C1", "L9", "A1", "A50", "A99"} <= {*columns.places}
-    assert len(columns.places) + len(columns.folded) == len(nodes)
-    assert columns.words <= 80 - 30
+    assert {"C1", "L9", "A1", "A50", "A99"} <= {*columns.positions}
+    assert len(columns.positions) + len(columns.hidden) == len(nodes)
+    assert columns.label_x <= 80 - 30
 
 
 @pytest.mark.parametrize("width", [80, 120, 200])

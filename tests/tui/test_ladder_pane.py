@@ -7,9 +7,9 @@ from dataclasses import replace
 from textual import events
 
 from paxos_engine.scenarios import perform
-from paxos_tui.timeline.story import Story
-from tests.canon import CANON, played
-from tests.tui.driving import Console, open_trace
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.tui.driving import ConsoleDriver, open_trace
 
 LATER = "── later "
 
@@ -17,23 +17,23 @@ ABOUT_4 = ("accept #2", "accepted #2", "answers #2", "accept #1", "accepted #1")
 """Labels of the multi-instance rows in the gap trace that include instance 4."""
 
 
-def takeover() -> Story:
+def takeover() -> NarratedScenario:
     """Return the scenario in which the next leader finds a value that was chosen."""
-    return Story(played("S04"))
+    return NarratedScenario(played("S04"))
 
 
-def rows(console: Console) -> tuple[list[str], list[str]]:
+def rows(console: ConsoleDriver) -> tuple[list[str], list[str]]:
     """Return the rows up to the present moment, and those that come later."""
     shown = [line.rstrip() for line in console.ladder() if line.strip()]
     rule = next((at for at, line in enumerate(shown) if line.startswith(LATER)), len(shown))
     return shown[:rule], shown[rule + 1 :]
 
 
-async def test_one_looks_back_row_by_row_and_what_comes_later_is_dim() -> None:
+async def test_the_cursor_moves_back_row_by_row_and_later_rows_are_dim() -> None:
     async with open_trace(takeover()) as console:
         whole, later = rows(console)
         assert not later
-        assert console.here().rstrip() == whole[-1]
+        assert console.cursor_row().rstrip() == whole[-1]
         await console.go_up_to("L2 tries to lead")
         before, later = rows(console)
         assert "L1 fails" in before[-2]
@@ -43,7 +43,7 @@ async def test_one_looks_back_row_by_row_and_what_comes_later_is_dim() -> None:
         paints = {part.paint for line in shown[len(before) + 2 :] for part in line.parts}
         assert paints == {"dim"}
         await console.press("down")
-        assert "prepare 2.L2" in console.here()
+        assert "prepare 2.L2" in console.cursor_row()
         await console.press("end")
         assert rows(console) == (whole, [])
 
@@ -57,7 +57,7 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
         assert sent == [
             f"{a} to {leader} in flight" for a in ("A1", "A3") for leader in ("L1", "L2")
         ]
-        while "promise 2 of 3" not in console.here():
+        while "promise 2 of 3" not in console.cursor_row():
             await console.press("down")
         assert "A1 to L1  lost: the script dropped it" in console.screen()
         await console.go_up_to("accepted #3 2 of 3 [CHOSEN]")
@@ -65,7 +65,7 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
         assert rows(console) == closed
         await console.go_up_to("L1 leads")
         await console.press("m")
-        await console.says("This row has no messages to expand.")
+        await console.wait_for_status("This row has no messages to expand.")
 
 
 async def test_however_many_messages_a_row_has_it_stays_in_sight_when_it_opens() -> None:
@@ -73,7 +73,7 @@ async def test_however_many_messages_a_row_has_it_stays_in_sight_when_it_opens()
         await console.go_up_to("request 126 commands")
         await console.press("m")
         opened, _ = rows(console)
-        at = opened.index(console.here().rstrip())
+        at = opened.index(console.cursor_row().rstrip())
         assert "C1 to L2 " in opened[at + 1]
         assert "further messages" in opened[-1]
 
@@ -88,20 +88,20 @@ async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown
             ("fails", ["L2 fails"]),
         ):
             console.press_at_once(f"/{words}\r")
-            await console.shows(f"only rows with: {words}  escape shows all")
+            await console.wait_for_text(f"only rows with: {words}  escape shows all")
             found, _ = rows(console)
             assert all(text in row for text, row in zip(said, found, strict=True)), found
             await console.press("escape")
             await console.until(lambda: rows(console) == everything)
         console.press_at_once("/zzz")
-        await console.shows("No row has zzz. Press escape to show all.")
+        await console.wait_for_text("No row has zzz. Press escape to show all.")
         await console.press("escape", "c")
         assert rows(console) == ([], [])
         assert "cleared  escape shows all" in console.screen()
         await console.press("m")
-        await console.says("This row has no messages to expand.")
+        await console.wait_for_status("This row has no messages to expand.")
         await console.press("enter")
-        await console.says("There is no row to explain.")
+        await console.wait_for_status("There is no row to explain.")
         await console.press("escape")
         await console.until(lambda: rows(console) == everything)
 
@@ -116,7 +116,7 @@ async def test_a_click_goes_to_a_row_a_second_one_explains_it_and_the_wheel_goes
             lines = ["".join(part.text for part in line.parts) for line in ladder._shown]
             (y,) = (at for at, line in enumerate(lines) if words in line)
             await console.pilot.click("#ladder", offset=(20, y), times=clicks)
-            await console.until(lambda words=words: words in console.here())
+            await console.until(lambda words=words: words in console.cursor_row())
         await console.until(lambda: "L2 asks for promises under 2.L2" in console.app.main.why.text)
         for turn, words in (
             (events.MouseScrollUp, "accepted #3 2 of 3"),
@@ -124,7 +124,7 @@ async def test_a_click_goes_to_a_row_a_second_one_explains_it_and_the_wheel_goes
         ):
             x, y = map(int, ladder.region.center)
             console.app.post_message(turn(ladder, x, y, 0, 1, 0, False, False, False, x, y))
-            await console.until(lambda words=words: words in console.here())
+            await console.until(lambda words=words: words in console.cursor_row())
 
 
 async def test_zooming_shows_more_rows_and_less_of_the_rest() -> None:
@@ -133,15 +133,15 @@ async def test_zooming_shows_more_rows_and_less_of_the_rest() -> None:
         await console.press("z")
         await console.until(lambda: len(rows(console)[0]) > len(few))
         assert rows(console)[0][-len(few) :] == few
-        await console.hides(console.pane("instances"))
+        await console.wait_until_hidden(console.pane("instances"))
         await console.press("escape")
         await console.until(lambda: rows(console)[0] == few)
 
 
 async def test_of_a_large_cluster_those_who_take_part_have_columns_and_every_vote_counts() -> None:
-    small = CANON["S01"]
+    small = BUNDLED_SCENARIOS["S01"]
     large = replace(small, start=replace(small.start, leaders=9, acceptors=30))
-    async with open_trace(Story(perform(large)), size=(80, 24)) as console:
+    async with open_trace(NarratedScenario(perform(large)), size=(80, 24)) as console:
         names = console.screen().splitlines()[1].replace("▸", " ").split()
         assert names[:4] == ["C1", "L1★", "A1", "A2"], "the other leaders say nothing"
         assert " ".join(names[-4:]) == "and 30 more nodes"

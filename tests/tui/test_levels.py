@@ -22,11 +22,11 @@ def test_a_run_at_level_protocol_says_how_many_rules_it_was_held_against(tmp_pat
     assert done.returncode == 0, done.stdout
     assert f"checks     22 of {ALL} invariants" in done.stdout
     assert "not checked, because a recording of level protocol has no messages: a" in done.stdout
-    said = json.loads(call("check", str(path), "--json").stdout)
-    assert (said["level"], said["verdict"]) == ("protocol", "safe")
+    report = json.loads(call("check", str(path), "--json").stdout)
+    assert (report["level"], report["verdict"]) == ("protocol", "safe")
     asked = {rule.name for rule in (*SafetyChecker.INVARIANTS, LINEARIZABLE)}
-    assert {*said["checks"], *said["checks_left_out"]} == asked
-    assert "every delivery has a sending" in said["checks_left_out"]
+    assert {*report["checks"], *report["checks_left_out"]} == asked
+    assert "every delivery has a sending" in report["checks_left_out"]
 
 
 def test_a_run_at_level_counters_is_not_called_checked_and_says_what_was_counted() -> None:

@@ -15,7 +15,7 @@ from paxos_engine.roles.events import Lost, Sent
 from paxos_engine.roles.messages import Accept
 from paxos_tui.console.themes import DEFAULT_VARIABLES, stylesheet
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.console.widgets.message_log import MessageLog, fate_text
+from paxos_tui.console.widgets.message_log import MessageLogPane, fate_text
 from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.picture.parts import Part
 from tests.tui.driving import lines_of
@@ -24,7 +24,7 @@ from tests.tui.driving import lines_of
 class Numbers(LineTable):
     """A table of a million rows, newest last, that counts the rows requested from it."""
 
-    TELLS_TIME = True
+    CHRONOLOGICAL = True
     count = 1_000_000
     made = 0
     renamed = ""
@@ -50,7 +50,7 @@ class Numbers(LineTable):
     def row_count(self) -> int:
         return self.count
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         return self.count, self.renamed
 
     def seen(self) -> list[str]:
@@ -78,7 +78,7 @@ async def numbers() -> AsyncIterator[tuple[Numbers, Pilot[None]]]:
         table = app.query_one(Numbers)
         table.focus()
         for _ in range(2):
-            table.forget_painted()
+            table.invalidate()
             table.show(ClusterView())
             await pilot.pause()
         yield table, pilot
@@ -148,14 +148,14 @@ async def test_only_the_lines_that_say_something_else_are_painted() -> None:
         assert table.painted == [last - 1, last], "the cursor leaves one line for another"
 
 
-async def test_what_stands_in_a_frame_is_written_once_and_never_read_as_markup() -> None:
+async def test_a_border_title_is_set_once_and_never_read_as_markup() -> None:
     async with numbers() as (table, pilot):
-        table.entitle("filter: [/", "[Errno 28] full")
+        table.set_titles("filter: [/", "[Errno 28] full")
         await pilot.pause()
         assert "[/" in str(table.border_title)
         assert "Errno 28" in str(table.border_subtitle)
         table.painted.clear()
-        table.entitle("filter: [/", "[Errno 28] full")
+        table.set_titles("filter: [/", "[Errno 28] full")
         await pilot.pause()
         assert not table.painted
 
@@ -171,18 +171,18 @@ def test_filtering_looks_at_the_beginning_of_large_values_and_once_only(
         command = Command("C1", seq, f"value-{seq} " + "x" * 60_000)
         sent = Sent(f"L2.{seq}", "A1", Accept(number, 1, command, 0), 0)
         view.apply(Entry(seq, 0.0, "L2", sent))
-    log = MessageLog("log")
+    log = MessageLogPane("log")
     log.filter = "value-7"
     log.view = view
     log._painted = None
     for _ in range(3):
-        log.stamp(view)
+        log.fingerprint(view)
         assert [line.seq for line in log._rows] == [7]
     assert not asked
     assert all(len(line.cached) < 400 for line in view.log)
     view.apply(Entry(99, 0.1, "A1", Lost("L2.7", "L2", "cut")))
     log.filter = "lost value-7"
-    log.stamp(view)
+    log.fingerprint(view)
     assert [line.seq for line in log._rows] == [7]
 
 
@@ -204,7 +204,7 @@ def test_a_fate_has_short_words_where_there_is_little_room(
 
 @pytest.mark.parametrize("width", [70, 90, 120])
 def test_the_log_gives_a_fate_the_room_it_needs(width: int) -> None:
-    heading = MessageLog("log").heading(width)
+    heading = MessageLogPane("log").heading(width)
     assert not any("…" in part.text for part in heading)
     widths = [len(part.text) for part in heading[:-1]]
     assert width - sum(widths) >= 17

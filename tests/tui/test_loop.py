@@ -9,35 +9,33 @@ from collections.abc import Iterator
 
 import pytest
 
-from paxos_tui.console.loop import LOOK_EVERY, SteadySelector, steady_loop
+from paxos_tui.console.loop import POLL_INTERVAL, ThrottledSelector, throttled_loop
 from tests.tui.clock import Clock
 
 
 @pytest.fixture
-def selector(clock: Clock) -> Iterator[SteadySelector]:
+def selector(clock: Clock) -> Iterator[ThrottledSelector]:
     """A selector with a readable socket."""
     ours, theirs = socket.socketpair()
-    with ours, theirs, SteadySelector(clock) as selector:
+    with ours, theirs, ThrottledSelector(clock) as selector:
         selector.register(ours, selectors.EVENT_READ)
         theirs.send(b"key")
         yield selector
 
 
-def test_with_work_to_do_it_looks_for_input_only_now_and_then(
-    selector: SteadySelector, clock: Clock
+def test_a_busy_loop_polls_for_input_only_periodically(
+    selector: ThrottledSelector, clock: Clock
 ) -> None:
     assert selector.select(0)
     assert not selector.select(0)
-    clock.now += LOOK_EVERY / 2
+    clock.now += POLL_INTERVAL / 2
     assert not selector.select(0)
-    clock.now += LOOK_EVERY
+    clock.now += POLL_INTERVAL
     assert selector.select(0)
 
 
 @pytest.mark.parametrize("timeout", [None, 1.0])
-def test_with_nothing_to_do_it_looks_at_once(
-    selector: SteadySelector, timeout: float | None
-) -> None:
+def test_an_idle_loop_polls_at_once(selector: ThrottledSelector, timeout: float | None) -> None:
     assert selector.select(0)
     assert selector.select(timeout)
 
@@ -48,11 +46,11 @@ def test_work_that_never_ends_does_not_keep_input_out() -> None:
         ours, theirs = socket.socketpair()
         with ours, theirs:
             ours.setblocking(False)
-            heard = loop.create_task(loop.sock_recv(ours, 3))
+            received = loop.create_task(loop.sock_recv(ours, 3))
             theirs.send(b"key")
-            while not heard.done():
+            while not received.done():
                 await asyncio.sleep(0)
-            return heard.result()
+            return received.result()
 
-    with asyncio.Runner(loop_factory=steady_loop) as runner:
+    with asyncio.Runner(loop_factory=throttled_loop) as runner:
         assert runner.run(asyncio.wait_for(until_heard(), 60)) == b"key"

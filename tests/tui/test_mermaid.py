@@ -7,18 +7,18 @@ import re
 
 import pytest
 
-from paxos_engine import Command, Letter, Rung
-from paxos_engine.ladder.rungs import Setting
+from paxos_engine import Command
+from paxos_engine.ladder.rows import FaultState, Row, RowMessage
 from paxos_engine.roles.messages import Request
 from paxos_tui.picture.mermaid import diagram, length_warning
-from tests.canon import played
+from tests.bundled_scenarios import played
 
 
 def request_diagram(value: str, client: str = "C1") -> list[str]:
-    rung = Rung(1, 0.1, "request", Setting(), client, subject=value)
+    row = Row(1, 0.1, "request", FaultState(), client, subject=value)
     request = Request(Command(client, 1, value))
-    rung.letters.append(Letter(1, 0.1, "m1", client, "L1", request, fate="delivered"))
-    return [*diagram(played("S04").entries[0].event, [rung])]
+    row.letters.append(RowMessage(1, 0.1, "m1", client, "L1", request, fate="delivered"))
+    return [*diagram(played("S04").entries[0].event, [row])]
 
 
 @pytest.mark.parametrize(

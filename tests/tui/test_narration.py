@@ -9,11 +9,13 @@ import pytest
 from paxos_engine import MessageLog
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept
-from paxos_tui.telling.sentences import sentence
-from paxos_tui.timeline.story import Story
-from tests.canon import CANON, played
+from paxos_tui.text import event_sentence
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 
-PLAYS = [(name, False) for name in CANON] + [(s.id, True) for s in CANON.values() if s.wrong_rule]
+PLAYS = [(name, False) for name in BUNDLED_SCENARIOS] + [
+    (s.id, True) for s in BUNDLED_SCENARIOS.values() if s.wrong_rule
+]
 
 VERBS = {
     ev.Failed: "fail|is down",
@@ -30,7 +32,7 @@ def test_a_line_mentions_each_failure_and_recovery_that_it_waits_for(
     name: str, wrong: bool
 ) -> None:
     performance = played(name, wrong)
-    shown = Story(performance).narration.lines
+    shown = NarratedScenario(performance).narration.lines
     for told in performance.narration:
         line = next(line for line in shown if told.text in line.text)
         for entry in performance.entries[told.seq + 1 : line.seq + 1]:
@@ -54,6 +56,6 @@ def test_the_event_line_names_messages_by_their_kind() -> None:
     for entry in played("S05", False).entries:
         if isinstance(entry.event, ev.Sent):
             log.sent(entry.seq, entry.t, entry.node, entry.event)
-        lines.append(f"{entry.node} {sentence(entry.event, log)}")
+        lines.append(f"{entry.node} {event_sentence(entry.event, log)}")
     assert "A5 has not received a prepare from L3 yet: it is held back" in lines
     assert not [line for line in lines if re.search(r"[ALC]\d\.\d|0\.L0", line)]

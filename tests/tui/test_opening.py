@@ -10,7 +10,7 @@ from textual.widget import Widget
 
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.main import MainScreen
-from tests.tui.driving import Console, timeline_of
+from tests.tui.driving import ConsoleDriver, timeline_of
 
 KEYS = ("n", "slash", "escape", "tab", "z", "f", "enter", "e", "space", "full_stop", "up", "end")
 
@@ -26,7 +26,7 @@ async def test_keys_before_the_first_picture_harm_nothing(monkeypatch: pytest.Mo
     monkeypatch.setattr(MainScreen, "compose", typed_into)
     app = PaxosApp(timeline=timeline_of("gap"), fps=20)
     async with app.run_test(size=(120, 36)) as pilot:
-        console = Console(app, pilot)
+        console = ConsoleDriver(app, pilot)
         await console.settle()
         await console.press("end")
-        await console.shows("No command is waiting.")
+        await console.wait_for_text("No command is waiting.")

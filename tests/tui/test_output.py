@@ -13,7 +13,7 @@ import pytest
 
 from paxos_engine import Recording
 from tests.tui.command import PROGRAM, call
-from tests.tui.test_scenario import own
+from tests.tui.test_scenario import write_scenario
 
 FRESH = Path(__file__).parent / "traces" / "fresh.jsonl"
 FULL = Path("/dev/full")
@@ -51,7 +51,7 @@ def test_a_recording_through_a_pipe_can_be_told_as_text() -> None:
 
 
 def test_a_scenario_may_come_through_a_pipe(tmp_path: Path) -> None:
-    done = run("play", "-", "--headless", given=Path(own(tmp_path, "X")).read_bytes())
+    done = run("play", "-", "--headless", given=Path(write_scenario(tmp_path, "X")).read_bytes())
     assert (done.returncode, done.stderr) == (0, b"")
 
 
@@ -65,7 +65,7 @@ def test_a_trace_can_be_written_to_standard_output_and_the_report_stands_beside_
 
 
 def test_signs_that_the_locale_lacks_change_no_exit_code(tmp_path: Path) -> None:
-    file = Path(own(tmp_path, "X"))
+    file = Path(write_scenario(tmp_path, "X"))
     text = file.read_text(encoding="utf-8").replace("It does.", "Ça va \u2013 \u201coui\u201d.")
     file.write_text(text, encoding="utf-8")
     done = run("play", str(file), "--headless", PYTHONIOENCODING="latin-1")
@@ -78,19 +78,19 @@ def test_signs_that_the_locale_lacks_change_no_exit_code(tmp_path: Path) -> None
 def test_a_report_that_cannot_be_written_is_one_line(arguments: tuple[str, ...]) -> None:
     with FULL.open("wb") as full:
         done = run(*arguments, out=full.fileno())
-    said = b"paxos-tui: the output cannot be written: No space left on device\n"
-    assert (done.returncode, done.stderr) == (2, said)
+    message = b"paxos-tui: the output cannot be written: No space left on device\n"
+    assert (done.returncode, done.stderr) == (2, message)
 
 
 @pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
-def test_the_exit_code_is_the_same_where_not_even_that_can_be_said() -> None:
+def test_the_exit_code_is_the_same_when_stderr_is_unwritable_too() -> None:
     with FULL.open("wb") as full:
         done = run("scenarios", out=full.fileno(), errors=full.fileno())
         assert done.returncode == 2
         assert run("check", "missing", errors=full.fileno()).returncode == 2
 
 
-def test_a_reader_who_has_enough_is_no_broken_rule() -> None:
+def test_a_broken_pipe_is_not_reported_as_a_violation() -> None:
     out, into = os.pipe()
     os.close(out)
     done = run("check", str(FRESH), out=into)

@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from paxos_tui.cli import cli
-from paxos_tui.commands.help import laid_out
+from paxos_tui.commands.help import render_markdown
 from tests.tui.terminals import Terminal
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -24,7 +24,7 @@ def shown(*arguments: str) -> str:
     return done.output
 
 
-def test_without_a_page_it_lists_them_with_their_titles() -> None:
+def test_help_without_a_page_lists_all_pages_with_their_titles() -> None:
     lines = shown().splitlines()
     assert [line.split()[0] for line in lines[: len(PAGES)]] == PAGES
     for name, line in zip(PAGES, lines, strict=False):
@@ -48,7 +48,7 @@ def test_a_page_that_is_not_there_is_one_line_that_names_those_that_are() -> Non
 def test_a_terminal_gets_a_page_laid_out_in_a_pager() -> None:
     command = [sys.executable, "-m", "paxos_tui", "help", "command-line"]
     with Terminal(command, environment={"PAGER": "cat"}) as terminal:
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
     text = terminal.raw.decode()
     assert "paxos-tui run --commands 1000" in text
     assert "```" not in text
@@ -60,7 +60,7 @@ def test_no_word_of_a_page_is_cut_off_on_a_narrow_terminal(
     page: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    text = laid_out((DOCS / f"{page}.md").read_text(encoding="utf-8"))
+    text = render_markdown((DOCS / f"{page}.md").read_text(encoding="utf-8"))
     assert "…" not in text
     assert max(map(len, text.splitlines())) <= 80
 

@@ -11,17 +11,17 @@ import pytest
 from paxos_engine import ClusterView, Entry, read_trace, write_trace
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
-from paxos_tui.console.screens.main import LEAST
+from paxos_tui.console.screens.main import MIN_SIZE
 from paxos_tui.console.widgets.instances import Instances, NodeTable
 from paxos_tui.picture.columns import lay_out, ordered
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.instances import instance_row
-from paxos_tui.picture.parts import ASCII, SIGNS, Signs, text_of
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of
 from paxos_tui.picture.plain import lines, rows_of
-from paxos_tui.timeline.story import Story
-from tests.canon import played
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import played
 from tests.tui.command import call
-from tests.tui.driving import Console, open_run, open_trace, recorded
+from tests.tui.driving import ConsoleDriver, open_run, open_trace, recorded
 
 
 def view_after(name: str, *, wrong: bool = False) -> ClusterView:
@@ -31,8 +31,8 @@ def view_after(name: str, *, wrong: bool = False) -> ClusterView:
     return view
 
 
-@pytest.mark.parametrize("signs", [SIGNS, ASCII], ids=["drawn", "plain"])
-def test_who_accepted_another_value_than_the_row_shows_has_a_sign_of_its_own(signs: Signs) -> None:
+@pytest.mark.parametrize("signs", [GLYPHS, ASCII], ids=["drawn", "plain"])
+def test_a_vote_for_another_value_has_its_own_glyph(signs: Glyphs) -> None:
     def votes(view: ClusterView, which: int = 0) -> str:
         columns = lay_out(["A1", "A2", "A3"], 80)
         _, *row = text_of(instance_row(view, 3, columns, signs, which)).split()
@@ -50,35 +50,35 @@ def zoe(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return the recording of a run with a non-ASCII value."""
     path = tmp_path_factory.mktemp("zoe") / "zoe.jsonl"
     write_trace(path, played("S18").recording)
-    said = path.read_text(encoding="utf-8").replace('"X"', '"pay Zoë ★→●│"')
-    path.write_text(said, encoding="utf-8")
+    shown = path.read_text(encoding="utf-8").replace('"X"', '"pay Zoë ★→●│"')
+    path.write_text(shown, encoding="utf-8")
     return path
 
 
 SUBMITTED = set("ë★→●│")
 
 
-def foreign(text: str) -> set[str]:
+def non_ascii(text: str) -> set[str]:
     """Return the non-ASCII characters of `text`."""
     return {sign for sign in text if not sign.isascii()}
 
 
 def test_a_plain_ladder_is_ascii_but_for_what_somebody_submitted(zoe: Path) -> None:
     for width in ("60", "120"):
-        said = call("replay", str(zoe), "--ladder", "--ascii", "--width", width).stdout
-        assert "o---" in said
-        assert foreign(said) == SUBMITTED
-        assert max(map(len, said.splitlines())) <= int(width)
+        shown = call("replay", str(zoe), "--ladder", "--ascii", "--width", width).stdout
+        assert "o---" in shown
+        assert non_ascii(shown) == SUBMITTED
+        assert max(map(len, shown.splitlines())) <= int(width)
 
 
-def painted(console: Console) -> str:
+def painted(console: ConsoleDriver) -> str:
     """Return the rendered screen, including borders and scroll bars."""
     strips = console.app.screen._compositor.render_strips()
     return "\n".join(strip.text for strip in strips)
 
 
 async def test_a_plain_console_is_ascii_on_every_screen_and_in_every_list(zoe: Path) -> None:
-    async with open_trace([*read_trace(zoe)], size=(80, 24), signs=ASCII) as console:
+    async with open_trace([*read_trace(zoe)], size=(80, 24), glyphs=ASCII) as console:
         main, seen = console.app.main, painted(console)
         for _ in range(9):
             await console.press("tab")
@@ -90,12 +90,12 @@ async def test_a_plain_console_is_ascii_on_every_screen_and_in_every_list(zoe: P
             await console.pilot.pause()
             seen += painted(console)
             await console.close()
-    assert foreign(seen) == SUBMITTED
+    assert non_ascii(seen) == SUBMITTED
     assert "Zoë *" not in seen, "what somebody wrote is no drawing of ours"
     assert "?" not in ASCII, "it stands behind a value that is not chosen yet"
 
 
-def troubled(leaders: int, acceptors: int) -> ClusterView:
+def faulty_cluster(leaders: int, acceptors: int) -> ClusterView:
     """Return a cluster with every kind of node fault and long overdue heartbeats."""
     names = [*(f"L{n}" for n in range(1, leaders + 1)), *(f"A{n}" for n in range(1, acceptors + 1))]
     header = ev.Header(
@@ -121,7 +121,7 @@ def troubled(leaders: int, acceptors: int) -> ClusterView:
 
 @pytest.mark.parametrize("shape", [(2, 5), (3, 7), (5, 9)])
 def test_the_words_under_the_names_never_run_together(shape: tuple[int, int]) -> None:
-    view = troubled(*shape)
+    view = faulty_cluster(*shape)
     assert view.header is not None
     nodes = ordered(view.header, [])
     for silent, width in product((1.25, 13.5, 700.0, 90_000.0), range(60, 201)):
@@ -130,18 +130,18 @@ def test_the_words_under_the_names_never_run_together(shape: tuple[int, int]) ->
         _, *below = [text_of(line) for line in heads(view, columns, rows=5)]
         for line in below:
             _, *words = line.replace(" ago", "").replace("cut off", "cut").split()
-            said = [word for word in words if word != "client"]
-            assert len(said) == len(columns.places) - 1, f"{width}: {line}"
+            shown = [word for word in words if word != "client"]
+            assert len(shown) == len(columns.positions) - 1, f"{width}: {line}"
 
 
 @pytest.mark.parametrize("acceptors", [5, 12, 120])
 def test_every_column_has_the_whole_name_of_its_node(acceptors: int) -> None:
-    view = troubled(2, acceptors)
+    view = faulty_cluster(2, acceptors)
     assert view.header is not None
     for width in range(60, 221, 20):
         columns = lay_out(ordered(view.header, []), width, [f"A{acceptors}"])
         names = text_of(heads(view, columns)[0]).partition(" and ")[0]
-        assert names.replace("★", " ").split() == [*columns.places]
+        assert names.replace("★", " ").split() == [*columns.positions]
         assert f"A{acceptors}" in names
 
 
@@ -160,7 +160,7 @@ def test_where_there_is_little_room_rows_say_less_and_do_not_end_in_the_middle()
     assert "asks for #1 to #12" in lossy
 
 
-def test_whoever_asks_is_seen_to_ask_also_when_an_answer_came_back() -> None:
+def test_the_sender_of_a_request_stays_marked_after_the_reply() -> None:
     header, *_ = trace = played("S21").recording
     assert isinstance(header.event, ev.Header)
     (row,) = [row for row in lines(header.event, rows_of(trace), 80) if "request A" in row]
@@ -175,7 +175,7 @@ async def test_a_small_console_shows_who_is_cut_off_and_wastes_no_line() -> None
 
 
 async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenario_tells() -> None:
-    async with open_run(Story(played("S04")), size=LEAST) as console:
+    async with open_run(NarratedScenario(played("S04")), size=MIN_SIZE) as console:
         await console.press("end")
         await console.settle()
         await console.pilot.pause()
@@ -188,5 +188,5 @@ async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenari
 def test_only_the_table_of_all_nodes_has_a_row_for_each_of_two_chosen_values() -> None:
     every, one = Instances("instances"), NodeTable("node")
     every.view = one.view = view_after("S04", wrong=True)
-    assert [every.place_of(row) for row in range(every.row_count())][:2] == [(3, 1), (3, 0)]
-    assert [one.place_of(row) for row in range(one.row_count())] == [(3, 0), (2, 0), (1, 0)]
+    assert [every.instance_of_row(row) for row in range(every.row_count())][:2] == [(3, 1), (3, 0)]
+    assert [one.instance_of_row(row) for row in range(one.row_count())] == [(3, 0), (2, 0), (1, 0)]

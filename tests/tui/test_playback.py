@@ -19,27 +19,27 @@ from paxos_engine import (
     Violation,
     is_turn,
     read_trace,
-    tell_rung,
 )
+from paxos_engine.ladder.labels import row_label
 from paxos_engine.trace import tracefile
-from paxos_engine.trace.jsonform import to_line
-from paxos_tui.timeline import playback as module
-from paxos_tui.timeline import survey
-from paxos_tui.timeline.playback import Playback
-from paxos_tui.timeline.sources import ListedTrace, Source
-from paxos_tui.timeline.survey import ReadSurvey
+from paxos_engine.trace.json_codec import to_line
+from paxos_tui.timeline import cursor as module
+from paxos_tui.timeline import index
+from paxos_tui.timeline.cursor import Cursor
+from paxos_tui.timeline.index import RecordedIndex
+from paxos_tui.timeline.sources import MemorySource, Source
 from tests.trace.test_copies import TRACES, contents
 
-LEAST_ROWS = 5
+MIN_ROWS = 5
 """The minimum number of rows kept before the cursor, if the trace has that many."""
 
 
-def over(source: Source) -> Playback:
-    return Playback(source, ReadSurvey(source))
+def cursor_over(source: Source) -> Cursor:
+    return Cursor(source, RecordedIndex(source))
 
 
-def opened(name: str) -> Playback:
-    return over(TraceFile(TRACES / f"{name}.jsonl"))
+def opened(name: str) -> Cursor:
+    return cursor_over(TraceFile(TRACES / f"{name}.jsonl"))
 
 
 def entries_of(name: str) -> list[Entry]:
@@ -48,22 +48,22 @@ def entries_of(name: str) -> list[Entry]:
 
 def folded(entries: list[Entry], position: int) -> ClusterView:
     """Return the view after the header and `position` events."""
-    view = ClusterView(past="are seen by going back", kept=survey.INSTANCES_KEPT)
-    view.messages = MessageLog(survey.MESSAGES_KEPT)
+    view = ClusterView(past="are seen by going back", kept=index.INSTANCES_KEPT)
+    view.messages = MessageLog(index.MESSAGES_KEPT)
     view.apply_all(entries[: position + 1])
     return view
 
 
 def last_rows(ladder: Ladder, at: int) -> list[tuple[int, str]]:
     """Return the last ladder rows begun by `at`, as they were labelled then."""
-    rungs = [rung for rung in ladder.rungs if rung.seq <= at]
+    rows = [row for row in ladder.rungs if row.seq <= at]
     return [
-        (rung.seq, " ".join(piece.text for piece in tell_rung(rung, 5, at)))
-        for rung in rungs[-LEAST_ROWS:]
+        (row.seq, " ".join(piece.text for piece in row_label(row, 5, at)))
+        for row in rows[-MIN_ROWS:]
     ]
 
 
-def assert_stands_at(playback: Playback, entries: list[Entry], position: int) -> None:
+def assert_cursor_at(playback: Cursor, entries: list[Entry], position: int) -> None:
     at = entries[position].seq
     assert playback.position == position
     assert playback.place.entry == entries[position]
@@ -76,17 +76,17 @@ def assert_stands_at(playback: Playback, entries: list[Entry], position: int) ->
 @pytest.fixture(autouse=True)
 def many_checkpoints(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make checkpoints frequent, since the recorded traces are short."""
-    monkeypatch.setattr(survey, "SPACING", 60)
-    monkeypatch.setattr(module, "NEARBY", 40)
-    monkeypatch.setattr(module, "STEP", 8)
-    monkeypatch.setattr(module, "MOST_NEAR", 3)
-    monkeypatch.setattr(module, "AHEAD", 50)
-    monkeypatch.setattr(module, "ABOVE", LEAST_ROWS)
-    monkeypatch.setattr(survey, "Ladder", partial(Ladder, 4 * LEAST_ROWS))
+    monkeypatch.setattr(index, "CHECKPOINT_SPACING", 60)
+    monkeypatch.setattr(module, "CACHED_ENTRIES", 40)
+    monkeypatch.setattr(module, "NEAR_SPACING", 8)
+    monkeypatch.setattr(module, "MAX_NEAR_CHECKPOINTS", 3)
+    monkeypatch.setattr(module, "LOOKAHEAD_ENTRIES", 50)
+    monkeypatch.setattr(module, "MIN_ROWS_ABOVE", MIN_ROWS)
+    monkeypatch.setattr(index, "Ladder", partial(Ladder, 4 * MIN_ROWS))
 
 
-def test_it_begins_at_the_header() -> None:
-    assert_stands_at(opened("fresh"), entries_of("fresh"), 0)
+def test_the_cursor_begins_at_the_header() -> None:
+    assert_cursor_at(opened("fresh"), entries_of("fresh"), 0)
     assert not opened("fresh").back()
 
 
@@ -100,56 +100,56 @@ def test_a_step_forward_takes_one_event_and_a_step_back_undoes_it(name: str) -> 
     for position in range(last - 1, 30, -1):
         assert playback.back()
         if position % 43 == 0:
-            assert_stands_at(playback, entries, position)
+            assert_cursor_at(playback, entries, position)
     assert playback.step()
-    assert_stands_at(playback, entries, 32)
+    assert_cursor_at(playback, entries, 32)
 
 
 @pytest.mark.parametrize("name", ["durable", "gap", pytest.param("load", marks=pytest.mark.soak)])
 def test_seeking_anywhere_gives_the_same_as_folding_from_scratch(name: str) -> None:
     entries, playback = entries_of(name), opened(name)
     chance = random.Random(name)
-    places = [len(entries) - 1, 0, *(chance.randrange(len(entries)) for _ in range(4))]
-    for position in places:
+    positions = [len(entries) - 1, 0, *(chance.randrange(len(entries)) for _ in range(4))]
+    for position in positions:
         playback.go_to_event(entries[position].seq)
-        assert playback.settle()
-        assert_stands_at(playback, entries, position)
+        assert playback.finish_seek()
+        assert_cursor_at(playback, entries, position)
 
 
 @pytest.mark.parametrize("name", ["adversarial", pytest.param("load", marks=pytest.mark.soak)])
 def test_a_step_back_folds_no_more_than_the_way_to_the_checkpoint_before(name: str) -> None:
     entries, playback = entries_of(name), opened(name)
     playback.go_to_end()
-    playback.settle()
+    playback.finish_seek()
     for _ in range(100):
         before = playback.place.line
         playback.back()
         assert before - playback.place.line == 1
-        assert len(playback._near) <= module.MOST_NEAR + 1
-    assert len(playback._reel._places) <= 2 * module.NEARBY
-    assert_stands_at(playback, entries, len(entries) - 101)
+        assert len(playback._near) <= module.MAX_NEAR_CHECKPOINTS + 1
+    assert len(playback._cache._positions) <= 2 * module.CACHED_ENTRIES
+    assert_cursor_at(playback, entries, len(entries) - 101)
 
 
 def test_home_and_end() -> None:
     entries, playback = entries_of("gap"), opened("gap")
     playback.go_to_end()
-    assert playback.settle()
+    assert playback.finish_seek()
     assert playback.is_at_end
     assert playback.count == playback.position == len(entries) - 1
     assert not playback.step()
     playback.go_home()
-    assert playback.settle()
-    assert_stands_at(playback, entries, 0)
+    assert playback.finish_seek()
+    assert_cursor_at(playback, entries, 0)
 
 
 def test_an_instance_is_found_at_the_first_event_that_names_it_and_no_other_is() -> None:
     entries, playback = entries_of("load"), opened("load")
     playback.go_to_instance(20)
-    assert playback.settle()
+    assert playback.finish_seek()
     first = next(n for n, e in enumerate(entries) if getattr(e.event, "instance", None) == 20)
     assert playback.position == first
     playback.go_to_instance(9_999)
-    assert not playback.settle()
+    assert not playback.finish_seek()
     assert playback.missed == "instance 9,999"
     assert playback.position == first
 
@@ -157,7 +157,7 @@ def test_an_instance_is_found_at_the_first_event_that_names_it_and_no_other_is()
 def test_a_time_is_found_at_the_last_event_that_had_happened_by_then() -> None:
     entries, playback = entries_of("two_primaries"), opened("two_primaries")
     playback.go_to_time(1.0)
-    assert playback.settle()
+    assert playback.finish_seek()
     assert playback.place.entry.t <= 1.0 < entries[playback.position + 1].t
 
 
@@ -179,44 +179,44 @@ def test_milestones_are_turns_and_the_votes_that_choose(name: str) -> None:
     assert [*reversed(back)] == expected[:-1]
 
 
-def _walk(playback: Playback, step: int, most: int) -> Iterator[int]:
-    for _ in range(most - 1):
+def _walk(playback: Cursor, step: int, limit: int) -> Iterator[int]:
+    for _ in range(limit - 1):
         playback.go_to_milestone(step)
-        playback.settle()
+        playback.finish_seek()
         yield playback.position
 
 
 def test_a_trace_without_a_violation_has_none_to_go_to() -> None:
     playback = opened("fresh")
     playback.go_to_violation()
-    assert not playback.settle()
+    assert not playback.finish_seek()
     assert playback.missed == "a violation"
-    assert playback.survey.violation is None
+    assert playback.index.violation is None
 
 
-def test_what_a_trace_reports_of_itself_counts_where_nothing_else_is_found() -> None:
+def test_a_recorded_violation_counts_if_no_other_is_found() -> None:
     entries = entries_of("fresh")
     claim = Violation("a rule of theirs", (3, 4), "something happened")
-    told = Entry(entries[-1].seq + 1, entries[-1].t, "checker", claim)
-    playback = over(ListedTrace([*entries, told]))
+    reported = Entry(entries[-1].seq + 1, entries[-1].t, "checker", claim)
+    playback = cursor_over(MemorySource([*entries, reported]))
     playback.go_to_violation()
-    assert playback.settle()
-    assert playback.place.entry == told
-    assert playback.survey.explanation[0] == "Violated: a rule of theirs."
+    assert playback.finish_seek()
+    assert playback.place.entry == reported
+    assert playback.index.explanation[0] == "Violated: a rule of theirs."
 
 
 def test_work_is_done_in_parts_the_goal_first(tmp_path: Path) -> None:
     playback = opened("load")
     playback.go_to_event(900)
     parts = 0
-    while playback.goal is not None:
+    while playback.target is not None:
         assert playback.work(50)
         parts += 1
     assert parts > 900 / 50
     assert playback.place.entry.seq == 900
     while playback.work(500):
         pass
-    assert playback.is_surveyed
+    assert playback.is_indexed
 
 
 def test_events_that_are_unknown_here_are_stepped_over(tmp_path: Path) -> None:
@@ -226,7 +226,7 @@ def test_events_that_are_unknown_here_are_stepped_over(tmp_path: Path) -> None:
     lines.insert(3, b'{"seq": 3, "t": 0, "node": "A1", "event": "danced"}\n')
     path = tmp_path / "t.jsonl"
     path.write_bytes(b"".join(lines))
-    playback = over(TraceFile(path))
+    playback = cursor_over(TraceFile(path))
     seen = []
     while playback.step():
         seen.append(playback.place.entry)
@@ -240,31 +240,31 @@ def test_events_that_are_unknown_here_are_stepped_over(tmp_path: Path) -> None:
 def test_a_damaged_trace_opens_up_to_the_damage(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(tracefile, "STILL_WRITTEN", 0)
+    monkeypatch.setattr(tracefile, "GROWING_SECONDS", 0)
     entries = entries_of("fresh")[:20]
     path = tmp_path / "t.jsonl"
     path.write_bytes(b"".join(map(to_line, entries)) + b'{"seq": no\n' + to_line(entries[-1]))
-    playback = over(TraceFile(path))
+    playback = cursor_over(TraceFile(path))
     playback.go_to_end()
-    assert playback.settle()
+    assert playback.finish_seek()
     assert playback.position == playback.count == 19
     assert playback.damage.startswith("damaged at line 21: not JSON")
 
 
-def test_what_is_written_while_one_looks_is_found(tmp_path: Path) -> None:
+def test_entries_appended_to_an_open_trace_are_found(tmp_path: Path) -> None:
     entries = entries_of("fresh")
     path = tmp_path / "t.jsonl"
     path.write_bytes(b"".join(map(to_line, entries[:20])))
-    playback = over(TraceFile(path))
+    playback = cursor_over(TraceFile(path))
     playback.go_to_end()
-    playback.settle()
+    playback.finish_seek()
     assert playback.position == 19
     assert not playback.step()
     with path.open("ab") as file:
         file.write(b"".join(map(to_line, entries[20:30])) + to_line(entries[30])[:9])
     playback.go_to_end()
-    playback.settle()
-    assert_stands_at(playback, entries, 29)
+    playback.finish_seek()
+    assert_cursor_at(playback, entries, 29)
     assert playback.damage == ""
     playback.back()
-    assert_stands_at(playback, entries, 28)
+    assert_cursor_at(playback, entries, 28)

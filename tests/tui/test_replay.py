@@ -11,8 +11,8 @@ from paxos_engine import Entry, SafetyChecker, TraceFile
 from paxos_engine.trace import tracefile
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.screens.help import ViolationScreen
-from paxos_tui.timeline.verdict import Verdict
-from tests.canon import played
+from paxos_tui.timeline.verdict import SafetyVerdict
+from tests.bundled_scenarios import played
 from tests.tui.driving import TRACES, open_run, recorded, timeline_of
 
 GAP = TRACES / "gap.jsonl"
@@ -32,7 +32,7 @@ def broken_at() -> int:
 
 @pytest.fixture(autouse=True)
 def no_file_is_being_written(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(tracefile, "STILL_WRITTEN", 0)
+    monkeypatch.setattr(tracefile, "GROWING_SECONDS", 0)
 
 
 async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet_to_come() -> None:
@@ -59,7 +59,9 @@ async def test_a_recording_with_a_violation_opens_there_and_tells_about_it() -> 
     async with open_run(failing()) as console:
         assert console.position == broken_at()
         assert isinstance(console.app.screen, ViolationScreen)
-        await console.asks("L2 learned instance 4 from 0 distinct acceptors, 2 needed.")
+        await console.wait_for_question(
+            "L2 learned instance 4 from 0 distinct acceptors, 2 needed."
+        )
         await console.press("escape")
         assert "NOT SAFE: L2 learned instance 4 from 0 distinct acceptors" in console.top()
         assert "violation" in console.footer()
@@ -81,7 +83,7 @@ async def test_a_window_is_part_of_the_screenshot(tmp_path: Path) -> None:
     async with open_run(failing()) as console:
         await console.press("P")
         assert isinstance(console.app.screen, ViolationScreen)
-        assert "Saved " in console.said()
+        assert "Saved " in console.last_message()
     (picture,) = tmp_path.glob("*.svg")
     assert "SAFETY&#160;VIOLATION" in picture.read_text(encoding="utf-8")
 
@@ -106,7 +108,7 @@ async def test_keys_go_event_by_event_to_what_is_worth_seeing_and_to_both_ends()
         await console.press("comma", "left", "comma")
         assert console.position == 0
         await console.press("left")
-        assert console.said() == "This is the start."
+        assert console.last_message() == "This is the start."
         await console.press("greater_than_sign")
         assert "L2 begins phase 1" in console.progress()
         begins = console.position
@@ -116,16 +118,16 @@ async def test_keys_go_event_by_event_to_what_is_worth_seeing_and_to_both_ends()
         assert console.position == LAST
         assert f"■ at the end  event {LAST} of {LAST}" in console.progress()
         await console.press("full_stop")
-        assert console.said() == "This is the end."
+        assert console.last_message() == "This is the end."
         await console.press("space")
-        assert console.said() == "This is the end. Press home to go back to the start."
+        assert console.last_message() == "This is the end. Press home to go back to the start."
         await console.press("exclamation_mark")
-        assert console.said() == "No invariant is violated here."
+        assert console.last_message() == "No invariant is violated here."
         await console.press("home")
         assert console.position == 0
 
 
-async def test_one_goes_to_an_event_an_instance_or_a_time_that_there_is() -> None:
+async def test_seek_goes_to_an_existing_event_instance_or_time() -> None:
     async with open_run("gap") as console:
         for asked, position in (("event 48", 48), ("#1", 121), ("1", 121), ("0.5 s", 94)):
             await console.press("number_sign")
@@ -137,11 +139,13 @@ async def test_one_goes_to_an_event_an_instance_or_a_time_that_there_is() -> Non
         ):
             await console.press("number_sign")
             await console.type(asked)
-            await console.says(said)
+            await console.wait_for_status(said)
             assert console.position == position, asked
         await console.press("number_sign")
         await console.type("[/x")
-        await console.asks("'[/x' is not an instance, an event or a time.\nGo to an instance")
+        await console.wait_for_question(
+            "'[/x' is not an instance, an event or a time.\nGo to an instance"
+        )
         await console.type("event 48")
         await console.until(lambda: console.position == 48)
 
@@ -207,7 +211,7 @@ async def test_a_recording_with_a_line_taken_out_is_not_checked_from_there_on(
 async def test_a_file_that_is_being_written_is_followed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(tracefile, "STILL_WRITTEN", 1e9)
+    monkeypatch.setattr(tracefile, "GROWING_SECONDS", 1e9)
     lines = GAP.read_bytes().splitlines(keepends=True)
     path = tmp_path / "t.jsonl"
     path.write_bytes(b"".join(lines[:50]))
@@ -228,10 +232,10 @@ async def test_a_file_that_is_being_written_is_followed(
 def test_the_verdict_at_every_moment_is_that_of_a_check_up_to_there(name: str) -> None:
     entries = recorded(name)
     timeline = timeline_of(entries)
-    checker = SafetyChecker.of(timeline.playback.source.header)
+    checker = SafetyChecker.of(timeline.cursor.source.header)
     for position, entry in enumerate(entries):
         checker.observe(entry)
         if position:
-            timeline.playback.step()
-        checked = Verdict(checker.unchecked, checker.violation, len(checker.rules))
+            timeline.cursor.step()
+        checked = SafetyVerdict(checker.unchecked, checker.violation, len(checker.rules))
         assert timeline.verdict == checked

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import TraceFile
-from paxos_engine.trace.jsonform import to_line
+from paxos_engine.trace.json_codec import to_line
 from paxos_engine.trace.recorder import TraceWriter
 from paxos_tui import cli
-from paxos_tui.timeline.timeline import Recorded
-from tests.canon import played
+from paxos_tui.timeline.timeline import RecordedTimeline
+from tests.bundled_scenarios import played
 from tests.tui.command import PROGRAM, call
 from tests.tui.terminals import Terminal
 
@@ -22,17 +22,17 @@ SHOW = """
 import sys
 from pathlib import Path
 from paxos_engine import TraceFile
-from paxos_engine.trace.jsonform import to_line
-from paxos_tui.timeline.timeline import Recorded
+from paxos_engine.trace.json_codec import to_line
+from paxos_tui.timeline.timeline import RecordedTimeline
 
-playback = Recorded(TraceFile(Path(sys.argv[1])), "t").playback
+cursor = RecordedTimeline(TraceFile(Path(sys.argv[1])), "t").cursor
 out = sys.stdout.buffer
-out.write(to_line(playback.place.entry))
-while playback.step():
-    out.write(to_line(playback.place.entry))
-playback.go_to_violation()
-playback.settle()
-out.write(f"{playback.position} {playback.survey.explanation}".encode())
+out.write(to_line(cursor.place.entry))
+while cursor.step():
+    out.write(to_line(cursor.place.entry))
+cursor.go_to_violation()
+cursor.finish_seek()
+out.write(f"{cursor.position} {cursor.index.explanation}".encode())
 """
 """A script that steps through a trace as the console does and prints the events."""
 
@@ -59,13 +59,13 @@ def test_a_saved_failure_shows_the_same_events_to_the_byte_in_a_new_process(
     tmp_path: Path, name: str
 ) -> None:
     path = saved(tmp_path / name)
-    here = Recorded(TraceFile(path), "t").playback
+    here = RecordedTimeline(TraceFile(path), "t").cursor
     expected = [to_line(here.place.entry)]
     while here.step():
         expected.append(to_line(here.place.entry))
     here.go_to_violation()
-    assert here.settle()
-    told = f"{here.position} {here.survey.explanation}".encode()
+    assert here.finish_seek()
+    told = f"{here.position} {here.index.explanation}".encode()
     environment = {**os.environ, "PYTHONHASHSEED": "7"}
     done = subprocess.run(
         [sys.executable, "-c", SHOW, str(path)], capture_output=True, env=environment, check=True
@@ -77,16 +77,16 @@ def test_a_saved_failure_shows_the_same_events_to_the_byte_in_a_new_process(
 
 def test_a_recording_opens_on_a_terminal_at_its_violation_and_q_leaves(tmp_path: Path) -> None:
     with Terminal([*PROGRAM, "replay", str(saved(tmp_path / "f.jsonl.zst"))]) as terminal:
-        terminal.see("VIOLATION")
+        terminal.expect("VIOLATION")
         terminal.type("q")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
 
 
 def test_a_scenario_opens_on_a_terminal_and_is_told() -> None:
     with Terminal([*PROGRAM, "play", "s07", "--wrong", "--theme", "paxos-light"]) as terminal:
-        terminal.see("no-op-at-once")
+        terminal.expect("no-op-at-once")
         terminal.type("q")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
 
 
 @pytest.mark.parametrize(
@@ -113,10 +113,10 @@ def test_without_a_terminal_one_line_says_what_works(arguments: list[str], said:
         (b'{"seq": 0, "t": 0, "node": "A1", "event": "synced"}\n', "FILE, line 1: "),
     ],
 )
-def test_what_is_no_trace_is_one_clear_line(
+def test_a_file_that_is_not_a_trace_gives_a_one_line_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, content: bytes | None, said: str
 ) -> None:
-    monkeypatch.setattr(cli, "need_terminal", lambda instead: None)
+    monkeypatch.setattr(cli, "require_terminal", lambda instead: None)
     path = tmp_path / "f"
     if content is not None:
         path.write_bytes(content)
@@ -129,7 +129,7 @@ def test_what_is_no_trace_is_one_clear_line(
 def test_a_broken_theme_file_is_one_clear_line(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(cli, "need_terminal", lambda instead: None)
+    monkeypatch.setattr(cli, "require_terminal", lambda instead: None)
     theme = tmp_path / "mine.toml"
     theme.write_text('name = "mine"\n[colors]\nprimary = "no-colour"\n')
     done = call("--theme", str(theme))

@@ -11,12 +11,12 @@ from paxos_engine import Damage, Entry, Header, Place, Violation
 from paxos_engine.roles.events import Synced
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.help import ViolationScreen
-from paxos_tui.timeline.timeline import Recorded
-from tests.tui.driving import Console
+from paxos_tui.timeline.timeline import RecordedTimeline
+from tests.tui.driving import ConsoleDriver
 
 HEADER = Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 0, {})
 
-MOST = 50_000_000
+MAX_EVENTS = 50_000_000
 """The length of the trace: too long to be indexed during a test."""
 
 CLAIM = Violation("a rule of theirs", (1,), "something happened")
@@ -30,15 +30,15 @@ class LongTrace:
 
     def __init__(self) -> None:
         self.start = Place(1, Entry(0, 0.0, "cluster", HEADER))
-        self.lines = MOST
+        self.lines = MAX_EVENTS
         self.claimed: int | None = None  # the line that claims a violation
         self.claims = False
 
     def look(self) -> bool:
         return False
 
-    def read(self, place: Place) -> LongReading:
-        return LongReading(self, place.line)
+    def read(self, place: Place) -> LongTraceReader:
+        return LongTraceReader(self, place.line)
 
     def entry(self, line: int) -> Entry:
         if self.claims and self.claimed is None:
@@ -47,7 +47,7 @@ class LongTrace:
         return Entry(line - 1, line * 0.01, "A1", event)
 
 
-class LongReading:
+class LongTraceReader:
     """A reader of a `LongTrace`."""
 
     damage: Damage | None = None
@@ -59,24 +59,26 @@ class LongReading:
         self._trace = trace
 
     def __next__(self) -> Entry:
-        if self.line >= MOST:
+        if self.line >= MAX_EVENTS:
             raise StopIteration
         self.line += 1
         return self._trace.entry(self.line)
 
 
 @asynccontextmanager
-async def opening(trace: LongTrace) -> AsyncIterator[Console]:
-    app = PaxosApp(timeline=Recorded(trace, "paxos-tui replay long.jsonl.zst"), fps=20)
+async def opening(trace: LongTrace) -> AsyncIterator[ConsoleDriver]:
+    app = PaxosApp(timeline=RecordedTimeline(trace, "paxos-tui replay long.jsonl.zst"), fps=20)
     async with app.run_test(size=(120, 36)) as pilot:
-        console = Console(app, pilot)
-        await console.until(lambda: app.main.is_whole and "event 0 of" in console.progress())
+        console = ConsoleDriver(app, pilot)
+        await console.until(
+            lambda: app.main.is_fully_mounted and "event 0 of" in console.progress()
+        )
         yield console
 
 
 async def test_the_first_event_is_on_the_screen_while_a_violation_is_looked_for() -> None:
     async with opening(LongTrace()) as console:
-        assert not console.app.timeline.playback.is_surveyed
+        assert not console.app.timeline.cursor.is_indexed
         assert "cluster starts with 3 acceptors" in console.progress()
         assert "looking for a violation (" in console.status()
         assert "There is no primary." in console.status()
@@ -92,7 +94,7 @@ async def test_keys_act_while_the_survey_goes_on_and_q_leaves() -> None:
         await console.until(lambda: console.position > 20)
         console.press_at_once("q")
         await console.until(lambda: not console.app.is_running)
-        assert not console.app.timeline.playback.is_surveyed
+        assert not console.app.timeline.cursor.is_indexed
 
 
 @pytest.mark.parametrize("moved", [False, True], ids=["not moved", "moved"])
@@ -111,4 +113,4 @@ async def test_a_violation_that_is_found_is_gone_to_unless_the_person_has_moved(
             assert (console.position, console.app.screen) == (1, console.app.main)
         else:
             await console.until(lambda: isinstance(console.app.screen, ViolationScreen))
-            assert console.app.timeline.playback.place.entry.event == CLAIM
+            assert console.app.timeline.cursor.place.entry.event == CLAIM

@@ -13,9 +13,9 @@ from click.testing import CliRunner
 from paxos_engine import Cluster, ClusterConfig
 from paxos_tui.cli import cli
 from paxos_tui.commands import run
-from paxos_tui.commands.run import Report
+from paxos_tui.commands.run import RunReport
 
-GOOD = Report(
+GOOD = RunReport(
     commands=2,
     chosen=2,
     missing=[],
@@ -59,14 +59,14 @@ BAD = {
 
 
 @pytest.mark.parametrize(("report", "words"), BAD.values(), ids=BAD)
-def test_what_is_not_good_is_said_and_makes_the_exit_code_one(
-    monkeypatch: pytest.MonkeyPatch, report: Report, words: str
+def test_a_failed_run_is_reported_and_exits_with_one(
+    monkeypatch: pytest.MonkeyPatch, report: RunReport, words: str
 ) -> None:
     assert not report.good
     monkeypatch.setattr("paxos_tui.commands.run.run_demo", lambda *a: report)
-    told = CliRunner().invoke(cli, ["run"])
-    assert words in told.output
-    assert told.exit_code == 1
+    invocation = CliRunner().invoke(cli, ["run"])
+    assert words in invocation.output
+    assert invocation.exit_code == 1
     as_json = CliRunner().invoke(cli, ["run", "--json"])
     assert json.loads(as_json.output)["good"] is False
     assert as_json.exit_code == 1
@@ -80,7 +80,7 @@ def test_all_chosen_and_one_history_is_good_and_makes_the_exit_code_nought(
     assert CliRunner().invoke(cli, ["run"]).exit_code == 0
 
 
-def printed(report: Report, capsys: pytest.CaptureFixture[str]) -> str:
+def printed(report: RunReport, capsys: pytest.CaptureFixture[str]) -> str:
     report.print(as_json=False, full=False)
     return capsys.readouterr().out
 
@@ -110,20 +110,20 @@ def test_without_any_answer_no_latency_is_told(capsys: pytest.CaptureFixture[str
 def test_while_nothing_is_answered_the_reason_is_said_once(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(run, "TELL_AFTER", 0.05)
+    monkeypatch.setattr(run, "STALL_SECONDS", 0.05)
     report = run.run_demo(Cluster(ClusterConfig()), 3, ["A1", "A2", "A3"], timeout=0.5)
     assert len(report.missing) == 3
     assert capsys.readouterr().err.splitlines() == ["waiting: 2 of 5 acceptors up, 3 needed"]
 
 
-def test_a_reason_is_said_again_when_it_is_another(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_stall_is_reported_again_when_its_reason_changes(monkeypatch: pytest.MonkeyPatch) -> None:
     reasons = iter(["logs are full", "logs are full", "", "no leader is up", "no leader is up"])
     monkeypatch.setattr(run, "why_waiting", lambda cluster: next(reasons))
     said: list[str] = []
     with Cluster(ClusterConfig()) as cluster:
-        reason = run._Reason(cluster, said.append)
+        reason = run._StallReporter(cluster, said.append)
         for _ in range(5):
-            reason.tell()
+            reason.report()
     assert said == [
         "waiting: logs are full",
         "waiting: no answer for 3 s",
@@ -138,8 +138,10 @@ def test_leaders_that_end_at_different_places_do_not_agree(
     cluster = Cluster(ClusterConfig(election_timeout=0.5, heartbeat_every=0.05))
     ends = {"L1": (4, "same"), "L2": (5, "same") if what == "index" else (4, "other")}
     monkeypatch.setattr(cluster, "applied", ends.get)
-    settled = run._settled
-    monkeypatch.setattr(run, "_settled", lambda cluster, leaders, end: settled(cluster, leaders, 0))
+    settled = run._wait_for_convergence
+    monkeypatch.setattr(
+        run, "_wait_for_convergence", lambda cluster, leaders, end: settled(cluster, leaders, 0)
+    )
     report = run.run_demo(cluster, 3, [], timeout=60)
     assert (report.chosen, report.missing) == (3, [])
     assert not report.agree

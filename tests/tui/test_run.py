@@ -89,7 +89,7 @@ def test_what_is_chosen_while_the_histories_are_read_is_in_none_of_them() -> Non
     assert [value for _, value in report.histories["L1"]].count("late") == 0
 
 
-def test_a_directory_that_holds_a_history_is_said_to(tmp_path: Path) -> None:
+def test_existing_history_in_the_data_directory_is_reported(tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))
     first = call("run", "--commands", "20", *data)
     assert "holds a history" not in first.stderr

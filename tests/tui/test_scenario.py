@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 
 from paxos_tui.commands import scenarios
-from tests.canon import CANON
+from tests.bundled_scenarios import BUNDLED_SCENARIOS
 from tests.tui.command import call
 
 FULL = Path("/dev/full")
 
 
-def own(tmp_path: Path, history: str) -> str:
+def write_scenario(tmp_path: Path, history: str) -> str:
     """Write a scenario of a user's own; return its path."""
     file = tmp_path / "mine.toml"
     file.write_text(
@@ -35,7 +35,7 @@ def test_the_scenarios_are_listed() -> None:
     assert set(rows[0]) == {"id", "title", "question", "answer", "wrong_rule"}
 
 
-def test_one_is_told_and_checked() -> None:
+def test_a_scenario_is_narrated_and_checked() -> None:
     code, said, _ = call("play", "s04", "--headless")
     assert code == 0
     assert "question    One of two acceptors reports a value." in said
@@ -43,7 +43,7 @@ def test_one_is_told_and_checked() -> None:
     assert "verdict     as expected, safe: 27 invariants and linearizability" in said
 
 
-def test_its_wrong_rule_breaks_it_as_expected() -> None:
+def test_the_wrong_rule_breaks_a_scenario_as_expected() -> None:
     code, said, _ = call("play", "S04", "--headless", "--wrong")
     assert code == 0
     assert "WRONG, majority-reports" in said
@@ -51,8 +51,12 @@ def test_its_wrong_rule_breaks_it_as_expected() -> None:
     assert 'Violated: at most one value is chosen ("Paxos Made Simple", 2.1).' in said
 
 
-def test_all_of_them_are_played_both_ways(monkeypatch: pytest.MonkeyPatch) -> None:
-    few = [CANON[name] for name in ("S01", "S02", "S04")]  # all come out so: tests/scenarios
+def test_all_scenarios_are_played_under_right_and_wrong_rules(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    few = [
+        BUNDLED_SCENARIOS[name] for name in ("S01", "S02", "S04")
+    ]  # all come out so: tests/scenarios
     monkeypatch.setattr(scenarios, "shipped_scenarios", lambda: few)
     code, said, _ = call("play", "--all", "--headless")
     assert code == 0
@@ -63,10 +67,10 @@ def test_all_of_them_are_played_both_ways(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 def test_a_file_of_ones_own_works_the_same(tmp_path: Path) -> None:
-    code, said, _ = call("play", own(tmp_path, "X"), "--headless")
+    code, said, _ = call("play", write_scenario(tmp_path, "X"), "--headless")
     assert code == 0
     assert "X is submitted." in said
-    code, said, _ = call("play", own(tmp_path, "Y"), "--headless")
+    code, said, _ = call("play", write_scenario(tmp_path, "Y"), "--headless")
     assert code == 1
     assert "UNMET       history: Y, but L1 has applied X" in said
 
@@ -90,7 +94,9 @@ def test_the_trace_is_recorded_and_holds_every_rule(tmp_path: Path) -> None:
         (["S01", "--headless", "--record", "/none/s.jsonl"], "cannot record to /none/s.jsonl"),
     ],
 )
-def test_what_cannot_be_played_is_one_line_and_code_2(arguments: list[str], said: str) -> None:
+def test_an_unplayable_scenario_gives_one_line_and_exit_code_2(
+    arguments: list[str], said: str
+) -> None:
     code, out, error = call("play", *arguments)
     assert (code, out) == (2, "")
     assert said in error
@@ -110,7 +116,7 @@ def test_a_file_of_another_kind_is_told_from_a_scenario_that_is_not_there(
 
 
 def test_a_mistake_in_a_file_is_told_with_its_line(tmp_path: Path) -> None:
-    path = own(tmp_path, "X")
+    path = write_scenario(tmp_path, "X")
     Path(path).write_text(Path(path).read_text().replace("submit X", "sumbit X"))
     code, _, error = call("play", path, "--headless")
     assert code == 2
@@ -127,7 +133,7 @@ def test_a_disk_that_is_full_is_said_in_one_line() -> None:
 
 
 def test_a_recording_names_the_file_that_it_was_played_from(tmp_path: Path) -> None:
-    file, trace = own(tmp_path, "X"), tmp_path / "trace.jsonl"
+    file, trace = write_scenario(tmp_path, "X"), tmp_path / "trace.jsonl"
     call("play", file, "--headless", "--record", str(trace))
     header = json.loads(trace.read_text().splitlines()[0])
     assert header["command"] == f"paxos-tui play {file} --headless"

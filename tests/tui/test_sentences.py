@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine import Command, Event, ProposalNumber
 from paxos_engine.roles import events as ev
-from paxos_tui.telling.sentences import brief, sentence
+from paxos_tui.text import event_sentence, shorten_sentence
 from tests.tui.driving import recorded
 from tests.tui.record_traces import STATES
 
@@ -51,7 +51,7 @@ EVENTS = (
 
 @pytest.mark.parametrize(("event", "said"), EVENTS)
 def test_an_event_is_told_in_words(event: Event, said: str) -> None:
-    assert sentence(event) == said
+    assert event_sentence(event) == said
 
 
 @pytest.mark.parametrize(
@@ -64,12 +64,12 @@ def test_an_event_is_told_in_words(event: Event, said: str) -> None:
     ],
 )
 def test_where_there_is_little_room_a_sentence_ends_sooner(room: int, told: str) -> None:
-    whole = "A3 accepts C1#6 'pay Ann, Bob' for instance 7 under 1.L2 (its record 8)"
-    assert brief(whole, room) == told
+    full_text = "A3 accepts C1#6 'pay Ann, Bob' for instance 7 under 1.L2 (its record 8)"
+    assert shorten_sentence(full_text, room) == told
 
 
 @pytest.mark.parametrize("state", STATES)
 def test_no_event_of_a_recording_is_told_by_its_fields(state: str) -> None:
     for entry in recorded(state):
         name = re.escape(entry.event.name)
-        assert not re.match(rf"{name}( \w+=|$)", sentence(entry.event)), entry.event
+        assert not re.match(rf"{name}( \w+=|$)", event_sentence(entry.event)), entry.event

@@ -10,10 +10,10 @@ from textual.pilot import Pilot
 
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.picture.parts import ASCII
-from paxos_tui.timeline.story import Story
-from tests.canon import CANON, played
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import timeline_of
-from tests.work import one_in
+from tests.work_budget import one_in
 
 SIZES = {"small": (80, 24), "usual": (120, 36), "wide": (200, 50)}
 
@@ -30,7 +30,7 @@ SITUATIONS = {
 def console(run: str, **options: Any) -> PaxosApp:
     """Return the console over a recorded trace, or a scenario: no thread, no clock."""
     name, _, wrong = run.partition(" ")
-    told = Story(played(name, bool(wrong))) if name in CANON else name
+    told = NarratedScenario(played(name, bool(wrong))) if name in BUNDLED_SCENARIOS else name
     app = PaxosApp(timeline=timeline_of(told), fps=0, **options)
     app.animation_level = "none"
     return app
@@ -40,13 +40,13 @@ async def to_the_end(pilot: Pilot[None]) -> None:
     """Move the cursor to the end of the run."""
     app = pilot.app
     assert isinstance(app, PaxosApp)
-    while not app.main.is_whole or app.timeline.is_opening or not app.timeline.is_now:
+    while not app.main.is_fully_mounted or app.timeline.is_opening or not app.timeline.is_now:
         await pilot.press("end")
         await pilot.pause()
-    while not app.timeline.playback.is_surveyed:
+    while not app.timeline.cursor.is_indexed:
         app.frame()
         await pilot.pause(0.01)
-    app.talk._until = 0.0
+    app.dialogs._expires_at = 0.0
     app.frame()
     await pilot.pause()
 
@@ -82,7 +82,7 @@ def test_every_other_theme_once(snap_compare: Any, theme: str) -> None:
 
 
 def test_a_terminal_that_cannot_draw_the_signs(snap_compare: Any) -> None:
-    app = console("two_primaries", signs=ASCII)
+    app = console("two_primaries", glyphs=ASCII)
     assert snap_compare(app, terminal_size=(80, 24), run_before=to_the_end)
 
 

@@ -11,27 +11,27 @@ from paxos_tui.console.screens.about import AboutText
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.console.widgets.instances import Instances
 from paxos_tui.timeline import player
-from paxos_tui.timeline.story import Story
-from tests.canon import CANON, played
-from tests.tui.driving import Console, open_run
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.tui.driving import ConsoleDriver, open_run
 
 
-def story(name: str = "S07", *, wrong: bool = False) -> Story:
-    return Story(played(name, wrong))
+def story(name: str = "S07", *, wrong: bool = False) -> NarratedScenario:
+    return NarratedScenario(played(name, wrong))
 
 
-async def read_about(console: Console) -> str:
+async def read_about(console: ConsoleDriver) -> str:
     """Open the scenario's description and return its text."""
     await console.press("i")
     await console.until(lambda: console.app.screen.query(AboutText))
     return str(console.app.screen.query_one(AboutText).content)
 
 
-async def test_it_is_told_line_by_line_and_at_the_end_says_what_it_came_to() -> None:
+async def test_a_scenario_is_narrated_line_by_line_and_ends_with_its_outcome() -> None:
     run = story()
     async with open_run(run) as console:
         assert console.position == run.performance.begins
-        title, question = console.told().splitlines()
+        title, question = console.narration().splitlines()
         assert title == "S07  Filling a gap discovers a value  0 of 7"
         assert question.endswith("May a leader just write a no-op there?")
         assert "0.001x" in console.progress()
@@ -39,11 +39,11 @@ async def test_it_is_told_line_by_line_and_at_the_end_says_what_it_came_to() -> 
         for number, line in enumerate(run.narration.lines, 1):
             await console.press("greater_than_sign")
             assert console.position == line.seq
-            title, *text = console.told().splitlines()
+            title, *text = console.narration().splitlines()
             assert title.endswith(f"  {number} of 7")
             assert " ".join(text) == line.text
         await console.press("greater_than_sign")
-        assert console.told().splitlines()[-1] == (
+        assert console.narration().splitlines()[-1] == (
             "No invariant was violated, and everything happened as expected. Press i for more."
         )
         await console.press(*["less_than_sign"] * 5, "full_stop", "less_than_sign")
@@ -51,14 +51,14 @@ async def test_it_is_told_line_by_line_and_at_the_end_says_what_it_came_to() -> 
         for _ in range(2):
             await console.press("less_than_sign")
             assert console.position == run.performance.begins
-        assert "0 of 7" in console.told()
+        assert "0 of 7" in console.narration()
 
 
-async def test_a_line_stands_where_what_its_step_does_has_happened() -> None:
+async def test_a_narration_line_appears_after_its_step_takes_effect() -> None:
     run = story()
     dies = next(told for told in run.performance.narration if told.text.startswith("L1 fails."))
     async with open_run(run) as console:
-        while "L1 fails. L2 starts" not in console.told():
+        while "L1 fails. L2 starts" not in console.narration():
             assert "L1 is primary." in console.status()
             await console.press("greater_than_sign")
         assert dies.seq < console.position <= dies.done
@@ -69,12 +69,12 @@ async def test_a_line_stands_where_what_its_step_does_has_happened() -> None:
 async def test_a_line_about_a_vote_stands_where_the_vote_is_seen_and_counts() -> None:
     async with open_run(story("S10b", wrong=True)) as console:
         await console.press(*["greater_than_sign"] * 4)
-        assert "both accept X. It is chosen" in " ".join(console.told().split())
+        assert "both accept X. It is chosen" in " ".join(console.narration().split())
         assert "accepted #3 2 of 3 [CHOSEN]" in console.screen()
         assert console.view.chosen_count == 3
 
 
-@pytest.mark.parametrize("name", CANON)
+@pytest.mark.parametrize("name", BUNDLED_SCENARIOS)
 def test_no_line_waits_for_what_the_next_one_tells(name: str) -> None:
     told, lines = played(name).narration, story(name).narration.lines
     assert [line.seq for line in lines] == sorted({line.seq for line in lines})
@@ -84,20 +84,20 @@ def test_no_line_waits_for_what_the_next_one_tells(name: str) -> None:
         assert line.seq <= shown < max(following.seq, line.seq + 1)
 
 
-async def test_capital_r_plays_it_under_the_wrong_rule_which_breaks_what_it_is_about() -> None:
+async def test_capital_r_replays_the_scenario_under_its_wrong_rule() -> None:
     async with open_run(story()) as console:
         await console.press("R")
         await console.settle()
-        assert console.said() == "Now playing under the wrong rule no-op-at-once."
-        assert "0 of 6" in console.told()
+        assert console.last_message() == "Now playing under the wrong rule no-op-at-once."
+        assert "0 of 6" in console.narration()
         assert "WRONG RULE: no-op-at-once" in console.top()
         assert console.top().endswith(" SAFE ")
         await console.press("end")
         differ = "L2 applied no-op in #4, but another value was applied there"
-        assert f"The wrong rule breaks it: {differ}." in console.told()
+        assert f"The wrong rule breaks it: {differ}." in console.narration()
         assert f"NOT SAFE: {differ}" in console.top()
         await console.press("exclamation_mark")
-        await console.asks("Violated: leaders apply the same history (")
+        await console.wait_for_question("Violated: leaders apply the same history (")
         assert isinstance(console.app.screen, ViolationScreen)
         assert "L2 applies the no-op in ins" in console.progress()
         await console.press("escape")
@@ -106,8 +106,8 @@ async def test_capital_r_plays_it_under_the_wrong_rule_which_breaks_what_it_is_a
         assert "NOT SAFE: L2 learned instance 4 from 0 distinct acceptors" in console.top()
         await console.press("R")
         await console.settle()
-        assert console.said() == "Now playing under the right rules."
-        assert "0 of 7" in console.told()
+        assert console.last_message() == "Now playing under the right rules."
+        assert "0 of 7" in console.narration()
         assert "WRONG" not in console.top()
 
 
@@ -116,7 +116,7 @@ async def test_what_only_the_clients_history_shows_is_told_at_its_last_evidence(
     async with open_run(run) as console:
         assert console.top().endswith(" SAFE ")
         await console.press("exclamation_mark")
-        await console.asks("Violated: what clients see is linearizable")
+        await console.wait_for_question("Violated: what clients see is linearizable")
         assert run.performance.violation is not None
         assert console.position == max(run.performance.violation.evidence)
         await console.press("escape")
@@ -136,26 +136,26 @@ def test_a_play_takes_some_seconds_however_long_its_virtual_time_is(
 async def test_playing_waits_at_each_line_until_it_is_read_or_space_goes_on(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(player, "READ_AT_LEAST", 1e9)
+    monkeypatch.setattr(player, "MIN_PAUSE", 1e9)
     async with open_run(story()) as console:
         playing = console.app.timeline.player
         await console.press("plus", "plus", "space")
         for number, line in enumerate(playing.narration.lines[:2], 1):
-            await console.until(lambda number=number: f"{number} of 7" in console.told())
+            await console.until(lambda number=number: f"{number} of 7" in console.narration())
             assert playing.playing
             assert console.position == line.seq
             await console.press("space", "space")
 
 
-async def test_i_reads_everything_about_it() -> None:
+async def test_the_i_key_shows_the_description_of_the_scenario() -> None:
     run = story(wrong=True)
     async with open_run(run, size=(80, 24)) as console:
-        said = await read_about(console)
-        assert "May a leader just write a no-op there?" in said
-        assert "Played under a wrong rule, no-op-at-once" in said
-        assert " ".join(run.scenario.answer.split()) in said
+        description = await read_about(console)
+        assert "May a leader just write a no-op there?" in description
+        assert "Played under a wrong rule, no-op-at-once" in description
+        assert " ".join(run.scenario.answer.split()) in description
         for check in run.performance.checks:
-            assert f"✓ {check}" in said
+            assert f"✓ {check}" in description
         box = console.app.screen.query_one("#about")
         await console.press("pagedown")
         await console.until(lambda: box.scroll_y > 0)
@@ -168,10 +168,10 @@ async def test_an_expectation_that_is_not_met_is_told_as_that() -> None:
     first, *others = run.performance.checks
     other = replace(first, met=False, found="something else came")
     performance = replace(run.performance, checks=(other, *others))
-    async with open_run(Story(performance)) as console:
+    async with open_run(NarratedScenario(performance)) as console:
         await console.press("end")
         unmet = "safe: no invariant is violated, but something else came"
-        assert f"Not as expected: {unmet}." in console.told()
+        assert f"Not as expected: {unmet}." in console.narration()
         assert f"✗ UNMET {unmet}" in await read_about(console)
 
 
@@ -182,10 +182,10 @@ async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_small
     async with open_run(run, size=(60, 16)) as console:
         assert "other rules" not in console.footer()
         await console.press("R")
-        assert console.said() == "This scenario has no wrong rule."
+        assert console.last_message() == "This scenario has no wrong rule."
         for line in run.narration.lines:
             await console.press("greater_than_sign")
-            title, *told = console.told().splitlines()
+            title, *told = console.narration().splitlines()
             assert title.startswith("S01  The happy path")
             assert " ".join(told).startswith(line.text)
             assert all(len(each) <= 58 for each in (title, *told))
@@ -199,7 +199,7 @@ async def test_going_to_an_instance_selects_and_explains_it(name: str, instance:
         await console.press("number_sign")
         await console.type(f"#{instance}")
         await console.until(lambda: console.app.time.sought_instance == instance)
-        assert "accept #" in console.here()
+        assert "accept #" in console.cursor_row()
         assert console.app.main.query_one(Instances).instance_at_cursor == instance
         assert (await console.why("enter")).startswith(f"#{instance} ")
         await console.press("escape", "comma")
@@ -209,7 +209,10 @@ async def test_going_to_an_instance_selects_and_explains_it(name: str, instance:
 async def test_a_speed_key_claims_no_playback_while_paused_or_in_the_present() -> None:
     async with open_run("fresh") as console:
         await console.press("minus")
-        assert console.said() == "Paused. Space will play at 0.5x speed."
-        console.app.timeline.playback.follow()
+        assert console.last_message() == "Paused. Space will play at 0.5x speed."
+        console.app.timeline.cursor.follow()
         await console.press("minus")
-        assert console.said() == "The present runs in real time. The past will play at 0.25x speed."
+        assert (
+            console.last_message()
+            == "The present runs in real time. The past will play at 0.25x speed."
+        )

@@ -18,10 +18,10 @@ import pytest
 from textual import events
 from textual.drivers.linux_driver import LinuxDriver
 
-from paxos_tui.console.terminal import SteadyDriver
+from paxos_tui.console.terminal import HangupSafeDriver
 from tests.tui.command import PROGRAM
 from tests.tui.terminals import Terminal
-from tests.work import one_in
+from tests.work_budget import one_in
 
 
 def console(*arguments: str, size: tuple[int, int] = (100, 30), controls: bool = True) -> Terminal:
@@ -42,17 +42,17 @@ def test_a_signal_ends_the_console_in_order_and_gives_the_terminal_back(
 ) -> None:
     with console() as terminal:
         if moment == "while it opens":
-            terminal.see_raw(b"\x1b[?1049h")
+            terminal.expect_raw(b"\x1b[?1049h")
         else:
-            terminal.see(" is primary.")
+            terminal.expect(" is primary.")
         if moment == "under load":
             terminal.type("w")
-            terminal.see("workload")
+            terminal.expect("workload")
         terminal.child.send_signal(number)
-        assert terminal.end() == 128 + number
+        assert terminal.read_until_exit() == 128 + number
         assert b"\x1b[?1049l\x1b[?25h" in terminal.raw
         assert "Traceback" not in terminal.text
-        assert terminal.gave_back
+        assert terminal.is_restored
 
 
 @pytest.mark.soak
@@ -60,10 +60,10 @@ def test_a_signal_ends_the_console_in_order_and_gives_the_terminal_back(
 @pytest.mark.parametrize("controls", [True, False], ids=["by SIGHUP", "without a signal"])
 def test_the_console_ends_with_its_terminal(controls: bool, attempt: int) -> None:
     with console(controls=controls) as terminal:
-        terminal.see(" is primary.")
+        terminal.expect(" is primary.")
         if attempt:
             terminal.type("w")
-            terminal.see("workload")
+            terminal.expect("workload")
         terminal.hang_up()
         assert terminal.wait() == 128 + signal.SIGHUP
 
@@ -96,15 +96,15 @@ def test_a_terminal_that_dies_under_load_leaves_no_thread_and_no_socket(
     environment = {"LEFT_BEHIND": str(left)}
     command = [sys.executable, "-c", LEFT_BEHIND]
     with Terminal(command, controls=controls, environment=environment) as terminal:
-        terminal.see(" is primary.")
+        terminal.expect(" is primary.")
         terminal.type("w")
-        terminal.see("workload")
+        terminal.expect("workload")
         terminal.hang_up()
         assert terminal.wait() == 128 + signal.SIGHUP
     assert json.loads(left.read_text()) == {"threads": ["MainThread"], "sockets": []}
 
 
-BEGINS = b"\x1b[?1049h"
+ALTERNATE_SCREEN = b"\x1b[?1049h"
 """The escape sequence that switches to the alternate screen."""
 
 
@@ -114,38 +114,38 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
     theme = tmp_path / "mine.toml"
     theme.write_text('name = "mine"\n[colors]\nprimary = "#5fafff"\nbackground = "#0a1b2c"\n')
     with console("--theme", str(theme), size=(80, 24)) as terminal:
-        terminal.see(" is primary.")
+        terminal.expect(" is primary.")
         assert b"48;2;10;27;44" in terminal.raw, "the theme is the person's own"
         terminal.resize(160, 48)
-        terminal.see("[node]")
+        terminal.expect("[node]")
         terminal.resize(40, 10)
-        terminal.see("paxos-tui needs 60x16.")
+        terminal.expect("paxos-tui needs 60x16.")
         terminal.resize(100, 30)
-        terminal.see("── messages")
+        terminal.expect("── messages")
         terminal.child.send_signal(signal.SIGSTOP)
         terminal.child.send_signal(signal.SIGCONT)
         terminal.type("sgoes on\r")
-        terminal.see("goes on -> ok, in #")
-        begun = terminal.raw.count(BEGINS)
+        terminal.expect("goes on -> ok, in #")
+        begun = terminal.raw.count(ALTERNATE_SCREEN)
         terminal.type("\x1a")  # no shell could have it go on: it does so by itself
-        terminal.see_raw(BEGINS, begun + 1)  # what is typed before that is lost
+        terminal.expect_raw(ALTERNATE_SCREEN, begun + 1)  # what is typed before that is lost
         terminal.type("q")
-        assert terminal.end() == 0
-        assert terminal.gave_back
+        assert terminal.read_until_exit() == 0
+        assert terminal.is_restored
 
 
 def test_ctrl_z_gives_the_shell_back_and_fg_returns_to_the_console() -> None:
     with Terminal(["sh", "-i"], size=(120, 36)) as terminal:
         terminal.type(f"{shlex.join([*PROGRAM, 'play', 'S04'])}\n")
-        terminal.see("── messages")
+        terminal.expect("── messages")
         terminal.type("\x1a")
-        terminal.see("Stopped")
+        terminal.expect("Stopped")
         terminal.type("echo shell $((40 + 2))\n")
-        terminal.see("shell 42")
+        terminal.expect("shell 42")
         terminal.type("fg; exit\n")
-        terminal.see("── messages")
+        terminal.expect("── messages")
         terminal.type("q")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
 
 
 @pytest.mark.parametrize(
@@ -159,22 +159,22 @@ def test_kill_ends_a_suspended_console_in_order(how: str, tmp_path: Path) -> Non
     environment = {"LEFT_BEHIND": str(left), "HISTFILE": ""}
     with Terminal(["bash", "--norc", "-ib"], environment=environment) as terminal:
         terminal.type(f"{shlex.join([sys.executable, str(script)])} {'&' * (how == '&')}\n")
-        terminal.see("Stopped" if how == "&" else " is primary.")
+        terminal.expect("Stopped" if how == "&" else " is primary.")
         (process,) = psutil.Process(terminal.child.pid).children()
         if how == "SIGSTOP":
             process.suspend()
-            terminal.see("Stopped")
+            terminal.expect("Stopped")
         elif how != "&":
             terminal.type("\x1a")
-            terminal.see("Stopped")
+            terminal.expect("Stopped")
         if how == "bg":
             terminal.type("bg\n")
-            terminal.see("Stopped")
-        screens = terminal.raw.count(BEGINS)
+            terminal.expect("Stopped")
+        screens = terminal.raw.count(ALTERNATE_SCREEN)
         process.terminate()
         process.resume()  # as `kill %1` does
-        terminal.see(" 143 ")
-        assert terminal.raw.count(BEGINS) == screens
+        terminal.expect(" 143 ")
+        assert terminal.raw.count(ALTERNATE_SCREEN) == screens
     assert json.loads(left.read_text()) == {"threads": ["MainThread"], "sockets": []}
 
 
@@ -183,15 +183,15 @@ def test_the_console_works_with_redirected_output_and_survives_bad_input(tmp_pat
         (tmp_path / "output").open("wb") as output,
         Terminal(PROGRAM, size=(160, 48), output=output) as terminal,
     ):
-        terminal.see(" is primary.", "[node]")  # only the wide layout has this tab
+        terminal.expect(" is primary.", "[node]")  # only the wide layout has this tab
         terminal.type("scaf\udce9 au lait\r\x1b[99999999u")
-        terminal.see("caf\ufffd au lait")
+        terminal.expect("caf\ufffd au lait")
         terminal.resize(40, 10)
-        terminal.see("The terminal is 40x10.")
+        terminal.expect("The terminal is 40x10.")
         terminal.resize(0, 0)
-        terminal.see("── messages")
+        terminal.expect("── messages")
         terminal.type("\x11")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
 
 
 @pytest.mark.parametrize(
@@ -200,7 +200,7 @@ def test_the_console_works_with_redirected_output_and_survives_bad_input(tmp_pat
 )
 def test_a_console_that_could_not_be_read_is_refused(term, arguments, reason) -> None:
     with Terminal([*PROGRAM, *arguments], environment={"TERM": term}) as terminal:
-        assert terminal.end() == 2
+        assert terminal.read_until_exit() == 2
         assert reason in terminal.text
 
 
@@ -212,26 +212,26 @@ def test_in_a_locale_without_these_signs_the_console_draws_letters_and_quotes_wh
 ):
     command = [*PROGRAM, "play", "S04"]
     with Terminal(command, size=(120, 36), environment=OLD_LOCALE) as terminal:
-        terminal.see("messages", "o---")
+        terminal.expect("messages", "o---")
         terminal.type("#Zoë ★\r")
-        terminal.see("'Zoë ★' is not an instance")
+        terminal.expect("'Zoë ★' is not an instance")
         terminal.type("\x11")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
     assert "\\u" not in terminal.text
 
 
-IMPATIENT = """
+SHORT_TIMEOUT_SCRIPT = """
 from functools import partial
 from paxos_tui.cli import main
-from paxos_tui.console import leaving
-leaving.LastResort = partial(leaving.LastResort, patience=0.5)
+from paxos_tui.console import shutdown
+shutdown.ExitWatchdog = partial(shutdown.ExitWatchdog, timeout=0.5)
 main()
 """
 
 
 def test_a_console_whose_terminal_reads_nothing_ends_by_its_last_resort() -> None:
-    with Terminal([sys.executable, "-c", IMPATIENT]) as terminal:
-        terminal.see(" is primary.")
+    with Terminal([sys.executable, "-c", SHORT_TIMEOUT_SCRIPT]) as terminal:
+        terminal.expect(" is primary.")
         terminal.stop_reading()
         terminal.child.send_signal(signal.SIGTERM)
         assert terminal.wait() == 128 + signal.SIGTERM
@@ -242,14 +242,14 @@ def test_a_recording_that_failed_is_the_last_word_and_the_exit_code(tmp_path: Pa
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
     with console("--record", str(pipe), size=(160, 48)) as terminal:
-        terminal.see(" is primary.")
+        terminal.expect(" is primary.")
         os.close(reader)
-        terminal.see(f"recording to {pipe} stopped: Broken pipe.")
+        terminal.expect(f"recording to {pipe} stopped: Broken pipe.")
         terminal.type("q")
-        assert terminal.end() == 1
+        assert terminal.read_until_exit() == 1
         after = terminal.raw.rpartition(b"\x1b[?1049l")[2].decode()
         assert f"NOT RECORDED: recording to {pipe} stopped: Broken pipe" in after
-        assert terminal.gave_back
+        assert terminal.is_restored
 
 
 def test_a_run_shows_how_far_it_is_on_a_terminal_and_keeps_it_out_of_the_report(
@@ -257,7 +257,7 @@ def test_a_run_shows_how_far_it_is_on_a_terminal_and_keeps_it_out_of_the_report(
 ) -> None:
     command = [*PROGRAM, "run", "--commands", "500", "--json"]
     with (tmp_path / "report").open("wb") as output, Terminal(command, output=output) as terminal:
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
     assert json.loads((tmp_path / "report").read_text())["chosen"] == 500
     counts = [int(count) for count in re.findall(r"(\d+)/500", terminal.text)]
     assert counts == sorted(counts)
@@ -266,12 +266,12 @@ def test_a_run_shows_how_far_it_is_on_a_terminal_and_keeps_it_out_of_the_report(
     assert "━" in terminal.text
 
 
-def test_to_be_continued_waits_for_nothing_that_the_interrupted_loop_may_hold() -> None:
+def test_the_sigcont_handler_takes_no_lock_that_the_interrupted_loop_may_hold() -> None:
     later: list[Callable[[], None]] = []
-    driver = object.__new__(SteadyDriver)
+    driver = object.__new__(HangupSafeDriver)
     driver._loop = SimpleNamespace(call_soon_threadsafe=later.append)  # type: ignore[assignment]
     driver._sigcont_application(signal.SIGCONT, None)
-    assert later == [driver._come_back]
+    assert later == [driver._resume_job]
 
 
 def test_a_key_goes_first_from_the_moment_that_it_is_read(
@@ -279,28 +279,28 @@ def test_a_key_goes_first_from_the_moment_that_it_is_read(
 ) -> None:
     done: list[object] = []
     monkeypatch.setattr(LinuxDriver, "send_message", lambda _, message: done.append(message))
-    driver = object.__new__(SteadyDriver)
-    driver._app = SimpleNamespace(go_first=lambda: done.append("the nodes rest"))  # type: ignore[assignment]
+    driver = object.__new__(HangupSafeDriver)
+    driver._app = SimpleNamespace(acquire_ui_priority=lambda: done.append("the nodes rest"))  # type: ignore[assignment]
     key, focus = events.Key("a", "a"), events.AppFocus()
     driver.send_message(focus)
     driver.send_message(key)
     assert done == [focus, "the nodes rest", key]
 
 
-ASKS = """
+WIDTH_PROBE_SCRIPT = """
 from paxos_tui.console.terminal import draws_wide
-for patience in (60.0, 60.0, 0.01):
-    print(draws_wide("△●", patience), flush=True)
+for timeout in (60.0, 60.0, 0.01):
+    print(draws_wide("△●", timeout), flush=True)
 """
 
 
 def test_a_terminal_is_asked_how_wide_it_draws_and_one_that_says_nothing_draws_as_most_do() -> None:
     asked = "\r△●\x1b[6n".encode()
-    with Terminal([sys.executable, "-c", ASKS]) as terminal:
-        terminal.see_raw(asked)
+    with Terminal([sys.executable, "-c", WIDTH_PROBE_SCRIPT]) as terminal:
+        terminal.expect_raw(asked)
         terminal.type("\x1b[1;3R")
-        terminal.see_raw(b"False\r\n" + asked)
+        terminal.expect_raw(b"False\r\n" + asked)
         terminal.type("\x1b[1;5R")
-        terminal.see_raw(b"True\r\n" + asked + b"\r\x1b[KFalse")
-        assert terminal.end() == 0
-        assert terminal.gave_back
+        terminal.expect_raw(b"True\r\n" + asked + b"\r\x1b[KFalse")
+        assert terminal.read_until_exit() == 0
+        assert terminal.is_restored

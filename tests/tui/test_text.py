@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
-from paxos_tui.telling.text import LOOK_AT_MOST, counted, fit, visible
+from paxos_tui.text import MAX_VALUE_LENGTH, counted, fit, visible
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_every_character_that_is_shown_has_a_cell_of_its_own(value: str) -> None
 
 def test_a_value_of_64_kib_is_clipped_and_says_so() -> None:
     shown = visible("x" * 65_536)
-    assert len(shown) == LOOK_AT_MOST + 1
+    assert len(shown) == MAX_VALUE_LENGTH + 1
     assert shown.endswith("…")
 
 
@@ -71,7 +71,7 @@ def test_fit_gives_exactly_the_cells_asked_for(text: str, width: int) -> None:
 @pytest.mark.parametrize(
     ("number", "said"), [(0, "0 events"), (1, "1 event"), (2, "2 events"), (1_000, "1,000 events")]
 )
-def test_one_of_a_thing_is_told_without_an_s(number: int, said: str) -> None:
+def test_a_count_of_one_takes_the_singular(number: int, said: str) -> None:
     assert counted(number, "event") == said
 
 
@@ -79,5 +79,5 @@ def test_one_of_a_thing_is_told_without_an_s(number: int, said: str) -> None:
     ("count", "said"),
     [(0, "0 instances agree"), (1, "1 instance agrees"), (1_410, "1,410 instances agree")],
 )
-def test_one_thing_does_and_many_things_do(count: int, said: str) -> None:
+def test_verbs_agree_with_the_count(count: int, said: str) -> None:
     assert counted(count, "instance", "agree") == said

@@ -50,10 +50,10 @@ def test_what_is_wrong_with_a_theme_is_one_line_that_names_file_and_key(
     path.write_text(text)
     with pytest.raises(ThemeError) as caught:
         load_theme(path)
-    said = str(caught.value)
-    assert words in said
-    assert "mine.toml" in said
-    assert "\n" not in said
+    message = str(caught.value)
+    assert words in message
+    assert "mine.toml" in message
+    assert "\n" not in message
 
 
 def test_a_theme_file_that_cannot_be_read_is_one_line(tmp_path: Path) -> None:

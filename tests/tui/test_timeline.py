@@ -10,21 +10,21 @@ from textual.widgets import Input
 
 from paxos_engine import Cluster, ClusterConfig, ClusterView, Entry, MessageLog
 from paxos_engine.journal import past
-from paxos_engine.runtime import memory
+from paxos_engine.runtime import journal_writer
 from paxos_engine.scenarios import shipped_scenarios
-from paxos_tui.console import travel
 from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.handlers import seek
 from paxos_tui.console.screens.main import PANES
 from paxos_tui.console.screens.scenarios import ScenarioList
-from paxos_tui.timeline import sources, survey
+from paxos_tui.timeline import index, sources
 from paxos_tui.timeline.timeline import LiveTimeline
 from tests.trace.test_copies import contents
-from tests.tui.driving import Console, open_console, open_run
+from tests.tui.driving import ConsoleDriver, open_console, open_run
 
-ON_A_CLUSTER = ("submit.", "nodes.", "network.")
+CLUSTER_ACTIONS = ("submit.", "nodes.", "network.")
 """Prefixes of the actions that need a live cluster."""
 
-FEW = 256
+CACHE_SIZE = 256
 """The number of entries cached, and between two checkpoints."""
 
 EVERYTHING = 1 << 30
@@ -32,20 +32,20 @@ EVERYTHING = 1 << 30
 
 async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> None:
     async with open_run("gap") as console:
-        rungs = [*console.app.timeline.playback.rows().rungs]
-        last = console.app.timeline.playback.count
+        rows = [*console.app.timeline.cursor.rows().rungs]
+        last = console.app.timeline.cursor.count
         await console.press("up")
-        assert console.said() == "This is the start."
-        for at, rung in enumerate(rungs):
+        assert console.last_message() == "This is the start."
+        for at, row in enumerate(rows):
             await console.press("down" if at % 2 else "j")
-            following = rungs[at + 1].seq if at + 1 < len(rungs) else last + 1
-            assert console.position == min(rung.end, following - 1)
-            assert f" {rung.t:.3f} " in under_cursor(console)
+            following = rows[at + 1].seq if at + 1 < len(rows) else last + 1
+            assert console.position == min(row.end, following - 1)
+            assert f" {row.t:.3f} " in under_cursor(console)
         assert "accepted #1 to #7 4 of 5" in under_cursor(console)
         await console.press("down")
         assert console.position == last
         await console.press("down")
-        assert console.said() == "This is the end."
+        assert console.last_message() == "This is the end."
         await console.press("up", "k")
         assert "L1 leads" in under_cursor(console)
         await console.press("pageup")
@@ -59,29 +59,29 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
 
     async with open_console() as console:
         await console.submit("x")
-        await console.answered(1)
+        await console.wait_for_answers(1)
         await console.press("slash", *"leads", "enter", "up")
         assert "leads" in under_cursor(console)
         assert console.app.timeline.view.chosen_count == 0, "the screen shows the moment of the row"
 
 
-async def test_whoever_goes_to_a_row_that_tells_of_a_choice_sees_the_choice() -> None:
+async def test_going_to_a_row_that_chooses_a_value_shows_it_as_chosen() -> None:
     async with open_run("load") as console:
         timeline = console.app.timeline
-        rungs = [*timeline.playback.rows().rungs]
-        choices = [rung for rung, after in pairwise(rungs) if rung.chosen]
-        assert any(rung.chosen > after.seq for rung, after in pairwise(rungs)), "a late vote"
-        for rung in choices:
-            timeline.go_to_row(rung.seq)
+        rows = [*timeline.cursor.rows().rungs]
+        choices = [row for row, after in pairwise(rows) if row.chosen]
+        assert any(row.chosen > after.seq for row, after in pairwise(rows)), "a late vote"
+        for row in choices:
+            timeline.go_to_row(row.seq)
             await console.settle()
-            assert f" {rung.t:.3f} " in under_cursor(console)
+            assert f" {row.t:.3f} " in under_cursor(console)
             assert "[CHOSEN]" in under_cursor(console)
-            assert timeline.seq >= rung.chosen
+            assert timeline.seq >= row.chosen
             await console.press("up", "down")
-            assert f" {rung.t:.3f} " in under_cursor(console)
+            assert f" {row.t:.3f} " in under_cursor(console)
 
 
-def under_cursor(console: Console) -> str:
+def under_cursor(console: ConsoleDriver) -> str:
     """Return the row at the cursor."""
     (row,) = [line for line in console.ladder() if line.startswith(">")]
     return row
@@ -89,7 +89,7 @@ def under_cursor(console: Console) -> str:
 
 async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text() -> None:
     async with open_run("fresh") as console:
-        last = console.app.timeline.playback.count
+        last = console.app.timeline.cursor.count
         for name in PANES:
             assert console.app.main.active == name
             await console.press("end")
@@ -105,11 +105,11 @@ async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text()
 async def test_a_far_moment_is_reached_though_textual_loses_timers_on_a_busy_machine(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(travel, "WORK_SECONDS", 0.0)
+    monkeypatch.setattr(seek, "WORK_SECONDS", 0.0)
     async with open_run() as console:
         monkeypatch.setattr(console.app, "set_timer", lambda *_, **__: None)
         await console.press("end")
-        assert console.app.timeline.playback.is_at_end
+        assert console.app.timeline.cursor.is_at_end
 
 
 async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_there_was() -> None:
@@ -124,7 +124,7 @@ async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_the
         await console.press("escape")
         assert console.app.screen is console.app.main
         await console.press("o", "down", "k", "j", "enter")
-        await console.until(lambda: second.title in console.told())
+        await console.until(lambda: second.title in console.narration())
         await console.press("o")
         await console.until(lambda: console.app.screen.query(ScenarioList))
         assert console.app.screen.query_one(ScenarioList).highlighted == 1, "where one was"
@@ -132,49 +132,52 @@ async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_the
         await console.press("end", "escape")
         assert console.position == there
         assert "paxos-tui replay t.jsonl" in console.top()
-        assert console.told() not in console.screen()
+        assert console.narration() not in console.screen()
 
 
 async def test_keys_that_act_on_a_cluster_say_in_a_recording_why_they_do_nothing() -> None:
     async with open_run("gap") as console:
         for action in ACTIONS:
-            if action.name.startswith(ON_A_CLUSTER):
-                console.app.talk.say("")
+            if action.name.startswith(CLUSTER_ACTIONS):
+                console.app.dialogs.show_status("")
                 await console.press(action.keys)
                 why = "A recording cannot be changed. This needs a running cluster."
-                assert console.said() == why, action.title
+                assert console.last_message() == why, action.title
                 assert console.app.screen is console.app.main
 
 
 async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> None:
     async with open_console() as console:
         await console.submit("first")
-        await console.answered(1)
+        await console.wait_for_answers(1)
         await console.press("full_stop")
-        assert console.said() == "This is the end."
+        assert console.last_message() == "This is the end."
         assert " AGO " not in console.top(), "the present is not left by that"
         await console.press("up", "up")
         looked_at = console.position
         assert " AGO   End returns to the present" in console.top()
         await console.submit("second")
         await console.until(lambda: "second" in console.values())
-        await console.shows("request second")
+        await console.wait_for_text("request second")
         assert console.position == looked_at
         assert console.view.answered < 2, "what came since is not there yet"
         await console.press("home")
         assert not console.view.primaries
         await console.press("o", "enter")
-        await console.until(lambda: "S01" in console.told())
+        await console.until(lambda: "S01" in console.narration())
         for key in ("s", "1", "h"):
             await console.press(key)
-            assert console.said() == "This is a scenario. Press escape to return to the cluster."
+            assert (
+                console.last_message()
+                == "This is a scenario. Press escape to return to the cluster."
+            )
         assert not console.cluster.is_failed("A1")
         await console.press("escape")
         assert console.position == 0
         assert "You look at a scenario" not in console.status()
         await console.press("end")
         assert " AGO " not in console.top()
-        await console.answered(2)
+        await console.wait_for_answers(2)
 
 
 # --- the past of a cluster -------------------------------------------------------------------
@@ -187,37 +190,37 @@ def run_until_the_past_is_full() -> tuple[LiveTimeline, list[Entry], int]:
     assert cluster.past is not None
     cluster.start()
     try:
-        while not 0 < cluster.past.oldest < timeline.playback.position - 4 * FEW:
+        while not 0 < cluster.past.oldest < timeline.cursor.position - 4 * CACHE_SIZE:
             wait([cluster.submit("value") for _ in range(20)])
-            timeline.playback.survey.go(EVERYTHING)
+            timeline.cursor.index.advance(EVERYTHING)
     finally:
         cluster.stop()
-    timeline.playback.survey.go(EVERYTHING)
+    timeline.cursor.index.advance(EVERYTHING)
     return timeline, reader.drain(), cluster.past.oldest
 
 
 def test_looking_back_shows_what_was_there_then_as_far_as_the_past_reaches(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(sources, "RECENT", FEW)
-    monkeypatch.setattr(past, "AT_HAND", FEW)
-    monkeypatch.setattr(memory, "POLL_SECONDS", 0.005)
-    for part in (past, memory, survey):
-        monkeypatch.setattr(part, "SPACING", FEW)
-        monkeypatch.setattr(part, "RARELY", 0)
+    monkeypatch.setattr(sources, "RECENT", CACHE_SIZE)
+    monkeypatch.setattr(past, "CACHED_ENTRIES", CACHE_SIZE)
+    monkeypatch.setattr(journal_writer, "POLL_SECONDS", 0.005)
+    for part in (past, journal_writer, index):
+        monkeypatch.setattr(part, "CHECKPOINT_SPACING", CACHE_SIZE)
+        monkeypatch.setattr(part, "CHECKPOINT_TIME_RATIO", 0)
     timeline, entries, oldest = run_until_the_past_is_full()
     last = entries[-1].seq
-    kept = [line - 1 for line, _ in timeline.playback.survey.checkpoints if line > oldest]
+    kept = [line - 1 for line, _ in timeline.cursor.index.checkpoints if line > oldest]
     first = kept[0]
-    for seq in (last, first, last - FEW - 1, (first + last) // 2, first + 1, 0):
+    for seq in (last, first, last - CACHE_SIZE - 1, (first + last) // 2, first + 1, 0):
         go_to(timeline, seq)
-        assert timeline.playback.place.entry == entries[seq]
-        view = ClusterView(kept=survey.INSTANCES_KEPT)
-        view.messages = MessageLog(survey.MESSAGES_KEPT)
+        assert timeline.cursor.place.entry == entries[seq]
+        view = ClusterView(kept=index.INSTANCES_KEPT)
+        view.messages = MessageLog(index.MESSAGES_KEPT)
         view.apply_all(entries[: seq + 1])
         assert contents(timeline.view) == contents(view)
     go_to(timeline, oldest)
-    assert timeline.playback.place.entry == entries[oldest]
+    assert timeline.cursor.place.entry == entries[oldest]
     go_to(timeline, 1)
     assert timeline.view.skipped == oldest - 1, "it says how much is gone"
 
@@ -226,12 +229,12 @@ def test_a_moment_is_no_later_than_its_last_event_whenever_one_looked() -> None:
     with Cluster(ClusterConfig(leaders=1, acceptors=1, past_bytes=1 << 20)) as cluster:
         pass
     timeline = LiveTimeline(cluster)
-    timeline.playback.survey.view.advance(1_000.0)
-    timeline.playback.survey.leave_checkpoint()
-    last = [checkpoint for _, checkpoint in timeline.playback.survey.checkpoints][-1]
+    timeline.cursor.index.view.advance(1_000.0)
+    timeline.cursor.index.save_checkpoint()
+    last = [checkpoint for _, checkpoint in timeline.cursor.index.checkpoints][-1]
     assert last.view.now == last.place.entry.t
 
 
 def go_to(timeline: LiveTimeline, seq: int) -> None:
-    timeline.playback.go_to_event(seq)
-    assert timeline.playback.settle()
+    timeline.cursor.go_to_event(seq)
+    assert timeline.cursor.finish_seek()

@@ -14,9 +14,9 @@ from tests.tui.driving import open_console, open_run
 async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_open() -> None:
     async with open_console() as console:
         opened: list[str] = []  # by the enter behind the one that answered
-        console.app.parts["why"].here = lambda: opened.append("the row under the cursor")
+        console.app.handlers["why"].here = lambda: opened.append("the row under the cursor")
         console.press_at_once("b57\r")  # the numbers are for the prompt, and fail no acceptor
-        await console.answered(57)
+        await console.wait_for_answers(57)
         console.press_at_once("s1 quick pad\rsone\rstwo\rs")
         console.app.post_message(events.Paste("12 of it"))
         console.press_at_once("\r")
@@ -26,7 +26,7 @@ async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_
         await console.until(lambda: isinstance(console.app.screen, HelpScreen))
         await console.close()
         console.press_at_once("b2x\r1\r")  # what comes behind a wrong answer is put to it
-        await console.asks("'2x1' is not a number")
+        await console.wait_for_question("'2x1' is not a number")
         await console.close()
         assert not any(console.cluster.is_failed(node) for node in console.cluster.nodes)
         console.press_at_once("sunsaid\x1b1sC\x1bC\r\r")
@@ -45,7 +45,7 @@ async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_
         await console.until(lambda: commands.option_count and commands.highlighted is not None)
         console.press_at_once("\r\r\r")
         await console.until(lambda: console.cluster.is_failed("A4"))
-        await console.until(lambda: not console.app.keyboard._typed)
+        await console.until(lambda: not console.app.keyboard._queue)
         await console.pilot.pause()
         assert console.cluster.is_failed("A4"), "the second would have let it recover"
 
@@ -54,20 +54,20 @@ async def test_nodes_rest_until_what_a_key_did_is_painted_and_while_anything_is(
     async with open_console() as console:
         app, way = console.app, console.cluster.right_of_way
         painted: list[float] = []
-        app.main.show = lambda *_: painted.append(way.left)  # type: ignore[method-assign]
-        app._pace.is_due = lambda *_, **__: False  # type: ignore[method-assign]
-        await console.until(lambda: way.left == 0)
+        app.main.show = lambda *_: painted.append(way.remaining)  # type: ignore[method-assign]
+        app._frame_rate.is_due = lambda *_, **__: False  # type: ignore[method-assign]
+        await console.until(lambda: way.remaining == 0)
         way._clock = lambda: 1e9  # no rest ends by itself any more
         way.take()  # as the terminal does once it has read a key
         await console.pilot.press("enter")
-        await console.until(lambda: way.left == 0)
+        await console.until(lambda: way.remaining == 0)
 
         painted.clear()
         way._clock = lambda: 2e9
-        app._pace.is_due = lambda *_, **__: not painted  # type: ignore[method-assign]
+        app._frame_rate.is_due = lambda *_, **__: not painted  # type: ignore[method-assign]
         await console.until(lambda: painted)
         assert painted[0] > 0
-        await console.until(lambda: way.left == 0)
+        await console.until(lambda: way.remaining == 0)
 
 
 async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was_said() -> None:
@@ -81,12 +81,14 @@ async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was
         ):
             await console.press(key)
             await console.type(wrong)
-            await console.asks(reason)
+            await console.wait_for_question(reason)
             assert console.app.screen.query_one(Input).value == wrong
             await console.close()
-        console.app.parts["why"].here = lambda: None  # what every second enter asks for
+        console.app.handlers["why"].here = lambda: None  # what every second enter asks for
         console.press_at_once("s\r\rsfirst\r\rssecond\r\rb\r\r")
-        await console.answered(2 + 100)  # nothing for the empty one, and no other came twice
+        await console.wait_for_answers(
+            2 + 100
+        )  # nothing for the empty one, and no other came twice
         await console.until(lambda: console.values()[:2] == ["first", "second"])
         assert console.app.screen is console.app.main
         await console.press("s", "up", "up")
@@ -98,7 +100,7 @@ async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was
 async def test_what_is_pasted_acts_as_no_key_and_a_prompt_keeps_every_character_of_it() -> None:
     async with open_run("fresh") as console:
         console.app.post_message(events.Paste("?q"))
-        await console.says("Pasted text does nothing")
+        await console.wait_for_status("Pasted text does nothing")
         assert console.app.screen is console.app.main
         await console.press("number_sign")
         await console.until(lambda: console.app.focused is not None)
@@ -107,7 +109,7 @@ async def test_what_is_pasted_acts_as_no_key_and_a_prompt_keeps_every_character_
         await console.until(lambda: field.value == "two\nlines \x1b[31m")
         assert "two␊lines ␛[31m" in field.render_line(0).text
         await console.press("enter")
-        await console.asks("'two␊lines ␛[31m' is not an instance")
+        await console.wait_for_question("'two␊lines ␛[31m' is not an instance")
         await console.close()
 
         console.press_at_once("#event 10\r\r")  # the second enter is for the row there
@@ -120,20 +122,22 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
         console.press_at_once("s")
         console.app.post_message(events.Paste("SET n 1 \r"))
         console.press_at_once("\r")
-        await console.says("set n 1 -> ok")
+        await console.wait_for_status("set n 1 -> ok")
         console.press_at_once("s")
         console.app.post_message(events.Paste("set a 1\n\n Set 'b' 2 \nset c 3\n"))
         console.press_at_once("\r")
-        await console.asks("Submit 3 commands, one for each line?\n  set a 1\n  set b 2\n  set c 3")
+        await console.wait_for_question(
+            "Submit 3 commands, one for each line?\n  set a 1\n  set b 2\n  set c 3"
+        )
         await console.press("enter")
         await console.until(lambda: len(console.values()) == 4)
         assert {*console.values()} == {"set n 1", "set a 1", "set b 2", "set c 3"}
         console.press_at_once("sput n 2\r")
-        await console.says("Only ordered: it is not a store command.")
+        await console.wait_for_status("Only ordered: it is not a store command.")
         console.press_at_once("s")
         console.app.post_message(events.Paste("get a\r\n\r\nget\r\n"))
         console.press_at_once("\r")
-        await console.asks("line 3: KEY is missing: write get KEY")
+        await console.wait_for_question("line 3: KEY is missing: write get KEY")
 
 
 async def test_an_answer_that_comes_late_takes_away_no_screen_that_covers_its_prompt() -> None:
@@ -141,7 +145,7 @@ async def test_an_answer_that_comes_late_takes_away_no_screen_that_covers_its_pr
         await console.press("number_sign")
         await console.until(lambda: isinstance(console.app.screen, PromptScreen))
         prompt = console.app.screen
-        console.app.look.help()
+        console.app.display_handler.help()
         await console.until(lambda: isinstance(console.app.screen, HelpScreen))
         assert isinstance(prompt, PromptScreen)
         prompt.dismiss("event 10")

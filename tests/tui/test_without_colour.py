@@ -11,16 +11,16 @@ from rich.cells import cell_len
 
 from paxos_tui.console.widgets.message_log import DELAYED, DELIVERED, IN_FLIGHT, LOST
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import ASCII, SIGNS, Part, Signs
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, Part
 from tests.tui.command import PROGRAM
-from tests.tui.driving import Console, open_trace
+from tests.tui.driving import ConsoleDriver, open_trace
 from tests.tui.terminals import Terminal
 
 COLOUR = re.compile(rb"[34]8;2;(\d+);(\d+);(\d+)")
 
-PLACES = {
+GLYPHS_BY_AREA = {
     "a row of the ladder": (
-        *("alive", "down", "cut_off", "line", "says", "right", "left", "lost"),
+        *("alive", "down", "cut_off", "line", "sender", "right", "left", "lost"),
         *("fails", "leads", "other", "across", "flying_right", "flying_left", "sent_earlier"),
     ),
     "an instance": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "nothing"),
@@ -30,10 +30,10 @@ PLACES = {
 """The glyphs that can appear in each area of the screen."""
 
 
-@pytest.mark.parametrize("signs", [SIGNS, ASCII], ids=["drawn", "plain"])
-def test_in_one_place_each_meaning_has_a_sign_of_its_own(signs: Signs) -> None:
-    assert {name for place in PLACES.values() for name in place} == {*Signs._fields}
-    for place in PLACES.values():
+@pytest.mark.parametrize("signs", [GLYPHS, ASCII], ids=["drawn", "plain"])
+def test_in_one_place_each_meaning_has_a_sign_of_its_own(signs: Glyphs) -> None:
+    assert {name for place in GLYPHS_BY_AREA.values() for name in place} == {*Glyphs._fields}
+    for place in GLYPHS_BY_AREA.values():
         for one, other in combinations(place, 2):
             assert getattr(signs, one) != getattr(signs, other), f"{one} / {other}"
     assert len({LOST, DELAYED, DELIVERED, IN_FLIGHT}) == 4
@@ -47,7 +47,7 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
     """Yield a row's glyphs, each with the row's subject, and then its words."""
     signs, words, x = [], [], 0
     for text, paint in parts:
-        if x < columns.words:
+        if x < columns.label_x:
             signs += [(sign, paint) for sign in text if not sign.isspace()]
         elif text.strip():
             words.append((text.strip(), paint))
@@ -60,7 +60,7 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
         yield (name, "word", text, about), paint
 
 
-def painted(console: Console) -> Iterator[tuple[object, str]]:
+def painted(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
     """Yield every visible piece of text with its context and its style."""
     main = console.app.main
     for name, table in main._lists.items():
@@ -69,10 +69,10 @@ def painted(console: Console) -> Iterator[tuple[object, str]]:
             if name == "instances":
                 yield from in_columns(name, row, main._columns)
                 continue
-            whole = "".join(part.text for part in row) if name in LABELLED else ""
+            row_text = "".join(part.text for part in row) if name in LABELLED else ""
             for at, (text, paint) in enumerate(row):
                 if text.strip():
-                    yield (name, at, text.strip(), whole), paint
+                    yield (name, at, text.strip(), row_text), paint
     for shown in main.ladder._shown[1:]:
         yield from in_columns("ladder", shown.parts, main._columns)
     for line in (main._top, main._status):
@@ -80,14 +80,14 @@ def painted(console: Console) -> Iterator[tuple[object, str]]:
     yield from heads(console)
 
 
-def heads(console: Console) -> Iterator[tuple[object, str]]:
+def heads(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
     """Yield each column head, read as one text, with its styles."""
     lines = [
         [(sign, part.paint) for part in line for sign in part.text]
         for line in console.app.main._heads._lines
     ]
     columns = console.app.main._columns
-    for x in columns.places.values():
+    for x in columns.positions.values():
         around = slice(x - columns.step // 2, x + columns.step // 2 + 1)
         cells = [cell for line in lines for cell in line[around] if not cell[0].isspace()]
         yield "".join(sign for sign, _ in cells), " ".join(paint for _, paint in cells)
@@ -108,13 +108,13 @@ async def test_the_same_words_in_the_same_place_never_differ_in_colour_only() ->
 
 def test_with_no_color_nothing_is_coloured_and_everything_is_said() -> None:
     with Terminal(PROGRAM, size=(120, 36), environment={"NO_COLOR": "1"}) as terminal:
-        terminal.see("is primary.", "SAFE")
+        terminal.expect("is primary.", "SAFE")
         terminal.type("1")
-        terminal.see("DOWN", "A1 failed. 4 of 5 acceptors are up, 3 needed.")
+        terminal.expect("DOWN", "A1 failed. 4 of 5 acceptors are up, 3 needed.")
         terminal.type("swithout colour\r")
-        terminal.see("without colour -> ok, in #2.", "[CHOSEN]")
+        terminal.expect("without colour -> ok, in #2.", "[CHOSEN]")
         terminal.type("q")
-        assert terminal.end() == 0
+        assert terminal.read_until_exit() == 0
     assert "★" in terminal.text
     colours = {tuple(map(int, found)) for found in COLOUR.findall(terminal.raw)}
     assert colours, "shades of grey tell background from text"

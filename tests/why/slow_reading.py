@@ -11,21 +11,21 @@ from typing import Any, Final, TypeAlias
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NoOp, ProposalNumber, commands_of
-from tests.why.moment import Moment
+from tests.why.trace_prefix import TracePrefix
 
-Given: TypeAlias = Mapping[str, Any]
-Reading: TypeAlias = Callable[[Moment, Given], bool]
+SentenceFields: TypeAlias = Mapping[str, Any]
+SentenceCheck: TypeAlias = Callable[[TracePrefix, SentenceFields], bool]
 
-READINGS: Final[dict[str, Reading]] = {}
+SENTENCE_CHECKS: Final[dict[str, SentenceCheck]] = {}
 """The check for each sentence kind."""
 
 
-def confirms(*kinds: str) -> Callable[[Reading], Reading]:
+def confirms(*kinds: str) -> Callable[[SentenceCheck], SentenceCheck]:
     """Register the decorated function as the check for these sentence kinds."""
 
-    def keep(reading: Reading) -> Reading:
-        assert not READINGS.keys() & {*kinds}, "one reading for each kind"
-        READINGS.update(dict.fromkeys(kinds, reading))
+    def keep(reading: SentenceCheck) -> SentenceCheck:
+        assert not SENTENCE_CHECKS.keys() & {*kinds}, "one reading for each kind"
+        SENTENCE_CHECKS.update(dict.fromkeys(kinds, reading))
         return reading
 
     return keep
@@ -35,12 +35,12 @@ def confirms(*kinds: str) -> Callable[[Reading], Reading]:
 
 
 @confirms("holds")
-def _holds(moment: Moment, given: Given) -> bool:
+def _holds(moment: TracePrefix, given: SentenceFields) -> bool:
     return _holds_now(moment, given) and _holds_now(moment.end, given)
 
 
 @confirms("holds now")
-def _holds_now(moment: Moment, given: Given) -> bool:
+def _holds_now(moment: TracePrefix, given: SentenceFields) -> bool:
     instance = given["instance"]
     first = moment.chosen(instance)[:1]
     chosen = [(choice.number, choice.value) for choice in first]
@@ -48,44 +48,44 @@ def _holds_now(moment: Moment, given: Given) -> bool:
 
 
 @confirms("two values")
-def _two_values(moment: Moment, given: Given) -> bool:
+def _two_values(moment: TracePrefix, given: SentenceFields) -> bool:
     return moment.values(given["instance"])[:2] == [given["first"], given["second"]]
 
 
 @confirms("leaders differ")
-def _leaders_differ(moment: Moment, given: Given) -> bool:
+def _leaders_differ(moment: TracePrefix, given: SentenceFields) -> bool:
     learned = [(e.node, event.value) for e, event in moment.about(ev.Learned, given["instance"])]
     one, other = (given["leader"], given["value"]), (given["other"], given["another"])
     return one in learned and other in learned and given["value"] != given["another"]
 
 
 @confirms("voted on")
-def _voted_on(moment: Moment, given: Given) -> bool:
+def _voted_on(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     right = (len(votes), moment.header.quorum[1]) == (given["count"], given["needed"])
     return right and not moment.values(given["instance"])
 
 
 @confirms("proposed only")
-def _proposed_only(moment: Moment, given: Given) -> bool:
+def _proposed_only(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     return not votes and proposed_it(moment, given) and not moment.values(given["instance"])
 
 
 @confirms("untouched", "gap")
-def _untouched(moment: Moment, given: Given) -> bool:
+def _untouched(moment: TracePrefix, given: SentenceFields) -> bool:
     instance = given["instance"]
     touched = [*moment.about(ev.Proposed, instance), *moment.about(ev.AcceptedValue, instance)]
     return not touched
 
 
 @confirms("too old")
-def _too_old(moment: Moment, given: Given) -> bool:
+def _too_old(moment: TracePrefix, given: SentenceFields) -> bool:
     return not moment.is_whole and bool(moment.values(given["instance"]))
 
 
 @confirms("kept in part")
-def _kept_in_part(moment: Moment, given: Given) -> bool:
+def _kept_in_part(moment: TracePrefix, given: SentenceFields) -> bool:
     return not moment.is_whole
 
 
@@ -93,7 +93,7 @@ def _kept_in_part(moment: Moment, given: Given) -> bool:
 
 
 @confirms("quorum promised")
-def _quorum_promised(moment: Moment, given: Given) -> bool:
+def _quorum_promised(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [(entry.node, event.number) for entry, event in moment.all(ev.Prepared)]
     promised = [_promise(moment, given, name)[0] for name in given["acceptors"]]
     is_quorum = len({*given["acceptors"]}) >= moment.header.quorum[0]
@@ -101,7 +101,7 @@ def _quorum_promised(moment: Moment, given: Given) -> bool:
 
 
 @confirms("free")
-def _free(moment: Moment, given: Given) -> bool:
+def _free(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [event.command for _, event in moment.all(ev.Submitted)]
     commands = commands_of(given["value"])
     known = {(c.client, c.sequence) for c in asked} >= {(c.client, c.sequence) for c in commands}
@@ -110,16 +110,18 @@ def _free(moment: Moment, given: Given) -> bool:
 
 
 @confirms("highest report", "highest of several")
-def _highest_report(moment: Moment, given: Given) -> bool:
-    said = [report for report in reports(moment, given["instance"], given["promised"]) if report]
-    whose = {name: report for name, report in said if report.number == given["number"]}
+def _highest_report(moment: TracePrefix, given: SentenceFields) -> bool:
+    reported = [
+        report for report in reports(moment, given["instance"], given["promised"]) if report
+    ]
+    whose = {name: report for name, report in reported if report.number == given["number"]}
     right = {report.value for report in whose.values()} == {given["value"]}
-    highest = all(report.number <= given["number"] for _, report in said)
+    highest = all(report.number <= given["number"] for _, report in reported)
     return right and highest and {*whose} == {*given["acceptors"]}
 
 
 @confirms("lower report")
-def _lower_report(moment: Moment, given: Given) -> bool:
+def _lower_report(moment: TracePrefix, given: SentenceFields) -> bool:
     instance = given["instance"]
     votes = moment.votes(instance, given["number"], given["value"])
     other = moment.proposed(instance, given["higher"], given["best"])
@@ -129,24 +131,26 @@ def _lower_report(moment: Moment, given: Given) -> bool:
 
 
 @confirms("had to")
-def _had_to(moment: Moment, given: Given) -> bool:
-    said = dict(reports(moment, given["instance"], given["number"]))
-    best = max(report.number for report in said.values())
-    able = {name for name, report in said.items() if report.number == best} | {*given["others"]}
-    unheard = {*moment.header.acceptors} - rests_on(moment, given["instance"], given["number"])
+def _had_to(moment: TracePrefix, given: SentenceFields) -> bool:
+    reported = dict(reports(moment, given["instance"], given["number"]))
+    best = max(report.number for report in reported.values())
+    able = {name for name, report in reported.items() if report.number == best} | {*given["others"]}
+    unheard = {*moment.header.acceptors} - cited_acceptors(
+        moment, given["instance"], given["number"]
+    )
     enough = len(able) >= moment.header.quorum[1] and unheard == {*given["others"]}
     return enough and _had_to_anyway(moment, given)
 
 
 @confirms("had to anyway")
-def _had_to_anyway(moment: Moment, given: Given) -> bool:
-    said = [report for _, report in reports(moment, given["instance"], given["number"])]
-    best = max(said, key=lambda report: report.number, default=None)
+def _had_to_anyway(moment: TracePrefix, given: SentenceFields) -> bool:
+    reported = [report for _, report in reports(moment, given["instance"], given["number"])]
+    best = max(reported, key=lambda report: report.number, default=None)
     return best is not None and best.value == given["value"] and proposed_it(moment, given)
 
 
 @confirms("chosen indeed")
-def _chosen_indeed(moment: Moment, given: Given) -> bool:
+def _chosen_indeed(moment: TracePrefix, given: SentenceFields) -> bool:
     again = [
         entry
         for entry, event in moment.about(ev.Proposed, given["instance"])
@@ -155,13 +159,13 @@ def _chosen_indeed(moment: Moment, given: Given) -> bool:
     return any(entry.t >= given["t"] for entry in again) and _chosen(moment, given)
 
 
-def _chosen(moment: Moment, given: Given) -> bool:
+def _chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     wanted = (given["number"], given["value"], given["t"])
     return wanted in moment.chosen(given["instance"])
 
 
 @confirms("not chosen then")
-def _not_chosen_then(moment: Moment, given: Given) -> bool:
+def _not_chosen_then(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     return len(votes) == given["count"] < given["needed"] == moment.header.quorum[1]
 
@@ -170,19 +174,19 @@ def _not_chosen_then(moment: Moment, given: Given) -> bool:
 
 
 @confirms("no-op is safe")
-def _noop_is_safe(moment: Moment, given: Given) -> bool:
+def _noop_is_safe(moment: TracePrefix, given: SentenceFields) -> bool:
     return _nothing_reported(moment, given) and isinstance(given["value"], NoOp)
 
 
 @confirms("no older one")
-def _no_older_one(moment: Moment, given: Given) -> bool:
+def _no_older_one(moment: TracePrefix, given: SentenceFields) -> bool:
     promised = all(_promise(moment, given, name)[0] for name in given["acceptors"])
     chosen = moment.end.chosen(given["instance"])
     return promised and all(choice.number >= given["number"] for choice in chosen)
 
 
 @confirms("why a no-op")
-def _why_a_noop(moment: Moment, given: Given) -> bool:
+def _why_a_noop(moment: TracePrefix, given: SentenceFields) -> bool:
     proposal = moment.proposed(given["instance"], given["number"])
     assert proposal is not None
     touched = [*moment.all(ev.AcceptedValue), *moment.all(ev.Proposed), *moment.all(ev.Learned)]
@@ -195,67 +199,67 @@ def _why_a_noop(moment: Moment, given: Given) -> bool:
 
 
 @confirms("voters")
-def _voters(moment: Moment, given: Given) -> bool:
+def _voters(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     enough = len(given["acceptors"]) == given["count"] >= moment.header.quorum[1]
     return enough and {*votes} >= {*given["acceptors"]}
 
 
 @confirms("chosen since")
-def _chosen_since(moment: Moment, given: Given) -> bool:
+def _chosen_since(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     sizes = (moment.header.quorum[1], len(moment.header.acceptors))
-    told = {*given["acceptors"]}
-    names = told == {*votes} if moment.is_whole else told <= {*votes}
+    claimed = {*given["acceptors"]}
+    names = claimed == {*votes} if moment.is_whole else claimed <= {*votes}
     right = names and sizes == (given["needed"], given["total"])
     return right and _chosen(moment, given)
 
 
 @confirms("for ever")
-def _for_ever(moment: Moment, given: Given) -> bool:
+def _for_ever(moment: TracePrefix, given: SentenceFields) -> bool:
     proposals = moment.end.about(ev.Proposed, given["instance"])
     later = [event.value for _, event in proposals if event.number > given["number"]]
     return all(value == given["value"] for value in later)
 
 
 @confirms("so did")
-def _so_did(moment: Moment, given: Given) -> bool:
-    said = dict(reports(moment, given["instance"], given["number"]))
-    told = [said[name].value if name in said else None for name in given["acceptors"]]
-    return {*told} == {given["value"]} and proposed_it(moment, given)
+def _so_did(moment: TracePrefix, given: SentenceFields) -> bool:
+    reported = dict(reports(moment, given["instance"], given["number"]))
+    claimed = [reported[name].value if name in reported else None for name in given["acceptors"]]
+    return {*claimed} == {given["value"]} and proposed_it(moment, given)
 
 
 @confirms("never enough")
-def _never_enough(moment: Moment, given: Given) -> bool:
+def _never_enough(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     few = len(votes) == given["count"] < given["needed"] == moment.header.quorum[1]
     return few and {*votes} == {*given["acceptors"]}
 
 
 @confirms("turned down")
-def _turned_down(moment: Moment, given: Given) -> bool:
+def _turned_down(moment: TracePrefix, given: SentenceFields) -> bool:
     instance, number = given["instance"], given["number"]
     refused = {e.node for e, r in moment.about(ev.Rejected, instance) if r.number == number}
     votes = moment.votes(instance, number, given["value"])
     names = {*given["acceptors"]}
     was_proposed = moment.proposed(instance, number, given["value"]) is not None
-    bound = all(moment.bound(name, instance) > number for name in names)
+    bound = all(moment.highest_number(name, instance) > number for name in names)
     return was_proposed and refused >= names and bound and not {*votes} & names
 
 
 @confirms("known")
-def _known(moment: Moment, given: Given) -> bool:
+def _known(moment: TracePrefix, given: SentenceFields) -> bool:
     return all(moment.knows(name, given["instance"], given["value"]) for name in given["leaders"])
 
 
 @confirms("unknown")
-def _unknown(moment: Moment, given: Given) -> bool:
+def _unknown(moment: TracePrefix, given: SentenceFields) -> bool:
     leaders = moment.header.leaders
     return not any(moment.knows(name, given["instance"], given["value"]) for name in leaders)
 
 
 @confirms("done before")
-def _done_before(moment: Moment, given: Given) -> bool:
+def _done_before(moment: TracePrefix, given: SentenceFields) -> bool:
     done = moment.about(ev.Applied, given["earlier"])
     again = moment.about(ev.Applied, given["instance"])
     was = [event for _, event in again if event.command == given["value"]]
@@ -268,13 +272,13 @@ def _done_before(moment: Moment, given: Given) -> bool:
 
 
 @confirms("votes so far")
-def _votes_so_far(moment: Moment, given: Given) -> bool:
+def _votes_so_far(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     return {*votes} == {*given["acceptors"]}
 
 
 @confirms("vote unsynced")
-def _vote_unsynced(moment: Moment, given: Given) -> bool:
+def _vote_unsynced(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = [
         e
         for e, v in moment.about(ev.AcceptedValue, given["instance"])
@@ -284,20 +288,20 @@ def _vote_unsynced(moment: Moment, given: Given) -> bool:
 
 
 @confirms("away from it")
-def _away(moment: Moment, given: Given) -> bool:
+def _away(moment: TracePrefix, given: SentenceFields) -> bool:
     return not any(moment.is_up(name) for name in given["acceptors"])
 
 
 @confirms("will refuse")
-def _will_refuse(moment: Moment, given: Given) -> bool:
-    bound = [moment.bound(name, given["instance"]) for name in given["acceptors"]]
+def _will_refuse(moment: TracePrefix, given: SentenceFields) -> bool:
+    bound = [moment.highest_number(name, given["instance"]) for name in given["acceptors"]]
     return all(number > given["number"] for number in bound)
 
 
 @confirms("can still vote")
-def _can_still_vote(moment: Moment, given: Given) -> bool:
+def _can_still_vote(moment: TracePrefix, given: SentenceFields) -> bool:
     names, instance = {*given["acceptors"]}, given["instance"]
-    free = all(moment.bound(name, instance) <= given["number"] for name in names)
+    free = all(moment.highest_number(name, instance) <= given["number"] for name in names)
     votes = moment.votes(instance, given["number"], given["value"])
     able = names <= {*moment.header.acceptors} - {*votes}
     return free and able and all(moment.is_up(name) for name in names)
@@ -306,17 +310,19 @@ def _can_still_vote(moment: Moment, given: Given) -> bool:
 # --- what several of them ask ----------------------------------------------------------------
 
 
-def proposed_it(moment: Moment, given: Given) -> bool:
+def proposed_it(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether the leader proposed the value under the number."""
     entry = moment.proposed(given["instance"], given["number"], given["value"])
     return entry is not None and entry.node == given["leader"]
 
 
-def _promise(moment: Moment, given: Given, acceptor: str) -> tuple[bool, AcceptedReport | None]:
+def _promise(
+    moment: TracePrefix, given: SentenceFields, acceptor: str
+) -> tuple[bool, AcceptedReport | None]:
     return moment.promised(acceptor, given["number"], given["instance"])
 
 
-def _nothing_reported(moment: Moment, given: Given) -> bool:
+def _nothing_reported(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether the acceptors promised, reported no vote, and nothing was chosen before."""
     proposal = moment.proposed(given["instance"], given["number"])
     promises = [_promise(moment, given, name) for name in given["acceptors"]]
@@ -325,15 +331,15 @@ def _nothing_reported(moment: Moment, given: Given) -> bool:
 
 
 def reports(
-    moment: Moment, instance: int, number: ProposalNumber
+    moment: TracePrefix, instance: int, number: ProposalNumber
 ) -> list[tuple[str, AcceptedReport]]:
     """Return the votes reported in the promises that justify a proposal."""
-    names = sorted(rests_on(moment, instance, number))
-    said = [(name, moment.promised(name, number, instance)[1]) for name in names]
-    return [(name, report) for name, report in said if report is not None]
+    names = sorted(cited_acceptors(moment, instance, number))
+    reported = [(name, moment.promised(name, number, instance)[1]) for name in names]
+    return [(name, report) for name, report in reported if report is not None]
 
 
-def rests_on(moment: Moment, instance: int, number: ProposalNumber) -> set[str]:
+def cited_acceptors(moment: TracePrefix, instance: int, number: ProposalNumber) -> set[str]:
     """Return the acceptors whose promises a proposal cites."""
     return {
         message.split(".")[0]

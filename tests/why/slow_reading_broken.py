@@ -4,25 +4,27 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NoOp, commands_of
-from tests.why.moment import Moment
-from tests.why.slow_reading import Given, confirms, reports
+from tests.why.slow_reading import SentenceFields, confirms, reports
+from tests.why.trace_prefix import TracePrefix
 
 # --- by leaders ------------------------------------------------------------------------------
 
 
 @confirms("ignored")
-def _ignored(moment: Moment, given: Given) -> bool:
+def _ignored(moment: TracePrefix, given: SentenceFields) -> bool:
     instance, own = given["instance"], given["higher"]
-    said = dict(reports(moment, instance, own))
-    highest = max(report.number for report in said.values()) == given["number"]
-    whose = all(said[name][1:] == (given["number"], given["other"]) for name in given["acceptors"])
+    reported = dict(reports(moment, instance, own))
+    highest = max(report.number for report in reported.values()) == given["number"]
+    whose = all(
+        reported[name][1:] == (given["number"], given["other"]) for name in given["acceptors"]
+    )
     proposed = moment.proposed(instance, own, given["value"])
     is_its = proposed is not None and proposed.node == given["leader"]
     return highest and whose and is_its and given["other"] != given["value"]
 
 
 @confirms("too few promises")
-def _too_few_promises(moment: Moment, given: Given) -> bool:
+def _too_few_promises(moment: TracePrefix, given: SentenceFields) -> bool:
     proposals = moment.about(ev.Proposed, given["instance"])
     rests_on = [
         len({message.split(".")[0] for message in event.promises})
@@ -35,7 +37,7 @@ def _too_few_promises(moment: Moment, given: Given) -> bool:
 
 
 @confirms("same number")
-def _same_number(moment: Moment, given: Given) -> bool:
+def _same_number(moment: TracePrefix, given: SentenceFields) -> bool:
     values = [
         event.value
         for entry, event in moment.about(ev.Proposed, given["instance"])
@@ -48,9 +50,9 @@ def _same_number(moment: Moment, given: Given) -> bool:
 
 
 @confirms("broke promise", "went back")
-def _broke_promise(moment: Moment, given: Given) -> bool:
+def _broke_promise(moment: TracePrefix, given: SentenceFields) -> bool:
     bounds = [
-        moment.bound(entry.node, given["instance"], before=entry.seq)
+        moment.highest_number(entry.node, given["instance"], before=entry.seq)
         for entry, vote in moment.about(ev.AcceptedValue, given["instance"])
         if entry.node == given["acceptor"]
         and (vote.number, vote.value) == (given["number"], given["value"])
@@ -59,18 +61,18 @@ def _broke_promise(moment: Moment, given: Given) -> bool:
 
 
 @confirms("refused wrongly")
-def _refused_wrongly(moment: Moment, given: Given) -> bool:
+def _refused_wrongly(moment: TracePrefix, given: SentenceFields) -> bool:
     refused = [
         (entry.node, event.number, event.promised)
         for entry, event in moment.about(ev.Rejected, given["instance"])
     ]
-    bound = moment.bound(given["acceptor"], given["instance"])
+    bound = moment.highest_number(given["acceptor"], given["instance"])
     is_right = (given["acceptor"], given["number"], given["promised"]) in refused
     return is_right and given["number"] >= given["promised"] and bound >= given["promised"]
 
 
 @confirms("relied on")
-def _relied_on(moment: Moment, given: Given) -> bool:
+def _relied_on(moment: TracePrefix, given: SentenceFields) -> bool:
     proposed = moment.proposed(given["instance"], given["number"], given["value"])
     both = {*moment.values(given["instance"])} >= {given["value"], given["other"]}
     is_its = proposed is not None and proposed.node == given["leader"]
@@ -78,7 +80,7 @@ def _relied_on(moment: Moment, given: Given) -> bool:
 
 
 @confirms("kept back")
-def _kept_back(moment: Moment, given: Given) -> bool:
+def _kept_back(moment: TracePrefix, given: SentenceFields) -> bool:
     acceptor, instance = given["acceptor"], given["instance"]
     promised, report = moment.promised(acceptor, given["promised"], instance)
     voted = acceptor in moment.votes(instance, given["number"], given["value"])
@@ -86,30 +88,30 @@ def _kept_back(moment: Moment, given: Given) -> bool:
 
 
 @confirms("had forgotten")
-def _had_forgotten(moment: Moment, given: Given) -> bool:
+def _had_forgotten(moment: TracePrefix, given: SentenceFields) -> bool:
     back = [entry.t for entry, _ in moment.all(ev.Restarted) if entry.node == given["node"]]
     return given["t"] in back
 
 
 @confirms("had dropped")
-def _had_dropped(moment: Moment, given: Given) -> bool:
+def _had_dropped(moment: TracePrefix, given: SentenceFields) -> bool:
     dropped = [e.up_to for entry, e in moment.all(ev.Dropped) if entry.node == given["node"]]
     return max(dropped) >= given["instance"]
 
 
 @confirms("not told")
-def _not_told(moment: Moment, given: Given) -> bool:
-    said = [report.value for _, report in reports(moment, given["instance"], given["promised"])]
+def _not_told(moment: TracePrefix, given: SentenceFields) -> bool:
+    reported = [report.value for _, report in reports(moment, given["instance"], given["promised"])]
     proposed = moment.proposed(given["instance"], given["promised"], given["value"])
     is_its = proposed is not None and proposed.node == given["leader"]
-    return given["other"] not in said and is_its
+    return given["other"] not in reported and is_its
 
 
 # --- by who learns ---------------------------------------------------------------------------
 
 
 @confirms("learned too early", "learned of itself")
-def _learned_too_early(moment: Moment, given: Given) -> bool:
+def _learned_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     voters, needed = {*given.get("acceptors", ())}, moment.header.quorum[1]
     sizes = (given.get("count", 0), given.get("needed", needed)) == (len(voters), needed)
     wanted = (given["leader"], given["number"], given["value"], voters)
@@ -124,7 +126,7 @@ def _learned_too_early(moment: Moment, given: Given) -> bool:
 
 
 @confirms("answered too early")
-def _answered_too_early(moment: Moment, given: Given) -> bool:
+def _answered_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     instance, proposal = given["instance"], (given["number"], given["value"])
     learned = moment.about(ev.Learned, instance)
     when = next(entry.seq for entry, _ in learned if entry.node == given["leader"])
@@ -137,7 +139,7 @@ def _answered_too_early(moment: Moment, given: Given) -> bool:
 
 
 @confirms("applied too early")
-def _applied_too_early(moment: Moment, given: Given) -> bool:
+def _applied_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     command = None if isinstance(given["value"], NoOp) else given["value"]
     applied = moment.about(ev.Applied, given["instance"])
     did = [entry for entry, event in applied if event.command == command]
@@ -146,7 +148,7 @@ def _applied_too_early(moment: Moment, given: Given) -> bool:
 
 
 @confirms("applied twice")
-def _applied_twice(moment: Moment, given: Given) -> bool:
+def _applied_twice(moment: TracePrefix, given: SentenceFields) -> bool:
     done = [
         event.instance
         for entry, event in moment.all(ev.Applied)
@@ -158,7 +160,7 @@ def _applied_twice(moment: Moment, given: Given) -> bool:
 
 
 @confirms("never applied")
-def _never_applied(moment: Moment, given: Given) -> bool:
+def _never_applied(moment: TracePrefix, given: SentenceFields) -> bool:
     applied = [found for found in moment.all(ev.Applied) if found[1].command == given["value"]]
     passed = [(entry.node, event.instance) for entry, event in applied]
     nobody = all(event.duplicate_of is not None for _, event in applied)
@@ -166,7 +168,7 @@ def _never_applied(moment: Moment, given: Given) -> bool:
 
 
 @confirms("answered from here")
-def _answered_from_here(moment: Moment, given: Given) -> bool:
+def _answered_from_here(moment: TracePrefix, given: SentenceFields) -> bool:
     held = [c for value in moment.values(given["instance"]) for c in commands_of(value)]
     answers = [(e.client, e.sequence) for _, e in moment.about(ev.Answered, given["instance"])]
     asked = (given["value"].client, given["value"].sequence)

@@ -4,65 +4,65 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepts
-from tests.why.moment import Moment
-from tests.why.slow_reading import Given, confirms
-from tests.why.slow_reading_nodes import holds, leads_since, reached
+from tests.why.slow_reading import SentenceFields, confirms
+from tests.why.slow_reading_nodes import holds, last_applied, leads_since
+from tests.why.trace_prefix import TracePrefix
 
 # --- of an acceptor --------------------------------------------------------------------------
 
 
 @confirms("accepted")
-def _accepted(moment: Moment, given: Given) -> bool:
+def _accepted(moment: TracePrefix, given: SentenceFields) -> bool:
     vote = vote_of(moment, given).event
     assert isinstance(vote, ev.AcceptedValue)
     return (vote.number, vote.value) == (given["number"], given["value"])
 
 
 @confirms("on disk")
-def _on_disk(moment: Moment, given: Given) -> bool:
+def _on_disk(moment: TracePrefix, given: SentenceFields) -> bool:
     synced = moment.on_disk(vote_of(moment, given))
     return synced is not None and synced.t == given["t"]
 
 
 @confirms("not counted")
-def _not_counted(moment: Moment, given: Given) -> bool:
+def _not_counted(moment: TracePrefix, given: SentenceFields) -> bool:
     return moment.on_disk(vote_of(moment, given)) is None
 
 
 @confirms("is chosen")
-def _is_chosen(moment: Moment, given: Given) -> bool:
+def _is_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     return moment.values(given["instance"]) == [given["value"]]
 
 
 @confirms("not chosen yet")
-def _not_chosen_yet(moment: Moment, given: Given) -> bool:
+def _not_chosen_yet(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     sizes = (len(votes), moment.header.quorum[1]) == (given["count"], given["needed"])
     return sizes and not moment.values(given["instance"])
 
 
 @confirms("both are chosen")
-def _both_are_chosen(moment: Moment, given: Given) -> bool:
+def _both_are_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     return {given["value"], given["other"]} <= {*moment.values(given["instance"])}
 
 
 @confirms("another is chosen")
-def _another_is_chosen(moment: Moment, given: Given) -> bool:
+def _another_is_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     return moment.values(given["instance"]) == [given["other"]] != [given["value"]]
 
 
 @confirms("no vote")
-def _no_vote(moment: Moment, given: Given) -> bool:
+def _no_vote(moment: TracePrefix, given: SentenceFields) -> bool:
     return not votes_of(moment, given["node"], given["instance"])
 
 
 @confirms("promised there")
-def _promised_there(moment: Moment, given: Given) -> bool:
-    return moment.bound(given["node"], given["instance"]) == given["number"]
+def _promised_there(moment: TracePrefix, given: SentenceFields) -> bool:
+    return moment.highest_number(given["node"], given["instance"]) == given["number"]
 
 
 @confirms("not asked")
-def _not_asked(moment: Moment, given: Given) -> bool:
+def _not_asked(moment: TracePrefix, given: SentenceFields) -> bool:
     instance = given["instance"]
     asked = {
         event.message
@@ -71,11 +71,11 @@ def _not_asked(moment: Moment, given: Given) -> bool:
         or (isinstance(event.body, Accepts) and event.body.first <= instance <= event.body.last)
     }
     came = [(entry, e.message) for entry, e in moment.all(ev.Delivered) if e.message in asked]
-    return not any(e.node == given["node"] and _is_dealt_with(moment, e) for e, _ in came)
+    return not any(e.node == given["node"] and _is_processed(moment, e) for e, _ in came)
 
 
 @confirms("has refused")
-def _has_refused(moment: Moment, given: Given) -> bool:
+def _has_refused(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(
         (entry.node, event.number, event.promised)
         == (given["node"], given["refused"], given["promised"])
@@ -84,13 +84,13 @@ def _has_refused(moment: Moment, given: Given) -> bool:
 
 
 @confirms("dropped there")
-def _dropped_there(moment: Moment, given: Given) -> bool:
+def _dropped_there(moment: TracePrefix, given: SentenceFields) -> bool:
     dropped = [event.up_to for e, event in moment.all(ev.Dropped) if e.node == given["node"]]
     return given["last"] == max(dropped) >= given["instance"]
 
 
 @confirms("lost its vote")
-def _lost_its_vote(moment: Moment, given: Given) -> bool:
+def _lost_its_vote(moment: TracePrefix, given: SentenceFields) -> bool:
     cast = [e for e, _ in moment.about(ev.AcceptedValue, given["instance"])]
     return any(entry.node == given["node"] and not holds(moment, entry) for entry in cast)
 
@@ -99,7 +99,7 @@ def _lost_its_vote(moment: Moment, given: Given) -> bool:
 
 
 @confirms("learned by votes", "was told")
-def _learned(moment: Moment, given: Given) -> bool:
+def _learned(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(
         (event.value, event.peer) == (given["value"], given.get("other"))
         and event.voters == given.get("acceptors", ())
@@ -109,12 +109,12 @@ def _learned(moment: Moment, given: Given) -> bool:
 
 
 @confirms("knows it")
-def _knows_it(moment: Moment, given: Given) -> bool:
+def _knows_it(moment: TracePrefix, given: SentenceFields) -> bool:
     return moment.knows(given["node"], given["instance"], given["value"])
 
 
 @confirms("from a snapshot")
-def _from_a_snapshot(moment: Moment, given: Given) -> bool:
+def _from_a_snapshot(moment: TracePrefix, given: SentenceFields) -> bool:
     installed = [
         event.applied
         for entry, event in moment.all(ev.SnapshotMade)
@@ -124,7 +124,7 @@ def _from_a_snapshot(moment: Moment, given: Given) -> bool:
 
 
 @confirms("proposes")
-def _proposes(moment: Moment, given: Given) -> bool:
+def _proposes(moment: TracePrefix, given: SentenceFields) -> bool:
     proposed = moment.proposed(given["instance"], given["number"], given["value"])
     since = leads_since(moment, given["node"])
     is_its = proposed is not None and proposed.node == given["node"]
@@ -132,22 +132,22 @@ def _proposes(moment: Moment, given: Given) -> bool:
 
 
 @confirms("proposed once")
-def _proposed_once(moment: Moment, given: Given) -> bool:
+def _proposed_once(moment: TracePrefix, given: SentenceFields) -> bool:
     proposed = moment.proposed(given["instance"], given["number"], given["value"])
     return proposed is not None and proposed.node == given["node"]
 
 
 @confirms("knows nothing")
-def _knows_nothing(moment: Moment, given: Given) -> bool:
+def _knows_nothing(moment: TracePrefix, given: SentenceFields) -> bool:
     node, instance = given["node"], given["instance"]
     learned = [e for e, _ in moment.about(ev.Learned, instance) if e.node == node]
-    return reached(moment, node) < instance and not any(holds(moment, e) for e in learned)
+    return last_applied(moment, node) < instance and not any(holds(moment, e) for e in learned)
 
 
 # --- what several of them ask ----------------------------------------------------------------
 
 
-def _is_dealt_with(moment: Moment, delivered: ev.Entry) -> bool:
+def _is_processed(moment: TracePrefix, delivered: ev.Entry) -> bool:
     """Return whether a delivered message is fully processed: another node's turn has begun."""
     return any(
         entry.seq > delivered.seq and entry.node != delivered.node
@@ -156,12 +156,12 @@ def _is_dealt_with(moment: Moment, delivered: ev.Entry) -> bool:
     )
 
 
-def votes_of(moment: Moment, acceptor: str, instance: int) -> list[ev.Entry]:
+def votes_of(moment: TracePrefix, acceptor: str, instance: int) -> list[ev.Entry]:
     """Return the votes that an acceptor had cast for an instance, and not lost."""
     cast = [entry for entry, _ in moment.about(ev.AcceptedValue, instance)]
     return [entry for entry in cast if entry.node == acceptor and holds(moment, entry)]
 
 
-def vote_of(moment: Moment, given: Given) -> ev.Entry:
+def vote_of(moment: TracePrefix, given: SentenceFields) -> ev.Entry:
     """Return the vote that counts: the last one."""
     return votes_of(moment, given["node"], given["instance"])[-1]

@@ -14,9 +14,9 @@ from paxos_engine.roles.messages import (
     Redirect,
 )
 from paxos_engine.roles.values import ProposalNumber, commands_of
-from tests.why.moment import Choice, Moment
-from tests.why.slow_reading import Given, confirms
+from tests.why.slow_reading import SentenceFields, confirms
 from tests.why.slow_reading_nodes import leads_since
+from tests.why.trace_prefix import Choice, TracePrefix
 
 E = TypeVar("E", ev.Submitted, ev.Retried, ev.Answered)
 
@@ -24,80 +24,82 @@ E = TypeVar("E", ev.Submitted, ev.Retried, ev.Answered)
 
 
 @confirms("answered")
-def _answered(moment: Moment, given: Given) -> bool:
+def _answered(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(
         (event.instance, event.result or "nothing", event.seconds)
         == (given["instance"], given["result"], given["seconds"])
-        for _, event in of_command(moment, given, ev.Answered)
+        for _, event in command_events(moment, given, ev.Answered)
         if event.outcome == "chosen"
     )
 
 
 @confirms("unknown outcome")
-def _unknown_outcome(moment: Moment, given: Given) -> bool:
-    answers = [(event.outcome, event.result) for _, event in of_command(moment, given, ev.Answered)]
+def _unknown_outcome(moment: TracePrefix, given: SentenceFields) -> bool:
+    answers = [
+        (event.outcome, event.result) for _, event in command_events(moment, given, ev.Answered)
+    ]
     return answers == [("unknown", "given up")]
 
 
 @confirms("may still be chosen")
-def _may_still_be_chosen(moment: Moment, given: Given) -> bool:
+def _may_still_be_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     return _unknown_outcome(moment, given) and not applied(moment, given)
 
 
 @confirms("session expired")
-def _session_expired(moment: Moment, given: Given) -> bool:
+def _session_expired(moment: TracePrefix, given: SentenceFields) -> bool:
     expired = {event.instance for _, event in applied(moment, given) if event.expired}
     return given["instance"] in expired
 
 
 @confirms("no answer seen")
-def _no_answer_seen(moment: Moment, given: Given) -> bool:
+def _no_answer_seen(moment: TracePrefix, given: SentenceFields) -> bool:
     return not moment.is_whole
 
 
 @confirms("has session")
-def _has_session(moment: Moment, given: Given) -> bool:
+def _has_session(moment: TracePrefix, given: SentenceFields) -> bool:
     opened = [(event.client, event.session) for _, event in moment.all(ev.SessionOpened)]
     return (given["client"], given["instance"]) in opened
 
 
 @confirms("wants session")
-def _wants_session(moment: Moment, given: Given) -> bool:
-    asked = [entry.seq for entry, _ in of_command(moment, given, ev.Submitted)]
+def _wants_session(moment: TracePrefix, given: SentenceFields) -> bool:
+    asked = [entry.seq for entry, _ in command_events(moment, given, ev.Submitted)]
     opened = [e.seq for e, event in moment.all(ev.SessionOpened) if event.client == given["client"]]
     return asked[-1] > max(opened, default=0)
 
 
 @confirms("was chosen after all")
-def _was_chosen_after_all(moment: Moment, given: Given) -> bool:
+def _was_chosen_after_all(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["instance"] in {event.instance for _, event in applied(moment, given)}
 
 
 @confirms("waits")
-def _waits(moment: Moment, given: Given) -> bool:
-    asked = [entry.t for entry, _ in of_command(moment, given, ev.Submitted)]
-    return given["t"] in asked and not of_command(moment, given, ev.Answered)
+def _waits(moment: TracePrefix, given: SentenceFields) -> bool:
+    asked = [entry.t for entry, _ in command_events(moment, given, ev.Submitted)]
+    return given["t"] in asked and not command_events(moment, given, ev.Answered)
 
 
 @confirms("not seen")
-def _not_seen(moment: Moment, given: Given) -> bool:
-    asked = any(of_command(moment, given, kind) for kind in (ev.Submitted, ev.Answered))
+def _not_seen(moment: TracePrefix, given: SentenceFields) -> bool:
+    asked = any(command_events(moment, given, kind) for kind in (ev.Submitted, ev.Answered))
     return not (asked and moment.is_whole)
 
 
 @confirms("only chosen")
-def _only_chosen(moment: Moment, given: Given) -> bool:
+def _only_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(given["value"] in commands_of(value) for value in moment.values(given["instance"]))
 
 
 @confirms("client", "client id")
-def _client(moment: Moment, given: Given) -> bool:
+def _client(moment: TracePrefix, given: SentenceFields) -> bool:
     ids = {event.client for entry, event in moment.all(ev.Submitted) if entry.node == given["node"]}
     return ids == {given.get("client", given["node"])}
 
 
 @confirms("client waits")
-def _client_waits(moment: Moment, given: Given) -> bool:
+def _client_waits(moment: TracePrefix, given: SentenceFields) -> bool:
     asked, answered = (
         {event.sequence for _, event in moment.all(kind) if event.client == given["client"]}
         for kind in (ev.Submitted, ev.Answered)
@@ -106,19 +108,19 @@ def _client_waits(moment: Moment, given: Given) -> bool:
 
 
 @confirms("submitted")
-def _submitted(moment: Moment, given: Given) -> bool:
-    return given["t"] in [entry.t for entry, _ in of_command(moment, given, ev.Submitted)]
+def _submitted(moment: TracePrefix, given: SentenceFields) -> bool:
+    return given["t"] in [entry.t for entry, _ in command_events(moment, given, ev.Submitted)]
 
 
 @confirms("asked again")
-def _asked_again(moment: Moment, given: Given) -> bool:
-    asked = [*of_command(moment, given, ev.Retried)]
+def _asked_again(moment: TracePrefix, given: SentenceFields) -> bool:
+    asked = [*command_events(moment, given, ev.Retried)]
     times = "once" if len(asked) == 1 else f"{len(asked)} times"
     return times == given["times"]
 
 
 @confirms("applied")
-def _applied(moment: Moment, given: Given) -> bool:
+def _applied(moment: TracePrefix, given: SentenceFields) -> bool:
     done = [
         (entry.node, event.instance, event.result or "nothing")
         for entry, event in applied(moment, given)
@@ -128,12 +130,12 @@ def _applied(moment: Moment, given: Given) -> bool:
 
 
 @confirms("answer is missing")
-def _answer_is_missing(moment: Moment, given: Given) -> bool:
-    return bool(applied(moment, given)) and not of_command(moment, given, ev.Answered)
+def _answer_is_missing(moment: TracePrefix, given: SentenceFields) -> bool:
+    return bool(applied(moment, given)) and not command_events(moment, given, ev.Answered)
 
 
 @confirms("applied once")
-def _applied_once(moment: Moment, given: Given) -> bool:
+def _applied_once(moment: TracePrefix, given: SentenceFields) -> bool:
     again = [e.instance for _, e in applied(moment, given) if e.duplicate_of is not None]
     return given["again"] in again
 
@@ -142,60 +144,60 @@ def _applied_once(moment: Moment, given: Given) -> bool:
 
 
 @confirms("tries to lead")
-def _tries_to_lead(moment: Moment, given: Given) -> bool:
+def _tries_to_lead(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["leader"] in {entry.node for entry, _ in moment.all(ev.Suspected)}
 
 
 @confirms("asks who leads", "one hears it")
-def _asks_who_leads(moment: Moment, given: Given) -> bool:
+def _asks_who_leads(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [e.node for e, event in moment.all(ev.Sent) if isinstance(event.body, PreVote)]
     return given["leader"] in asked
 
 
 @confirms("tells who leads")
-def _tells_who_leads(moment: Moment, given: Given) -> bool:
-    told = [
+def _tells_who_leads(moment: TracePrefix, given: SentenceFields) -> bool:
+    stated = [
         (entry.node, event.to)
         for entry, event in moment.all(ev.Sent)
         if isinstance(event.body, PreVoteReply)
     ]
-    return (given["acceptor"], given["leader"]) in told
+    return (given["acceptor"], given["leader"]) in stated
 
 
 @confirms("asks what was chosen")
-def _asks_what_was_chosen(moment: Moment, given: Given) -> bool:
-    said = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
-    asked = [(node, to, b.first) for node, to, b in said if isinstance(b, CatchUpRequest)]
+def _asks_what_was_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
+    observed = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
+    asked = [(node, to, b.first) for node, to, b in observed if isinstance(b, CatchUpRequest)]
     return (given["leader"], given["other"], given["first"]) in asked
 
 
 @confirms("tells what was chosen")
-def _tells_what_was_chosen(moment: Moment, given: Given) -> bool:
-    said = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
-    told = [(node, to, b.first) for node, to, b in said if isinstance(b, CatchUpReply)]
-    return (given["other"], given["leader"], given["first"]) in told
+def _tells_what_was_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
+    observed = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
+    stated = [(node, to, b.first) for node, to, b in observed if isinstance(b, CatchUpReply)]
+    return (given["other"], given["leader"], given["first"]) in stated
 
 
 @confirms("has to catch up")
-def _has_to_catch_up(moment: Moment, given: Given) -> bool:
+def _has_to_catch_up(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [e.node for e, event in moment.all(ev.Sent) if isinstance(event.body, CatchUpRequest)]
     return given["leader"] in asked
 
 
 @confirms("asks for promises")
-def _asks_for_promises(moment: Moment, given: Given) -> bool:
+def _asks_for_promises(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [(e.node, event.number) for e, event in moment.all(ev.Prepared)]
-    return asked_last(moment, given) and (given["leader"], given["number"]) in asked
+    return is_preparing(moment, given) and (given["leader"], given["number"]) in asked
 
 
 @confirms("asked in vain")
-def _asked_in_vain(moment: Moment, given: Given) -> bool:
+def _asked_in_vain(moment: TracePrefix, given: SentenceFields) -> bool:
     led = {event.number for _, event in moment.all(ev.BecamePrimary)}
     return given["number"] not in led
 
 
 @confirms("asks again", "asked anew")
-def _asks_again(moment: Moment, given: Given) -> bool:
+def _asks_again(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [
         entry.seq
         for entry, event in moment.all(ev.Prepared)
@@ -205,19 +207,19 @@ def _asks_again(moment: Moment, given: Given) -> bool:
 
 
 @confirms("got to lead")
-def _got_to_lead(moment: Moment, given: Given) -> bool:
+def _got_to_lead(moment: TracePrefix, given: SentenceFields) -> bool:
     led = [(entry.node, entry.t, event.number) for entry, event in moment.all(ev.BecamePrimary)]
     return (given["leader"], given["t"], given["number"]) in led
 
 
 @confirms("asked for promises")
-def _asked_for_promises(moment: Moment, given: Given) -> bool:
+def _asked_for_promises(moment: TracePrefix, given: SentenceFields) -> bool:
     since = leads_since(moment, given["leader"])
     return since is not None and since.t == given["t"]
 
 
 @confirms("number used before")
-def _number_used_before(moment: Moment, given: Given) -> bool:
+def _number_used_before(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [
         entry.t
         for entry, event in moment.all(ev.Prepared)
@@ -229,7 +231,7 @@ def _number_used_before(moment: Moment, given: Given) -> bool:
 
 
 @confirms("reports")
-def _reports(moment: Moment, given: Given) -> bool:
+def _reports(moment: TracePrefix, given: SentenceFields) -> bool:
     return {*given["acceptors"]} <= {
         entry.node
         for entry, event in moment.all(ev.Promised)
@@ -240,25 +242,25 @@ def _reports(moment: Moment, given: Given) -> bool:
 
 
 @confirms("must repeat one")
-def _must_repeat_one(moment: Moment, given: Given) -> bool:
+def _must_repeat_one(moment: TracePrefix, given: SentenceFields) -> bool:
     number = given["number"]
-    said = [
+    observed = [
         report
         for _, event in moment.all(ev.Promised)
         if event.number == number
         for report in event.reported
         if report.instance == given["instance"] and report.number < number
     ]
-    return given["value"] in [report.value for report in said]
+    return given["value"] in [report.value for report in observed]
 
 
 @confirms("must repeat", "more reports")
-def _must_repeat(moment: Moment, given: Given) -> bool:
+def _must_repeat(moment: TracePrefix, given: SentenceFields) -> bool:
     return len(reported(moment, given["number"], *moment.header.acceptors)) > 1
 
 
 @confirms("dropped before")
-def _dropped_before(moment: Moment, given: Given) -> bool:
+def _dropped_before(moment: TracePrefix, given: SentenceFields) -> bool:
     of_range = {
         (entry.node, event.compacted)
         for entry, event in moment.all(ev.Promised)
@@ -268,15 +270,15 @@ def _dropped_before(moment: Moment, given: Given) -> bool:
 
 
 @confirms("gaps in reports")
-def _gaps_in_reports(moment: Moment, given: Given) -> bool:
+def _gaps_in_reports(moment: TracePrefix, given: SentenceFields) -> bool:
     instances = [int(name.removeprefix("#")) for name in given["instances"]]
     older = chosen_before(moment, given["number"], instances)
-    told = reported(moment, given["number"], *given["acceptors"])
-    return not older and told.isdisjoint(instances)
+    stated = reported(moment, given["number"], *given["acceptors"])
+    return not older and stated.isdisjoint(instances)
 
 
 @confirms("nothing reported")
-def _nothing_reported(moment: Moment, given: Given) -> bool:
+def _nothing_reported(moment: TracePrefix, given: SentenceFields) -> bool:
     number, first = given["number"], given["first"]
     votes = {vote.instance for _, vote in moment.all(ev.AcceptedValue) if vote.instance >= first}
     older = chosen_before(moment, number, votes)
@@ -287,7 +289,7 @@ def _nothing_reported(moment: Moment, given: Given) -> bool:
 
 
 @confirms("refused")
-def _refused(moment: Moment, given: Given) -> bool:
+def _refused(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(
         (entry.node, event.number, event.promised)
         == (given["acceptor"], given["number"], given["promised"])
@@ -296,41 +298,41 @@ def _refused(moment: Moment, given: Given) -> bool:
 
 
 @confirms("why refuse")
-def _why_refuse(moment: Moment, given: Given) -> bool:
+def _why_refuse(moment: TracePrefix, given: SentenceFields) -> bool:
     made = [(entry.node, event.number) for entry, event in moment.all(ev.Promised)]
     is_lower = given["number"] < given["promised"]
     return is_lower and (given["acceptor"], given["promised"]) in made
 
 
 @confirms("voted higher")
-def _voted_higher(moment: Moment, given: Given) -> bool:
+def _voted_higher(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.about(ev.AcceptedValue, given["instance"])
     made = [(entry.node, vote.number) for entry, vote in votes]
     return (given["acceptor"], given["promised"]) in made
 
 
 @confirms("asks higher")
-def _asks_higher(moment: Moment, given: Given) -> bool:
+def _asks_higher(moment: TracePrefix, given: SentenceFields) -> bool:
     return bool(given["promised"].leader == given["other"])
 
 
 @confirms("gives way")
-def _gives_way(moment: Moment, given: Given) -> bool:
+def _gives_way(moment: TracePrefix, given: SentenceFields) -> bool:
     return bool(given["promised"].leader != given["other"])
 
 
 @confirms("redirect")
-def _redirect(moment: Moment, given: Given) -> bool:
+def _redirect(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] not in (given["leader"], None) and False in led_then(moment, given)
 
 
 @confirms("no leader known")
-def _no_leader_known(moment: Moment, given: Given) -> bool:
+def _no_leader_known(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] in (given["leader"], None) and False in led_then(moment, given)
 
 
 @confirms("in hand", "cannot take it")
-def _in_hand(moment: Moment, given: Given) -> bool:
+def _in_hand(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] in (given["leader"], None) and True in led_then(moment, given)
 
 
@@ -338,55 +340,55 @@ def _in_hand(moment: Moment, given: Given) -> bool:
 
 
 @confirms("network")
-def _network(moment: Moment, given: Given) -> bool:
+def _network(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["reason"] in [event.reason for _, event in moment.all(ev.FaultsChanged)]
 
 
 @confirms("no partition")
-def _no_partition(moment: Moment, given: Given) -> bool:
+def _no_partition(moment: TracePrefix, given: SentenceFields) -> bool:
     plans = [e.plan for _, e in moment.all(ev.FaultsChanged) if e.reason == given["reason"]]
     return any(not plan.get("groups") and not plan.get("cuts") for plan in plans)
 
 
 @confirms("links are cut")
-def _links_are_cut(moment: Moment, given: Given) -> bool:
+def _links_are_cut(moment: TracePrefix, given: SentenceFields) -> bool:
     plans = [e.plan for _, e in moment.all(ev.FaultsChanged) if e.reason == given["reason"]]
     cuts = [len(plan.get("cuts") or ()) for plan in plans if not plan.get("groups")]
     return given["count"] in cuts
 
 
 @confirms("no leader there")
-def _no_leader_there(moment: Moment, given: Given) -> bool:
+def _no_leader_there(moment: TracePrefix, given: SentenceFields) -> bool:
     return not {*given["nodes"]} & {*moment.header.leaders}
 
 
 @confirms("can choose")
-def _can_choose(moment: Moment, given: Given) -> bool:
+def _can_choose(moment: TracePrefix, given: SentenceFields) -> bool:
     side, header = {*given["nodes"]}, moment.header
     enough = len(side & {*header.acceptors}) >= max(header.quorum)
     return enough and bool(side & {*header.leaders})
 
 
 @confirms("cannot choose")
-def _cannot_choose(moment: Moment, given: Given) -> bool:
+def _cannot_choose(moment: TracePrefix, given: SentenceFields) -> bool:
     header = moment.header
     return len({*given["nodes"]} & {*header.acceptors}) < max(header.quorum)
 
 
 @confirms("rule broken", "what broke")
-def _rule_broken(moment: Moment, given: Given) -> bool:
+def _rule_broken(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["rule"] in [event.rule for _, event in moment.all(ev.Violation)]
 
 
 @confirms("begins")
-def _begins(moment: Moment, given: Given) -> bool:
+def _begins(moment: TracePrefix, given: SentenceFields) -> bool:
     header = moment.header
-    told = (given["acceptors"], given["leaders"], given["needed"])
-    return told == (header.acceptors, header.leaders, header.quorum[1])
+    stated = (given["acceptors"], given["leaders"], given["needed"])
+    return stated == (header.acceptors, header.leaders, header.quorum[1])
 
 
 @confirms("event")
-def _event(moment: Moment, given: Given) -> bool:
+def _event(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether the trace contains the event, of whatever type."""
     return any(
         entry.node == given["node"] and ev.describe(event) == given["what"]
@@ -398,13 +400,15 @@ def _event(moment: Moment, given: Given) -> bool:
 # --- what several of them ask ----------------------------------------------------------------
 
 
-def of_command(moment: Moment, given: Given, kind: type[E]) -> list[tuple[ev.Entry, E]]:
+def command_events(
+    moment: TracePrefix, given: SentenceFields, kind: type[E]
+) -> list[tuple[ev.Entry, E]]:
     """Return a command's events of type `kind`."""
     key = (given["client"], given["sequence"])
     return [found for found in moment.all(kind) if (found[1].client, found[1].sequence) == key]
 
 
-def applied(moment: Moment, given: Given) -> list[tuple[ev.Entry, ev.Applied]]:
+def applied(moment: TracePrefix, given: SentenceFields) -> list[tuple[ev.Entry, ev.Applied]]:
     """Return when a command was applied."""
     key = (given["client"], given["sequence"])
     return [
@@ -414,7 +418,7 @@ def applied(moment: Moment, given: Given) -> list[tuple[ev.Entry, ev.Applied]]:
     ]
 
 
-def led_then(moment: Moment, given: Given) -> set[bool]:
+def led_then(moment: TracePrefix, given: SentenceFields) -> set[bool]:
     """Return whether a leader led when it sent such a redirect; it may have sent several."""
     return {
         leads_since(moment, given["leader"], entry.seq) is not None
@@ -425,7 +429,7 @@ def led_then(moment: Moment, given: Given) -> set[bool]:
     }
 
 
-def asked_last(moment: Moment, given: Given) -> bool:
+def is_preparing(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether the leader is still in phase 1 with the given number."""
     kinds = (ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
     found = [
@@ -435,7 +439,7 @@ def asked_last(moment: Moment, given: Given) -> bool:
     return getattr(last.event, "number", None) == given["number"]
 
 
-def reported(moment: Moment, number: ProposalNumber, *acceptors: str) -> set[int]:
+def reported(moment: TracePrefix, number: ProposalNumber, *acceptors: str) -> set[int]:
     """Return the instances for which the acceptors' promises report an older vote."""
     made = [e for entry, e in moment.all(ev.Promised) if entry.node in acceptors]
     made = [event for event in made if event.number == number]
@@ -444,7 +448,9 @@ def reported(moment: Moment, number: ProposalNumber, *acceptors: str) -> set[int
     return {report.instance for report in reports if report.number < number}
 
 
-def chosen_before(moment: Moment, number: ProposalNumber, instances: Iterable[int]) -> list[Choice]:
+def chosen_before(
+    moment: TracePrefix, number: ProposalNumber, instances: Iterable[int]
+) -> list[Choice]:
     """Return what had been chosen under lower numbers when the last promise of one was made."""
     last = max(entry.t for entry, event in moment.all(ev.Promised) if event.number == number)
     chosen = [choice for instance in instances for choice in moment.chosen(instance)]

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import MAX_INSTANCE, ProposalNumber
-from tests.why.moment import DOWN, UP, Moment
-from tests.why.slow_reading import Given, confirms
+from tests.why.slow_reading import SentenceFields, confirms
+from tests.why.trace_prefix import DOWN, UP, TracePrefix
 
 WRITTEN = (ev.Prepared, ev.Promised, ev.AcceptedValue, ev.Learned, ev.SnapshotMade)
 """The events that write a record to disk."""
@@ -17,7 +17,7 @@ WRITTEN = (ev.Prepared, ev.Promised, ev.AcceptedValue, ev.Learned, ev.SnapshotMa
 
 
 @confirms("leads", "leads on")
-def _leads(moment: Moment, given: Given) -> bool:
+def _leads(moment: TracePrefix, given: SentenceFields) -> bool:
     since = leads_since(moment, given["leader"])
     asked = last_of(moment, given["leader"], ev.Prepared)
     assert asked is not None
@@ -26,17 +26,17 @@ def _leads(moment: Moment, given: Given) -> bool:
 
 
 @confirms("leads for long")
-def _leads_for_long(moment: Moment, given: Given) -> bool:
+def _leads_for_long(moment: TracePrefix, given: SentenceFields) -> bool:
     return leads_since(moment, given["leader"]) is not None
 
 
 @confirms("missed")
-def _missed(moment: Moment, given: Given) -> bool:
+def _missed(moment: TracePrefix, given: SentenceFields) -> bool:
     return last_of(moment, given["leader"], ev.Suspected) is not None
 
 
 @confirms("missed whom")
-def _missed_whom(moment: Moment, given: Given) -> bool:
+def _missed_whom(moment: TracePrefix, given: SentenceFields) -> bool:
     suspected = [e for e, _ in moment.all(ev.Suspected) if e.node == given["leader"]]
     beats = [
         (entry, beat.from_)
@@ -51,13 +51,13 @@ def _missed_whom(moment: Moment, given: Given) -> bool:
 
 
 @confirms("was promised", "promised")
-def _was_promised(moment: Moment, given: Given) -> bool:
+def _was_promised(moment: TracePrefix, given: SentenceFields) -> bool:
     names = {*given["acceptors"]}
-    return promised_it(moment, given) >= names and len(names) >= moment.header.quorum[0]
+    return promisers(moment, given) >= names and len(names) >= moment.header.quorum[0]
 
 
 @confirms("led too early")
-def _led_too_early(moment: Moment, given: Given) -> bool:
+def _led_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     """Say whether so few promises were enough: those that its proposals name, if it made any.
 
     In the classic mode it asks again for each instance, and proposals name what was said there.
@@ -75,32 +75,32 @@ def _led_too_early(moment: Moment, given: Given) -> bool:
 
 
 @confirms("promised so far", "promised by few")
-def _promised_so_far(moment: Moment, given: Given) -> bool:
+def _promised_so_far(moment: TracePrefix, given: SentenceFields) -> bool:
     names, needed = {*given["acceptors"]}, moment.header.quorum[0]
     sizes = (given["count"], given["needed"]) == (len(names), needed)
-    return sizes and promised_it(moment, given) == names
+    return sizes and promisers(moment, given) == names
 
 
 @confirms("no promise yet")
-def _no_promise_yet(moment: Moment, given: Given) -> bool:
-    return not promised_it(moment, given)
+def _no_promise_yet(moment: TracePrefix, given: SentenceFields) -> bool:
+    return not promisers(moment, given)
 
 
 @confirms("is silent")
-def _is_silent(moment: Moment, given: Given) -> bool:
+def _is_silent(moment: TracePrefix, given: SentenceFields) -> bool:
     since = leads_since(moment, given["leader"])
     last = last_of(moment, given["leader"], ev.FellSilent)
     assert since is not None
     assert last is not None
     match last.event:
         case ev.FellSilent(_, heard, needed, over):
-            said = (given["heard"], given["needed"]) == (heard, needed)
-            return said and not over and last.seq > since.seq
+            claimed = (given["heard"], given["needed"]) == (heard, needed)
+            return claimed and not over and last.seq > since.seq
     return False
 
 
 @confirms("prepares")
-def _prepares(moment: Moment, given: Given) -> bool:
+def _prepares(moment: TracePrefix, given: SentenceFields) -> bool:
     kinds = (ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
     last = last_of(moment, given["leader"], *kinds)
     assert last is not None
@@ -108,7 +108,7 @@ def _prepares(moment: Moment, given: Given) -> bool:
 
 
 @confirms("follows")
-def _follows(moment: Moment, given: Given) -> bool:
+def _follows(moment: TracePrefix, given: SentenceFields) -> bool:
     last = last_of(moment, given["leader"], ev.HeartbeatHeard)
     assert last is not None
     sender = getattr(last.event, "from_", None)
@@ -116,46 +116,46 @@ def _follows(moment: Moment, given: Given) -> bool:
 
 
 @confirms("follows nobody")
-def _follows_nobody(moment: Moment, given: Given) -> bool:
-    heard = last_of(moment, given["leader"], ev.HeartbeatHeard)
-    return heard is None and _only_follows(moment, given)
+def _follows_nobody(moment: TracePrefix, given: SentenceFields) -> bool:
+    heartbeat = last_of(moment, given["leader"], ev.HeartbeatHeard)
+    return heartbeat is None and _only_follows(moment, given)
 
 
 @confirms("does not lead")
-def _does_not_lead(moment: Moment, given: Given) -> bool:
+def _does_not_lead(moment: TracePrefix, given: SentenceFields) -> bool:
     return leads_since(moment, given["leader"]) is None and _only_follows(moment, given)
 
 
 @confirms("gave way")
-def _gave_way(moment: Moment, given: Given) -> bool:
+def _gave_way(moment: TracePrefix, given: SentenceFields) -> bool:
     last = last_of(moment, given["leader"], ev.Yielded)
     assert last is not None
     return (getattr(last.event, "number", None), last.t) == (given["number"], given["t"])
 
 
 @confirms("has applied")
-def _has_applied(moment: Moment, given: Given) -> bool:
-    return reached(moment, given["leader"]) == given["instance"]
+def _has_applied(moment: TracePrefix, given: SentenceFields) -> bool:
+    return last_applied(moment, given["leader"]) == given["instance"]
 
 
 # --- an acceptor -----------------------------------------------------------------------------
 
 
 @confirms("votes")
-def _votes(moment: Moment, given: Given) -> bool:
-    promised = moment.bound(given["node"], MAX_INSTANCE)
+def _votes(moment: TracePrefix, given: SentenceFields) -> bool:
+    promised = moment.highest_number(given["node"], MAX_INSTANCE)
     return promised == given["number"] and moment.is_up(given["node"])
 
 
 @confirms("has promised")
-def _has_promised(moment: Moment, given: Given) -> bool:
+def _has_promised(moment: TracePrefix, given: SentenceFields) -> bool:
     made = [*moment.all(ev.Promised), *moment.all(ev.AcceptedValue)]
     numbers = [e.number for entry, e in made if entry.node == given["node"]]
     return given["number"] == max(numbers) and moment.is_up(given["node"])
 
 
 @confirms("forgot promise")
-def _forgot_promise(moment: Moment, given: Given) -> bool:
+def _forgot_promise(moment: TracePrefix, given: SentenceFields) -> bool:
     back = last_of(moment, given["node"], ev.Restarted)
     made = [e for e, p in moment.all(ev.Promised) if p.number == given["number"]]
     assert back is not None
@@ -165,7 +165,7 @@ def _forgot_promise(moment: Moment, given: Given) -> bool:
 
 
 @confirms("votes first")
-def _votes_first(moment: Moment, given: Given) -> bool:
+def _votes_first(moment: TracePrefix, given: SentenceFields) -> bool:
     made = [*moment.all(ev.Promised), *moment.all(ev.AcceptedValue)]
     return not any(holds(moment, entry) for entry, _ in made if entry.node == given["node"])
 
@@ -174,13 +174,13 @@ def _votes_first(moment: Moment, given: Given) -> bool:
 
 
 @confirms("failed", "paused", "crashed", "power cut", "wiped", "broken")
-def _away(moment: Moment, given: Given) -> bool:
+def _away(moment: TracePrefix, given: SentenceFields) -> bool:
     last = last_of(moment, given["node"], *DOWN, *UP)
     return last is not None and isinstance(last.event, DOWN) and last.t == given["t"]
 
 
 @confirms("was away")
-def _was_away(moment: Moment, given: Given) -> bool:
+def _was_away(moment: TracePrefix, given: SentenceFields) -> bool:
     return not moment.is_up(given["node"])
 
 
@@ -188,12 +188,12 @@ def _was_away(moment: Moment, given: Given) -> bool:
 
 
 @confirms("all on disk")
-def _all_on_disk(moment: Moment, given: Given) -> bool:
+def _all_on_disk(moment: TracePrefix, given: SentenceFields) -> bool:
     return not unsynced(moment, subject(given))
 
 
 @confirms("not on disk")
-def _not_on_disk(moment: Moment, given: Given) -> bool:
+def _not_on_disk(moment: TracePrefix, given: SentenceFields) -> bool:
     events = [entry.event for entry in unsynced(moment, subject(given))]
     written = [getattr(e, "instance", getattr(e, "from_instance", 0)) for e in events]
     named = [int(name[1:]) for name in given["instances"] if name.startswith("#")]
@@ -201,14 +201,14 @@ def _not_on_disk(moment: Moment, given: Given) -> bool:
 
 
 @confirms("learns again")
-def _learns_again(moment: Moment, given: Given) -> bool:
+def _learns_again(moment: TracePrefix, given: SentenceFields) -> bool:
     return bool(unsynced(moment, subject(given)))
 
 
 # --- what several of them ask ----------------------------------------------------------------
 
 
-def subject(given: Given) -> str:
+def subject(given: SentenceFields) -> str:
     """Return the node that the sentence is about."""
     name = given["node"] if "node" in given else given["leader"]
     assert isinstance(name, str)
@@ -216,7 +216,7 @@ def subject(given: Given) -> str:
 
 
 def last_of(
-    moment: Moment, node: str, *kinds: type[ev.Event], before: int | None = None
+    moment: TracePrefix, node: str, *kinds: type[ev.Event], before: int | None = None
 ) -> ev.Entry | None:
     """Return the last entry of some kinds that a node has, or the last before another entry."""
     found = [entry for kind in kinds for entry, _ in moment.all(kind) if entry.node == node]
@@ -224,20 +224,20 @@ def last_of(
     return max(found, key=lambda entry: entry.seq, default=None)
 
 
-def leads_since(moment: Moment, leader: str, before: int | None = None) -> ev.Entry | None:
+def leads_since(moment: TracePrefix, leader: str, before: int | None = None) -> ev.Entry | None:
     """Return the entry since which a node leads, or led before another entry; None for neither."""
     kinds = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
     last = last_of(moment, leader, *kinds, before=before)
     return last if last is not None and isinstance(last.event, ev.BecamePrimary) else None
 
 
-def _only_follows(moment: Moment, given: Given) -> bool:
+def _only_follows(moment: TracePrefix, given: SentenceFields) -> bool:
     kinds = (ev.Prepared, ev.Yielded, ev.Crashed, ev.Restarted)
     last = last_of(moment, given["leader"], *kinds)
     return last is None or not isinstance(last.event, ev.Prepared)
 
 
-def promised_it(moment: Moment, given: Given) -> set[str]:
+def promisers(moment: TracePrefix, given: SentenceFields) -> set[str]:
     """Return the acceptors that made an open-ended promise for the number."""
     return {
         entry.node
@@ -246,7 +246,7 @@ def promised_it(moment: Moment, given: Given) -> set[str]:
     }
 
 
-def reached(moment: Moment, leader: str) -> int:
+def last_applied(moment: TracePrefix, leader: str) -> int:
     """Return the last instance that `leader` applied."""
     far = 0
     kinds = (ev.Applied, ev.SnapshotMade, ev.Restarted, ev.Crashed)
@@ -264,7 +264,7 @@ def reached(moment: Moment, leader: str) -> int:
     return far
 
 
-def holds(moment: Moment, written: ev.Entry) -> bool:
+def holds(moment: TracePrefix, written: ev.Entry) -> bool:
     """Return whether a write has survived all power cuts and wipes."""
     later = [e for e in moment.all(ev.Crashed) if e[0].node == written.node]
     crashes = [event.kind for entry, event in later if entry.seq > written.seq]
@@ -273,7 +273,7 @@ def holds(moment: Moment, written: ev.Entry) -> bool:
     return moment.on_disk(written) is not None or not {*crashes} - {"crash"}
 
 
-def unsynced(moment: Moment, node: str) -> list[ev.Entry]:
+def unsynced(moment: TracePrefix, node: str) -> list[ev.Entry]:
     """Return the writes of `node` that a power cut would lose."""
     back = last_of(moment, node, ev.Restarted)
     synced = last_of(moment, node, ev.Restarted, ev.Synced)

@@ -9,32 +9,32 @@ from collections.abc import Iterable
 
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
-from tests.why.moment import Moment
-from tests.why.slow_reading import Given, confirms
-from tests.why.slow_reading_commands import asked_last
-from tests.why.slow_reading_nodes import last_of, leads_since, reached, unsynced
+from tests.why.slow_reading import SentenceFields, confirms
+from tests.why.slow_reading_commands import is_preparing
+from tests.why.slow_reading_nodes import last_applied, last_of, leads_since, unsynced
+from tests.why.trace_prefix import TracePrefix
 
-LATELY = 3.0
+DUEL_WINDOW = 3.0
 """Seconds for which leaders may outbid each other in one duel."""
 
 # --- nodes that are away ---------------------------------------------------------------------
 
 
 @confirms("few acceptors")
-def _few_acceptors(moment: Moment, given: Given) -> bool:
+def _few_acceptors(moment: TracePrefix, given: SentenceFields) -> bool:
     count, total = len(up(moment, moment.header.acceptors)), len(moment.header.acceptors)
-    needs = {needs_of(moment, leader) for leader in moment.header.leaders}
-    told = (given["count"], given["total"]) == (count, total) and given["needed"] in needs
-    return told and count < given["needed"]
+    needs = {required_quorum(moment, leader) for leader in moment.header.leaders}
+    stated = (given["count"], given["total"]) == (count, total) and given["needed"] in needs
+    return stated and count < given["needed"]
 
 
 @confirms("no leader")
-def _no_leader(moment: Moment, given: Given) -> bool:
+def _no_leader(moment: TracePrefix, given: SentenceFields) -> bool:
     return not up(moment, moment.header.leaders)
 
 
 @confirms("away")
-def _away(moment: Moment, given: Given) -> bool:
+def _away(moment: TracePrefix, given: SentenceFields) -> bool:
     words = {"crash": "crashed", "wipe": "wiped", "power cut": "power cut"}
     found = []
     for name in given["nodes"]:
@@ -46,7 +46,7 @@ def _away(moment: Moment, given: Given) -> bool:
 
 
 @confirms("reaches")
-def _reaches(moment: Moment, given: Given) -> bool:
+def _reaches(moment: TracePrefix, given: SentenceFields) -> bool:
     return {*given["acceptors"]} == {*answering(moment, given["leader"])}
 
 
@@ -54,41 +54,47 @@ def _reaches(moment: Moment, given: Given) -> bool:
 
 
 @confirms("full logs")
-def _full_logs(moment: Moment, given: Given) -> bool:
+def _full_logs(moment: TracePrefix, given: SentenceFields) -> bool:
     return logs_are_full(moment, given) and not up(moment, given["leaders"])
 
 
 @confirms("full for now")
-def _full_for_now(moment: Moment, given: Given) -> bool:
+def _full_for_now(moment: TracePrefix, given: SentenceFields) -> bool:
     return logs_are_full(moment, given) and up(moment, given["leaders"]) == [*given["leaders"]]
 
 
 @confirms("full and cut off")
-def _full_and_cut_off(moment: Moment, given: Given) -> bool:
+def _full_and_cut_off(moment: TracePrefix, given: SentenceFields) -> bool:
     others = {*up(moment, moment.header.leaders)} - {*given["leaders"]}
-    joined = any(joins(moment, name, other) for name in given["leaders"] for other in others)
+    joined = any(
+        are_connected(moment, name, other) for name in given["leaders"] for other in others
+    )
     return _full_for_now(moment, given) and not joined
 
 
 @confirms("one may have")
-def _only_one_has(moment: Moment, given: Given) -> bool:
+def _only_one_has(moment: TracePrefix, given: SentenceFields) -> bool:
     is_away = not moment.is_up(given["leader"])
-    return is_away and has(moment, given["leader"], given["last"]) and _nobody_has(moment, given)
+    return (
+        is_away
+        and has_history(moment, given["leader"], given["last"])
+        and _nobody_has(moment, given)
+    )
 
 
 @confirms("out of reach")
-def _out_of_reach(moment: Moment, given: Given) -> bool:
+def _out_of_reach(moment: TracePrefix, given: SentenceFields) -> bool:
     leaders = up(moment, moment.header.leaders)
     able = [name for name in leaders if can_lead(moment, name)]
-    having = [name for name in leaders if has(moment, name, given["last"])]
-    joined = any(joins(moment, name, other) for name in able for other in having)
+    having = [name for name in leaders if has_history(moment, name, given["last"])]
+    joined = any(are_connected(moment, name, other) for name in able for other in having)
     return given["leader"] in having and not joined and _is_dropped(moment, given)
 
 
 @confirms("lost")
-def _lost(moment: Moment, given: Given) -> bool:
+def _lost(moment: TracePrefix, given: SentenceFields) -> bool:
     return _nobody_has(moment, given) and all(
-        is_gone(moment, name) or not has(moment, name, given["last"])
+        is_gone(moment, name) or not has_history(moment, name, given["last"])
         for name in moment.header.leaders
     )
 
@@ -97,12 +103,12 @@ def _lost(moment: Moment, given: Given) -> bool:
 
 
 @confirms("open gap", "unknown gap")
-def _gap(moment: Moment, given: Given) -> bool:
+def _gap(moment: TracePrefix, given: SentenceFields) -> bool:
     instance, leader = given["instance"], given["leader"]
     learned = [entry.node for entry, _ in moment.about(ev.Learned, instance)]
     votes = {vote.instance for _, vote in moment.all(ev.AcceptedValue)}
     later = any(moment.values(at) for at in votes if at > instance)
-    is_next = reached(moment, leader) == instance - 1 and leader not in learned
+    is_next = last_applied(moment, leader) == instance - 1 and leader not in learned
     return is_next and later and leads_since(moment, leader) is not None
 
 
@@ -110,38 +116,40 @@ def _gap(moment: Moment, given: Given) -> bool:
 
 
 @confirms("cut off")
-def _cut_off(moment: Moment, given: Given) -> bool:
+def _cut_off(moment: TracePrefix, given: SentenceFields) -> bool:
     able = [name for name in up(moment, moment.header.leaders) if can_lead(moment, name)]
     return not able and _reaches_few(moment, given)
 
 
 @confirms("client alone")
-def _client_alone(moment: Moment, given: Given) -> bool:
+def _client_alone(moment: TracePrefix, given: SentenceFields) -> bool:
     leaders = up(moment, moment.header.leaders)
-    return bool(leaders) and not any(joins(moment, given["client"], name) for name in leaders)
+    return bool(leaders) and not any(
+        are_connected(moment, given["client"], name) for name in leaders
+    )
 
 
 @confirms("client astray")
-def _client_astray(moment: Moment, given: Given) -> bool:
+def _client_astray(moment: TracePrefix, given: SentenceFields) -> bool:
     client, leader = given["client"], given["leader"]
-    joined = [n for n in up(moment, moment.header.leaders) if joins(moment, client, n)]
+    joined = [n for n in up(moment, moment.header.leaders) if are_connected(moment, client, n)]
     return [*given["leaders"]] == joined and not is_served(moment, client, leader)
 
 
 @confirms("slow disks")
-def _slow_disks(moment: Moment, given: Given) -> bool:
-    takes = [sync_takes(moment, name) for name in given["nodes"]]
+def _slow_disks(moment: TracePrefix, given: SentenceFields) -> bool:
+    takes = [sync_delay(moment, name) for name in given["nodes"]]
     waiting = all(unsynced(moment, name) for name in given["nodes"])
     return waiting and min(takes) >= 0.1 and f"{max(takes):g} s" == given["seconds"]
 
 
 @confirms("lossy")
-def _lossy(moment: Moment, given: Given) -> bool:
+def _lossy(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["percent"] in [round(100 * link["loss"]) for link in links(moment)]
 
 
 @confirms("slow network")
-def _slow_network(moment: Moment, given: Given) -> bool:
+def _slow_network(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["seconds"] in [f"{link['delay']:g} s" for link in links(moment)]
 
 
@@ -149,44 +157,44 @@ def _slow_network(moment: Moment, given: Given) -> bool:
 
 
 @confirms("duel")
-def _duel(moment: Moment, given: Given) -> bool:
+def _duel(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [
         (entry, event.number.round)
         for entry, event in moment.all(ev.Prepared)
-        if event.to_instance is None and entry.t > moment.now - LATELY
+        if event.to_instance is None and entry.t > moment.now - DUEL_WINDOW
         if given["first"] <= event.number.round <= given["last"]
     ]
     (first, low), (last, high) = asked[0], asked[-1]
-    told = (given["first"], given["last"], given["seconds"])
+    stated = (given["first"], given["last"], given["seconds"])
     names = {entry.node for entry, _ in asked} == {*given["leaders"]}
-    return names and told == (low, high, f"{last.t - first.t:.1f} s") and high > low + 3
+    return names and stated == (low, high, f"{last.t - first.t:.1f} s") and high > low + 3
 
 
 @confirms("claim")
-def _claim(moment: Moment, given: Given) -> bool:
-    return asked_last(moment, given) and not leading(moment)
+def _claim(moment: TracePrefix, given: SentenceFields) -> bool:
+    return is_preparing(moment, given) and not leading(moment)
 
 
 @confirms("nobody yet")
-def _nobody_yet(moment: Moment, given: Given) -> bool:
+def _nobody_yet(moment: TracePrefix, given: SentenceFields) -> bool:
     return not moment.all(ev.BecamePrimary)
 
 
 @confirms("leader gone")
-def _leader_gone(moment: Moment, given: Given) -> bool:
+def _leader_gone(moment: TracePrefix, given: SentenceFields) -> bool:
     led = given["leader"] in [entry.node for entry, _ in moment.all(ev.BecamePrimary)]
     leads = leads_since(moment, given["leader"]) is not None and moment.is_up(given["leader"])
     return led and not leads and not leading(moment)
 
 
 @confirms("leader cut off")
-def _leader_cut_off(moment: Moment, given: Given) -> bool:
+def _leader_cut_off(moment: TracePrefix, given: SentenceFields) -> bool:
     leads = leads_since(moment, given["leader"]) is not None and moment.is_up(given["leader"])
     return leads and _reaches_few(moment, given) and not leading(moment)
 
 
 @confirms("goes on")
-def _goes_on(moment: Moment, given: Given) -> bool:
+def _goes_on(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(is_served(moment, given["client"], leader) for leader in leading(moment))
 
 
@@ -194,52 +202,52 @@ def _goes_on(moment: Moment, given: Given) -> bool:
 
 
 @confirms("help: recover", "help: write off")
-def _help_recover(moment: Moment, given: Given) -> bool:
+def _help_recover(moment: TracePrefix, given: SentenceFields) -> bool:
     names = given["nodes"]
     return bool(names) and not up(moment, names)
 
 
 @confirms("help: resume")
-def _help_resume(moment: Moment, given: Given) -> bool:
+def _help_resume(moment: TracePrefix, given: SentenceFields) -> bool:
     last = [last_of(moment, name, ev.Failed, ev.Paused, ev.Crashed) for name in given["nodes"]]
     paused = all(entry is not None and isinstance(entry.event, ev.Paused) for entry in last)
     return paused and _help_recover(moment, given)
 
 
 @confirms("help: heal")
-def _help_heal(moment: Moment, given: Given) -> bool:
+def _help_heal(moment: TracePrefix, given: SentenceFields) -> bool:
     return bool(moment.faults.get("groups") or moment.faults.get("cuts"))
 
 
 @confirms("help: calm")
-def _help_calm(moment: Moment, given: Given) -> bool:
+def _help_calm(moment: TracePrefix, given: SentenceFields) -> bool:
     return any(link["loss"] or link["delay"] for link in links(moment))
 
 
 @confirms("help: fast disks")
-def _help_fast_disks(moment: Moment, given: Given) -> bool:
+def _help_fast_disks(moment: TracePrefix, given: SentenceFields) -> bool:
     names = given["nodes"] or (*moment.header.leaders, *moment.header.acceptors)
-    return any(sync_takes(moment, name) > 0 for name in names)
+    return any(sync_delay(moment, name) > 0 for name in names)
 
 
 @confirms("help: fill gaps")
-def _help_fill_gaps(moment: Moment, given: Given) -> bool:
+def _help_fill_gaps(moment: TracePrefix, given: SentenceFields) -> bool:
     return bool(leading(moment))
 
 
 @confirms("help: fail")
-def _help_fail(moment: Moment, given: Given) -> bool:
+def _help_fail(moment: TracePrefix, given: SentenceFields) -> bool:
     return up(moment, given["nodes"]) == [*given["nodes"]]
 
 
 @confirms("help: wait")
-def _help_wait(moment: Moment, given: Given) -> bool:
+def _help_wait(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether some leader can become primary, now or soon."""
     return any(can_lead(moment, name) for name in up(moment, moment.header.leaders))
 
 
 @confirms("no help")
-def _no_help(moment: Moment, given: Given) -> bool:
+def _no_help(moment: TracePrefix, given: SentenceFields) -> bool:
     nodes = (*moment.header.leaders, *moment.header.acceptors)
     return any(is_gone(moment, name) for name in nodes)
 
@@ -247,126 +255,134 @@ def _no_help(moment: Moment, given: Given) -> bool:
 # --- what several of them ask ----------------------------------------------------------------
 
 
-def up(moment: Moment, names: Iterable[str]) -> list[str]:
+def up(moment: TracePrefix, names: Iterable[str]) -> list[str]:
     """Return those of some nodes that are up."""
     return [name for name in names if moment.is_up(name)]
 
 
-def passes(moment: Moment, sender: str, to: str) -> bool:
+def can_send(moment: TracePrefix, sender: str, to: str) -> bool:
     """Return whether any datagram can get from `sender` to `to`."""
     if not moment.faults:
         return True
     return FaultPlan.from_dict(moment.faults).fate(sender, to).lost not in ("cut", "partition")
 
 
-def joins(moment: Moment, one: str, other: str) -> bool:
+def are_connected(moment: TracePrefix, one: str, other: str) -> bool:
     """Return whether two nodes can reach each other."""
-    return one == other or (passes(moment, one, other) and passes(moment, other, one))
+    return one == other or (can_send(moment, one, other) and can_send(moment, other, one))
 
 
-def answering(moment: Moment, leader: str) -> list[str]:
+def answering(moment: TracePrefix, leader: str) -> list[str]:
     """Return the acceptors that can answer a leader."""
     acceptors = up(moment, moment.header.acceptors)
-    return [name for name in acceptors if joins(moment, leader, name)]
+    return [name for name in acceptors if are_connected(moment, leader, name)]
 
 
-def needs_of(moment: Moment, leader: str) -> int:
+def required_quorum(moment: TracePrefix, leader: str) -> int:
     """Return how many acceptors a leader needs: fewer may do once it leads."""
     leads = leads_since(moment, leader) is not None and moment.is_up(leader)
     return moment.header.quorum[1] if leads else max(moment.header.quorum)
 
 
-def can_lead(moment: Moment, leader: str) -> bool:
+def can_lead(moment: TracePrefix, leader: str) -> bool:
     """Say whether enough acceptors can answer a leader."""
-    return len(answering(moment, leader)) >= needs_of(moment, leader)
+    return len(answering(moment, leader)) >= required_quorum(moment, leader)
 
 
-def leading(moment: Moment) -> list[str]:
+def leading(moment: TracePrefix) -> list[str]:
     """Return the primaries that can get a value chosen."""
     leaders = up(moment, moment.header.leaders)
     return [n for n in leaders if leads_since(moment, n) is not None and can_lead(moment, n)]
 
 
-def is_served(moment: Moment, client: str, leader: str) -> bool:
+def is_served(moment: TracePrefix, client: str, leader: str) -> bool:
     """Return whether the client's request can reach `leader`, and a reply the client.
 
     Whoever knows what is chosen can answer: by the votes, or from another leader.
     """
     leaders = up(moment, moment.header.leaders)
-    asked = [name for name in leaders if passes(moment, client, name)]
+    asked = [name for name in leaders if can_send(moment, client, name)]
     knowing = [leader]
     for name in leaders:
-        votes = [a for a in up(moment, moment.header.acceptors) if passes(moment, a, name)]
-        if passes(moment, leader, name) and len(votes) >= moment.header.quorum[1]:
+        votes = [a for a in up(moment, moment.header.acceptors) if can_send(moment, a, name)]
+        if can_send(moment, leader, name) and len(votes) >= moment.header.quorum[1]:
             knowing.append(name)
     for _ in leaders:
-        knowing += [n for n in leaders if any(joins(moment, n, other) for other in knowing)]
-    gets_there = any(name == leader or passes(moment, name, leader) for name in asked)
-    return gets_there and any(joins(moment, client, name) for name in knowing)
+        knowing += [n for n in leaders if any(are_connected(moment, n, other) for other in knowing)]
+    gets_there = any(name == leader or can_send(moment, name, leader) for name in asked)
+    return gets_there and any(are_connected(moment, client, name) for name in knowing)
 
 
-def logs_are_full(moment: Moment, given: Given) -> bool:
+def logs_are_full(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether a log is over its limit and most leaders lack a newer snapshot."""
     leaders = [name for name in moment.header.leaders if name not in written_off(moment)]
     taken = {name: snapshot_of(moment, name) for name in leaders}
     have = [name for name in leaders if taken[name] == max(taken.values())]
-    kept = [reached(moment, name) - dropped_by(moment, name) for name in moment.header.leaders]
+    kept = [
+        last_applied(moment, name) - compacted_through(moment, name)
+        for name in moment.header.leaders
+    ]
     lag = all(taken[name] < max(taken.values()) for name in given["leaders"])
     return lag and 2 * len(have) <= len(leaders) and max(kept) > moment.header.retain
 
 
-def written_off(moment: Moment) -> tuple[str, ...]:
+def written_off(moment: TracePrefix) -> tuple[str, ...]:
     """Return the leaders whose snapshots nobody waits for."""
-    said = [event.leaders for _, event in moment.all(ev.WrittenOff)]
-    return said[-1] if said else ()
+    observed = [event.leaders for _, event in moment.all(ev.WrittenOff)]
+    return observed[-1] if observed else ()
 
 
-def snapshot_of(moment: Moment, leader: str) -> int:
+def snapshot_of(moment: TracePrefix, leader: str) -> int:
     """Return the last instance in the latest snapshot of `leader`."""
     made = [event.applied for e, event in moment.all(ev.SnapshotMade) if e.node == leader]
     return max(made, default=0)
 
 
-def dropped_by(moment: Moment, node: str) -> int:
+def compacted_through(moment: TracePrefix, node: str) -> int:
     """Return the last instance that `node` has compacted."""
     dropped = [event.up_to for entry, event in moment.all(ev.Dropped) if entry.node == node]
     return max(dropped, default=0)
 
 
-def has(moment: Moment, leader: str, last: int) -> bool:
+def has_history(moment: TracePrefix, leader: str, last: int) -> bool:
     """Return whether `leader` has the history up to instance `last`."""
-    return reached(moment, leader) >= last
+    return last_applied(moment, leader) >= last
 
 
-def is_gone(moment: Moment, node: str) -> bool:
+def is_gone(moment: TracePrefix, node: str) -> bool:
     """Return whether `node` is permanently down: it lost its disk, or broke."""
     last = last_of(moment, node, ev.Crashed)
     kind = getattr(last.event, "kind", "") if last is not None else "crash"
     return not moment.is_up(node) and kind not in ("crash", "power cut")
 
 
-def sync_takes(moment: Moment, node: str) -> float:
+def sync_delay(moment: TracePrefix, node: str) -> float:
     """Return how long a sync of a node takes."""
     return FaultPlan.from_dict(moment.faults).disk_delay_of(node) if moment.faults else 0.0
 
 
-def links(moment: Moment) -> list[dict[str, float]]:
+def links(moment: TracePrefix) -> list[dict[str, float]]:
     """Return the faults of all links: the usual ones, and those of single links."""
     plan = moment.faults
-    told = [plan["everywhere"], *plan["links"].values()] if plan else []
-    return [{"loss": 0.0, "delay": 0.0, **link} for link in told]
+    stated = [plan["everywhere"], *plan["links"].values()] if plan else []
+    return [{"loss": 0.0, "delay": 0.0, **link} for link in stated]
 
 
-def _reaches_few(moment: Moment, given: Given) -> bool:
+def _reaches_few(moment: TracePrefix, given: SentenceFields) -> bool:
     count, total = len(answering(moment, given["leader"])), len(moment.header.acceptors)
-    told = (given["count"], given["total"], given["needed"])
-    return told == (count, total, needs_of(moment, given["leader"])) and count < given["needed"]
+    stated = (given["count"], given["total"], given["needed"])
+    return (
+        stated == (count, total, required_quorum(moment, given["leader"]))
+        and count < given["needed"]
+    )
 
 
-def _is_dropped(moment: Moment, given: Given) -> bool:
-    return given["last"] == max(dropped_by(moment, name) for name in moment.header.acceptors)
+def _is_dropped(moment: TracePrefix, given: SentenceFields) -> bool:
+    return given["last"] == max(compacted_through(moment, name) for name in moment.header.acceptors)
 
 
-def _nobody_has(moment: Moment, given: Given) -> bool:
+def _nobody_has(moment: TracePrefix, given: SentenceFields) -> bool:
     leaders = up(moment, moment.header.leaders)
-    return _is_dropped(moment, given) and not any(has(moment, n, given["last"]) for n in leaders)
+    return _is_dropped(moment, given) and not any(
+        has_history(moment, n, given["last"]) for n in leaders
+    )

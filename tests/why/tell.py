@@ -20,7 +20,7 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.reason import Explanation
 
-TOLD: Final = Path(__file__).parent / "told"
+GOLDEN_DIR: Final = Path(__file__).parent / "told"
 
 
 def explained(performance: Performance) -> list[Explanation]:
@@ -33,8 +33,8 @@ def explained(performance: Performance) -> list[Explanation]:
     view.apply_all(performance.entries)
     evidence = Evidence(view, performance.entries)
     found = [explain_instance(evidence, n) for n in range(1, max(1, view.highest_instance) + 1)]
-    told = [each for each in found if is_wrong(each) or not only_opens_session(evidence, each)]
-    return told or found
+    selected = [each for each in found if is_wrong(each) or not only_opens_session(evidence, each)]
+    return selected or found
 
 
 def only_opens_session(evidence: Evidence, explanation: Explanation) -> bool:
@@ -49,7 +49,7 @@ def is_wrong(explanation: Explanation) -> bool:
     return any(reason.text.startswith("WRONG: ") for reason in explanation.lines)
 
 
-def told(performance: Performance) -> Iterator[str]:
+def explanation_lines(performance: Performance) -> Iterator[str]:
     """Yield the lines of the explanations, omitting repeats from earlier instances."""
     seen: dict[tuple[str, ...], int] = {}
     for explanation in explained(performance):
@@ -67,23 +67,28 @@ def indented(text: str, by: int) -> str:
     return textwrap.fill(text, 96, initial_indent=" " * by, subsequent_indent=" " * (by + 2))
 
 
-def text(scenario: Scenario) -> str:
+def golden_text(scenario: Scenario) -> str:
     """Return the content of a scenario's golden file."""
     lines = [f"{scenario.id}: {scenario.title}", "", textwrap.fill(scenario.question, 96)]
-    lines += ["", "UNDER THE RIGHT RULES", *told(perform(scenario))]
+    lines += ["", "UNDER THE RIGHT RULES", *explanation_lines(perform(scenario))]
     if scenario.wrong_rule:
         rule = WRONG_RULES[scenario.wrong_rule].wrong
-        lines += ["", "", f"UNDER A WRONG RULE: {rule}", *told(perform(scenario, wrong=True))]
+        lines += [
+            "",
+            "",
+            f"UNDER A WRONG RULE: {rule}",
+            *explanation_lines(perform(scenario, wrong=True)),
+        ]
     return "\n".join(lines) + "\n"
 
 
 def main() -> None:
     """Regenerate all golden files."""
-    TOLD.mkdir(exist_ok=True)
-    for old in TOLD.glob("*.txt"):
+    GOLDEN_DIR.mkdir(exist_ok=True)
+    for old in GOLDEN_DIR.glob("*.txt"):
         old.unlink()
     for scenario in shipped_scenarios():
-        (TOLD / f"{scenario.id}.txt").write_text(text(scenario), encoding="utf-8")
+        (GOLDEN_DIR / f"{scenario.id}.txt").write_text(golden_text(scenario), encoding="utf-8")
 
 
 if __name__ == "__main__":

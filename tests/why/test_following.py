@@ -4,34 +4,34 @@ from __future__ import annotations
 
 import random
 
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.why.waits import why_pending
 from tests.why.simulated import SimulatedCluster
-from tests.work import seeds
+from tests.work_budget import seeds
 
 PASSES_WITHIN = 12.0
 """Seconds within which a cause that needs no remedy must pass."""
 
-AT_MOST = 12
+MAX_REMEDIES = 12
 """The maximum number of remedies before a command must be answered."""
 
 
-def harm(cluster: SimulatedCluster, rng: random.Random) -> None:
+def inject_fault(cluster: SimulatedCluster, rng: random.Random) -> None:
     """Inject a random fault."""
-    shape = cluster.world.plan.shape
-    acceptors, servers = shape.acceptor_names, [*shape.leader_names, *shape.acceptor_names]
+    config = cluster.world.plan.shape
+    acceptors, servers = config.acceptor_names, [*config.leader_names, *config.acceptor_names]
     some = rng.sample(servers, rng.randint(1, len(servers) - 1))
     match rng.choice(("leader", "acceptors", "partition", "cuts", "disks", "some disks", "links")):
         case "leader":
-            cluster.act(rng.choice(("fail", "pause", "crash")), rng.choice(shape.leader_names))
+            cluster.inject(rng.choice(("fail", "pause", "crash")), rng.choice(config.leader_names))
         case "acceptors":
             down = rng.sample(acceptors, rng.randint(1, len(acceptors)))
-            cluster.act(rng.choice(("fail", "pause", "power cut")), *down)
+            cluster.inject(rng.choice(("fail", "pause", "power cut")), *down)
         case "partition":
-            cluster.act("partition", *some)
+            cluster.inject("partition", *some)
         case "cuts":
             for _ in range(rng.randint(1, 12)):
-                cluster.act("cut", *rng.sample([*servers, "C1"], 2))
+                cluster.inject("cut", *rng.sample([*servers, "C1"], 2))
         case "disks":
             cluster.slow_disks(rng.choice((0.05, 0.5, 5.0)))
         case "some disks":
@@ -40,31 +40,33 @@ def harm(cluster: SimulatedCluster, rng: random.Random) -> None:
             cluster.network(loss=rng.choice((0.2, 0.9, 1.0)), delay=rng.choice((0.0, 0.5)))
 
 
-def follow(seed: int) -> None:
+def follow_remedies(seed: int) -> None:
     """Inject faults, submit a command, and apply remedies until it is answered."""
     rng = random.Random(seed)
-    cluster = SimulatedCluster(Shape(leaders=rng.randint(1, 3), acceptors=rng.choice((3, 5))), seed)
+    cluster = SimulatedCluster(
+        ProtocolConfig(leaders=rng.randint(1, 3), acceptors=rng.choice((3, 5))), seed
+    )
     if rng.random() < 0.8:
-        cluster.ask("first")
+        cluster.submit("first")
         cluster.run(2.0)
     for _ in range(rng.randint(1, 4)):
-        harm(cluster, rng)
+        inject_fault(cluster, rng)
         cluster.run(rng.choice((0.0, 0.1, 2.0)))
-    cluster.ask("second")
+    cluster.submit("second")
     said: list[str] = []
-    for _ in range(AT_MOST):
+    for _ in range(MAX_REMEDIES):
         if cluster.is_answered(rng.choice((0.05, 0.5, 3.0))):
             return
         said.append(why_pending(cluster.view))
         explained = cluster.explain_wait()
         assert all(seq <= cluster.world.count for line in explained.lines for seq in line.events)
-        cluster.help(explained.remedy)
+        cluster.apply_remedy(explained.remedy)
         if not explained.remedy and not cluster.is_answered(PASSES_WITHIN):
             assert why_pending(cluster.view) != said[-1], f"seed {seed}: {said}"
     raise AssertionError(f"seed {seed}: {said}")
 
 
 @seeds(10, many=150)
-def test_who_does_what_is_said_gets_an_answer(seeds: range) -> None:
+def test_applying_the_remedies_gets_a_command_answered(seeds: range) -> None:
     for seed in seeds:
-        follow(seed)
+        follow_remedies(seed)

@@ -7,18 +7,18 @@ import pytest
 from paxos_engine import NOOP, why_kept, why_pending
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
-from tests.trace.telling import N1, Story, X
+from tests.trace.view_feeder import N1, ViewFeeder, X
 
 GROUPS = {"groups": [["L1", "A1"], ["L2", "A2"]]}
 """A partition in which no side has a majority."""
 
 
 @pytest.fixture
-def story() -> Story:
+def story() -> ViewFeeder:
     """Return a cluster in which L2 leads, and a command waits."""
-    story = Story()
-    story.tell("L2", ev.BecamePrimary(N1, "takeover"))
-    story.tell("C1", ev.Submitted("C1", 1, X), t=1.0)
+    story = ViewFeeder()
+    story.emit("L2", ev.BecamePrimary(N1, "takeover"))
+    story.emit("C1", ev.Submitted("C1", 1, X), t=1.0)
     return story
 
 
@@ -27,10 +27,10 @@ def applied(instance: int) -> ev.Applied:
 
 
 def test_a_command_is_under_way_at_first_and_nothing_waits_once_it_is_answered(
-    story: Story,
+    story: ViewFeeder,
 ) -> None:
     assert why_pending(story.view) == "under way"
-    story.tell("C1", ev.Answered("C1", 1, 1, "ok", "chosen", 0.01))
+    story.emit("C1", ev.Answered("C1", 1, 1, "ok", "chosen", 0.01))
     assert why_pending(story.view) == ""
 
 
@@ -52,40 +52,40 @@ def test_a_command_is_under_way_at_first_and_nothing_waits_once_it_is_answered(
     ],
 )
 def test_the_cause_is_said_in_a_few_words(
-    story: Story, events: list[tuple[str, ev.Event]], said: str
+    story: ViewFeeder, events: list[tuple[str, ev.Event]], said: str
 ) -> None:
     for node, event in events:
-        story.tell(node, event)
+        story.emit(node, event)
     assert why_pending(story.view) == said
 
 
 def test_an_open_instance_is_of_interest_only_when_later_ones_wait_for_it_for_long(
-    story: Story,
+    story: ViewFeeder,
 ) -> None:
     for instance in (1, 3):
         for acceptor in ("A1", "A2"):
             story.vote(acceptor, instance, N1, X)
-    story.tell("L2", applied(1))
+    story.emit("L2", applied(1))
     assert why_pending(story.view) == "under way", "that is nothing unusual for a moment"
     story.view.advance(3.0)
     assert why_pending(story.view) == "#2 is open, and later ones wait for it"
     for acceptor in ("A1", "A2"):
         story.vote(acceptor, 2, N1, X)
     assert why_pending(story.view) == "#2 is not known to L2, and later ones wait for it"
-    story.tell("L2", ev.Learned(2, N1, NOOP, "votes", ("A1", "A2")))
+    story.emit("L2", ev.Learned(2, N1, NOOP, "votes", ("A1", "A2")))
     assert why_pending(story.view) == "under way"
 
 
-def test_a_missing_snapshot_is_named_while_nothing_can_be_dropped(story: Story) -> None:
+def test_a_missing_snapshot_is_named_while_nothing_can_be_dropped(story: ViewFeeder) -> None:
     for leader in ("L1", "L2"):
-        story.tell(leader, applied(100))
-        story.tell(leader, ev.SnapshotMade("taken", 100, "0" * 16, 1))
-        story.tell(leader, ev.Dropped(100))
-    story.tell("L1", ev.Failed())
-    story.tell("L2", applied(250))
+        story.emit(leader, applied(100))
+        story.emit(leader, ev.SnapshotMade("taken", 100, "0" * 16, 1))
+        story.emit(leader, ev.Dropped(100))
+    story.emit("L1", ev.Failed())
+    story.emit("L2", applied(250))
     assert why_kept(story.view) == "", "no newer snapshot waits yet"
-    story.tell("L2", ev.SnapshotMade("taken", 200, "0" * 16, 1))
+    story.emit("L2", ev.SnapshotMade("taken", 200, "0" * 16, 1))
     assert why_kept(story.view) == "logs wait for a snapshot of L1: 150 of 1,000,000 kept"
-    story.tell("L1", ev.Recovered())
-    story.tell("L1", applied(250))
+    story.emit("L1", ev.Recovered())
+    story.emit("L1", applied(250))
     assert why_kept(story.view) == ""

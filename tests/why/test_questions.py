@@ -54,7 +54,7 @@ def until(scenario: str, kind: type[Event], node: str, *, last: bool = False) ->
     return entries[: found[-1 if last else 0] + 1]
 
 
-def told(explanation: Explanation) -> str:
+def text_of(explanation: Explanation) -> str:
     return "\n".join(reason.text for reason in explanation.lines)
 
 
@@ -67,17 +67,17 @@ def trace(*events: tuple[str, Event], mode: str = "multi") -> list[Entry]:
 
 
 def test_a_leader_says_whom_it_missed_and_who_promised() -> None:
-    said = told(explain_node(evidence_of(until("S03", ev.BecamePrimary, "L2")), "L2"))
-    assert said.startswith("L2 has led under 2.L2 since ")
-    assert "Before that it had received no heartbeat from L1 for " in said
-    assert "got them from A1, A2 and A3: a quorum." in said
+    text = text_of(explain_node(evidence_of(until("S03", ev.BecamePrimary, "L2")), "L2"))
+    assert text.startswith("L2 has led under 2.L2 since ")
+    assert "Before that it had received no heartbeat from L1 for " in text
+    assert "got them from A1, A2 and A3: a quorum." in text
 
 
-def test_who_tries_to_lead_says_whom_it_has_missed() -> None:
+def test_a_candidate_names_the_primary_whose_heartbeats_it_missed() -> None:
     entries = until("S03", ev.Suspected, "L2")
-    said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert said.startswith("L2 tries to lead: it will ask for promises under a new number.")
-    assert "it had received no heartbeat from L1 for " in said
+    text = text_of(explain_event(evidence_of(entries), entries[-1]))
+    assert text.startswith("L2 tries to lead: it will ask for promises under a new number.")
+    assert "it had received no heartbeat from L1 for " in text
 
 
 @pytest.mark.parametrize(
@@ -94,24 +94,24 @@ def test_a_leader_that_misses_heartbeats_first_asks_the_acceptors(kind: type, sa
         for n, entry in enumerate(entries)
         if isinstance(entry.event, ev.Sent) and isinstance(entry.event.body, kind)
     )
-    explained = told(explain_event(evidence_of(entries[: at + 1]), entries[at]))
+    explained = text_of(explain_event(evidence_of(entries[: at + 1]), entries[at]))
     assert explained.startswith(said)
     assert "L2 does not take over while an acceptor still hears a primary" in explained
 
 
 def test_a_primary_that_hears_too_few_acceptors_says_so() -> None:
-    said = told(explain_node(evidence_of(until("S02", ev.FellSilent, "L1")), "L1"))
+    text = text_of(explain_node(evidence_of(until("S02", ev.FellSilent, "L1")), "L1"))
     assert (
         "It has stopped its heartbeats to the other leaders: it hears A4 and A5, but needs 3"
-        in said
+        in text
     )
 
 
 def test_a_follower_names_whom_it_follows() -> None:
     evidence = evidence_of(until("S21", ev.Yielded, "L1", last=True))
-    said = told(explain_node(evidence, "L1"))
-    assert said.startswith("L1 is a backup: it last received a heartbeat from L2 at ")
-    assert "when it heard of 2.L2." in said
+    text = text_of(explain_node(evidence, "L1"))
+    assert text.startswith("L1 is a backup: it last received a heartbeat from L2 at ")
+    assert "when it heard of 2.L2." in text
 
 
 def test_a_leader_that_asks_for_promises_again_still_leads() -> None:
@@ -123,14 +123,14 @@ def test_a_leader_that_asks_for_promises_again_still_leads() -> None:
         ("L1", ev.BecamePrimary(first, "takeover")),
         ("L1", ev.Prepared(again, 1, None, "gap", 2)),
     )
-    said = told(explain_node(evidence_of(entries), "L1"))
-    assert said.startswith("L1 has led since 0.400 s, now under 2.L1.")
+    text = text_of(explain_node(evidence_of(entries), "L1"))
+    assert text.startswith("L1 has led since 0.400 s, now under 2.L1.")
 
 
 def test_an_acceptor_that_heard_no_prepare_binds_itself_only_where_it_voted() -> None:
     vote = ev.AcceptedValue(1, ProposalNumber(1, 1), X, 1)
-    said = told(explain_node(evidence_of(trace(("A1", vote))), "A1"))
-    assert said.startswith("A1 is an acceptor. The highest number that it has promised is 1.L1.")
+    text = text_of(explain_node(evidence_of(trace(("A1", vote))), "A1"))
+    assert text.startswith("A1 is an acceptor. The highest number that it has promised is 1.L1.")
 
 
 def test_a_leader_that_leads_without_a_quorum_is_wrong() -> None:
@@ -140,8 +140,8 @@ def test_a_leader_that_leads_without_a_quorum_is_wrong() -> None:
         ("A1", ev.Promised(number, 1, None, (), 0, 1)),
         ("L1", ev.BecamePrimary(number, "takeover")),
     )
-    said = told(explain_node(evidence_of(entries), "L1"))
-    assert "WRONG: it became primary with promises from only A1: 1 of the 2 that" in said
+    text = text_of(explain_node(evidence_of(entries), "L1"))
+    assert "WRONG: it became primary with promises from only A1: 1 of the 2 that" in text
 
 
 def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() -> None:
@@ -154,7 +154,7 @@ def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() ->
         ("L1", ev.Proposed(1, number, X, ("A2.9",))),  # which A2 gave for this instance
         mode="classic",
     )
-    assert "got them from A1 and A2: a quorum." in told(explain_node(evidence_of(entries), "L1"))
+    assert "got them from A1 and A2: a quorum." in text_of(explain_node(evidence_of(entries), "L1"))
 
 
 @pytest.mark.parametrize(
@@ -173,15 +173,15 @@ def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() ->
 )
 def test_a_node_that_is_away_says_since_when_and_what_is_left(event: Event, said: str) -> None:
     explanation = explain_node(evidence_of(trace(("A1", event))), "A1")
-    assert told(explanation).startswith(said)
+    assert text_of(explanation).startswith(said)
     assert explanation.title.events == (1,)
 
 
-def test_what_a_power_cut_would_take_is_what_nobody_was_told() -> None:
+def test_a_power_cut_would_lose_only_unacknowledged_writes() -> None:
     evidence = evidence_of(until("S21", ev.AcceptedValue, "A2"))
-    said = told(explain_node(evidence, "A2"))
-    assert "would lose what it has written about #" in said
-    assert "an acceptor answers only once its disk has the record" in said
+    text = text_of(explain_node(evidence, "A2"))
+    assert "would lose what it has written about #" in text
+    assert "an acceptor answers only once its disk has the record" in text
 
 
 # --- cells -----------------------------------------------------------------------------------
@@ -191,22 +191,22 @@ def test_a_vote_counts_from_its_sync_on() -> None:
     entries = until("S21", ev.AcceptedValue, "A2")
     event = entries[-1].event
     assert isinstance(event, ev.AcceptedValue)
-    said = told(explain_cell(evidence_of(entries), "A2", event.instance))
-    assert "The vote does not count yet" in said
-    said = told(explain_cell(evidence_of(played("S21")), "A2", event.instance))
-    assert "The vote has been on disk since " in said
+    text = text_of(explain_cell(evidence_of(entries), "A2", event.instance))
+    assert "The vote does not count yet" in text
+    text = text_of(explain_cell(evidence_of(played("S21")), "A2", event.instance))
+    assert "The vote has been on disk since " in text
 
 
 def test_a_leader_names_the_votes_by_which_it_knows() -> None:
-    said = told(explain_cell(evidence_of(played("S02")), "L1", 1))
-    assert said.endswith("is chosen: it received votes from A1, A2 and A3.")
+    text = text_of(explain_cell(evidence_of(played("S02")), "L1", 1))
+    assert text.endswith("is chosen: it received votes from A1, A2 and A3.")
 
 
 def test_an_acceptor_without_a_vote_says_what_it_refused() -> None:
     lower, higher = (ProposalNumber(1, rank) for rank in (1, 2))
     refusal = ev.Rejected(1, lower, higher)
     entries = trace(("A1", ev.Promised(higher, 1, None, (), 0, 1)), ("A1", refusal))
-    assert told(explain_cell(evidence_of(entries), "A1", 1)).splitlines() == [
+    assert text_of(explain_cell(evidence_of(entries), "A1", 1)).splitlines() == [
         "A1 has accepted nothing for #1.",
         "It has refused 1.L1 there: it had promised 1.L2.",
         "It has promised 1.L2 there, and must refuse every lower number.",
@@ -221,11 +221,11 @@ def test_a_leader_that_gave_way_waits_for_no_votes() -> None:
         ("L1", ev.Proposed(1, number, X, ("A1.1", "A2.1"))),
         ("L1", ev.Yielded(ProposalNumber(1, 2), "a heartbeat of a higher number")),
     )
-    said = told(explain_cell(evidence_of(entries[:-1]), "L1", 1))
-    assert said == "L1 proposes 'set x 1' for #1 under 1.L1, and waits for votes."
-    said = told(explain_cell(evidence_of(entries), "L1", 1))
+    text = text_of(explain_cell(evidence_of(entries[:-1]), "L1", 1))
+    assert text == "L1 proposes 'set x 1' for #1 under 1.L1, and waits for votes."
+    text = text_of(explain_cell(evidence_of(entries), "L1", 1))
     assert (
-        said == "L1 proposed 'set x 1' for #1 under 1.L1, and does not know whether it was chosen."
+        text == "L1 proposed 'set x 1' for #1 under 1.L1, and does not know whether it was chosen."
     )
 
 
@@ -233,45 +233,45 @@ def test_a_vote_for_one_of_two_chosen_values_names_the_other() -> None:
     evidence = evidence_of(played("S13", wrong=True))
     instance = next(iter(evidence.view.matrix.conflicts))
     names = [node.name for node in evidence.view.acceptors]
-    cells = [told(explain_cell(evidence, name, instance)) for name in names]
-    assert any("so it is chosen. WRONG: so is " in said for said in cells)
+    cells = [text_of(explain_cell(evidence, name, instance)) for name in names]
+    assert any("so it is chosen. WRONG: so is " in text for text in cells)
 
 
 # --- commands --------------------------------------------------------------------------------
 
 
 def test_a_command_that_is_chosen_twice_counts_once() -> None:
-    said = told(explain_command(evidence_of(played("S09")), "C1", 1))
-    assert "L1 applied it in #3, with the result '1'." in said or "L2 applied it in #3" in said
-    assert "It was also chosen in #4, but had no effect there: it is applied only once." in said
+    text = text_of(explain_command(evidence_of(played("S09")), "C1", 1))
+    assert "L1 applied it in #3, with the result '1'." in text or "L2 applied it in #3" in text
+    assert "It was also chosen in #4, but had no effect there: it is applied only once." in text
 
 
 def test_an_answer_that_never_came_leaves_open_what_happened() -> None:
     given_up = ev.Answered("C1", 1, 0, "given up", "unknown", 2.0)
     entries = trace(("C1", ev.Submitted("C1", 1, X)), ("C1", given_up))
-    said = told(explain_command(evidence_of(entries), "C1", 1))
-    assert said.startswith("The outcome of 'set x 1' is unknown: C1 gave up")
-    assert "it may be applied twice" in said
+    text = text_of(explain_command(evidence_of(entries), "C1", 1))
+    assert text.startswith("The outcome of 'set x 1' is unknown: C1 gave up")
+    assert "it may be applied twice" in text
     later = Entry(3, 0.3, "L1", ev.Applied(7, X, "ok", "hash"))
-    said = told(explain_command(evidence_of([*entries, later]), "C1", 1))
-    assert "It was chosen after all, in #7." in said
+    text = text_of(explain_command(evidence_of([*entries, later]), "C1", 1))
+    assert "It was chosen after all, in #7." in text
 
 
 def test_a_command_that_a_new_leader_found_says_why_it_had_to_be_proposed_again() -> None:
-    said = told(explain_command(evidence_of(played("S05")), "C2", 1))
-    assert "A2 reported 'Y', accepted under 2.L2: the highest number reported." in said
-    assert "A1 and A3 reported 'X' under 1.L1, which is lower. It cannot have been chosen" in said
-    assert "That is why L3 had to propose 'Y' again." in said
+    text = text_of(explain_command(evidence_of(played("S05")), "C2", 1))
+    assert "A2 reported 'Y', accepted under 2.L2: the highest number reported." in text
+    assert "A1 and A3 reported 'X' under 1.L1, which is lower. It cannot have been chosen" in text
+    assert "That is why L3 had to propose 'Y' again." in text
 
 
 def test_a_command_that_was_never_seen_is_no_traceback() -> None:
-    said = told(explain_command(evidence_of(trace()), "C1", 9))
-    assert said == "No command 9 of C1 was seen here."
+    text = text_of(explain_command(evidence_of(trace()), "C1", 9))
+    assert text == "No command 9 of C1 was seen here."
 
 
 def test_a_client_that_has_its_session_waits_for_nothing() -> None:
     entries = played("S09")
-    assert told(explain_command(evidence_of(entries), "C1", 0)).startswith(
+    assert text_of(explain_command(evidence_of(entries), "C1", 0)).startswith(
         "C1 has had its session "
     )
 
@@ -281,15 +281,15 @@ def test_an_answer_is_known_when_the_command_is_long_past() -> None:
         ("C1", ev.Submitted("C1", 1, X)), ("C1", ev.Answered("C1", 1, 2, "ok", "chosen", 0.1))
     )
     view = evidence_of(entries).view
-    said = told(explain_command(Evidence(view, ()), "C1", 1))
-    assert said == "C1 has its answer to 'set x 1': 'ok', from #2, after 0.100 s."
+    text = text_of(explain_command(Evidence(view, ()), "C1", 1))
+    assert text == "C1 has its answer to 'set x 1': 'ok', from #2, after 0.100 s."
 
 
 def test_a_command_of_an_expired_session_has_no_known_outcome() -> None:
     expired = ev.Answered("C1", 1, 7, "session expired, outcome unknown", "unknown", 2.0)
     entries = trace(("C1", ev.Submitted("C1", 1, X)), ("C1", expired))
-    said = told(explain_command(evidence_of(entries), "C1", 1))
-    assert "the session of C1 had expired when it was chosen in #7" in said
+    text = text_of(explain_command(evidence_of(entries), "C1", 1))
+    assert "the session of C1 had expired when it was chosen in #7" in text
 
 
 # --- events ----------------------------------------------------------------------------------
@@ -298,8 +298,8 @@ def test_a_command_of_an_expired_session_has_no_known_outcome() -> None:
 def test_a_refusal_names_the_promise_and_why_it_is_kept() -> None:
     entries = until("S03", ev.Rejected, "A2")
     explanation = explain_event(evidence_of(entries), entries[-1])
-    assert told(explanation).startswith("A2 refuses 2.L1 for #2: it has promised 2.L2.")
-    assert "If it accepted 2.L1 now, L2 would be relying on an outdated" in told(explanation)
+    assert text_of(explanation).startswith("A2 refuses 2.L1 for #2: it has promised 2.L2.")
+    assert "If it accepted 2.L1 now, L2 would be relying on an outdated" in text_of(explanation)
     promise, refusal = explanation.title.events
     assert isinstance(entries[promise].event, ev.Promised)
     assert refusal == entries[-1].seq
@@ -315,9 +315,9 @@ def test_a_leader_does_not_wait_for_late_promises_nor_for_what_they_report() -> 
         ("L1", ev.BecamePrimary(number, "takeover")),
         ("A3", late),
     )
-    said = told(explain_event(evidence_of(entries), entries[1]))
-    assert "A1 and A2 promised, which is a quorum." in said
-    assert "So nothing had been chosen there, and L1 may propose any value." in said
+    text = text_of(explain_event(evidence_of(entries), entries[1]))
+    assert "A1 and A2 promised, which is a quorum." in text
+    assert "So nothing had been chosen there, and L1 may propose any value." in text
 
 
 def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
@@ -327,25 +327,25 @@ def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
         ("L1", ev.BecamePrimary(number, "takeover")),
         ("L1", ev.Sent("L1.1", "C1", Redirect("C1", 1, "L1"), 0)),
     )
-    said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert said.startswith("L1 is already working on the command. C1 only has to wait.")
+    text = text_of(explain_event(evidence_of(entries), entries[-1]))
+    assert text.startswith("L1 is already working on the command. C1 only has to wait.")
 
 
 def test_a_side_without_a_leader_does_not_go_on() -> None:
     plan = {"groups": [["L1", "L2", "A1"]], "cuts": []}
     entries = trace(("network", ev.FaultsChanged(plan, "no leader reaches A2 and A3")))
-    said = told(explain_event(evidence_of(entries), entries[-1]))
+    text = text_of(explain_event(evidence_of(entries), entries[-1]))
     assert (
-        "The side with A2 and A3 has 2 acceptors, enough to choose values, but no leader." in said
+        "The side with A2 and A3 has 2 acceptors, enough to choose values, but no leader." in text
     )
 
 
 def test_a_partition_says_which_side_can_go_on() -> None:
     plan = {"groups": [["L1", "A1"]], "cuts": []}
     entries = trace(("network", ev.FaultsChanged(plan, "L1 and A1 are cut off")))
-    said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert "The side with L1 and A1 has 1 acceptor, but needs 2 to choose a value." in said
-    assert "The side with L2, A2 and A3 has 2 acceptors, enough to choose values." in said
+    text = text_of(explain_event(evidence_of(entries), entries[-1]))
+    assert "The side with L1 and A1 has 1 acceptor, but needs 2 to choose a value." in text
+    assert "The side with L2, A2 and A3 has 2 acceptors, enough to choose values." in text
 
 
 @pytest.mark.parametrize("scenario", ["S02", "S09", "S14", "S24", "S31"])
@@ -361,18 +361,18 @@ def test_every_event_can_be_explained_from_what_came_before_it(scenario: str) ->
 
 def test_promises_that_report_two_values_say_why_the_lower_one_cannot_be_chosen() -> None:
     entries = until("S05", ev.BecamePrimary, "L3")
-    said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert "So L3 has to propose 'Y' for #3 again." in said
-    assert "A1 and A3 reported 'X' under 1.L1, which is lower. It cannot have been chosen" in said
+    text = text_of(explain_event(evidence_of(entries), entries[-1]))
+    assert "So L3 has to propose 'Y' for #3 again." in text
+    assert "A1 and A3 reported 'X' under 1.L1, which is lower. It cannot have been chosen" in text
 
 
 def test_promises_that_leave_out_an_instance_say_that_a_no_op_is_safe_there() -> None:
     entries = until("S08", ev.BecamePrimary, "L2")
-    said = told(explain_event(evidence_of(entries), entries[-1]))
-    assert "They had accepted nothing for #4. So nothing had been chosen there" in said
+    text = text_of(explain_event(evidence_of(entries), entries[-1]))
+    assert "They had accepted nothing for #4. So nothing had been chosen there" in text
 
 
-def test_who_waits_for_a_session_is_told_what_holds_it_up() -> None:
+def test_a_wait_for_a_session_is_explained() -> None:
     opening = Command("C1", 0, "")
     down = [(name, ev.Failed()) for name in ("A1", "A2")]
     asked = [("C1", ev.Submitted("C1", 0, opening)), ("C1", ev.Submitted("C1", 1, X))]
@@ -385,8 +385,8 @@ def test_a_forgotten_promise_is_not_said_to_hold() -> None:
     assert found is not None
     entries = [*perform(found, wrong=True).entries]
     back = next(e.seq for e in entries if isinstance(e.event, ev.Restarted) and e.node == "A2")
-    said = told(explain_node(evidence_of(entries[: back + 1]), "A2"))
-    assert said.startswith("WRONG: A2 had promised 2.L2, and forgot that")
+    text = text_of(explain_node(evidence_of(entries[: back + 1]), "A2"))
+    assert text.startswith("WRONG: A2 had promised 2.L2, and forgot that")
 
 
 # --- wrong rules -----------------------------------------------------------------------------
@@ -395,13 +395,13 @@ def test_a_forgotten_promise_is_not_said_to_hold() -> None:
 def test_promises_for_a_number_that_is_used_again_are_no_new_ones() -> None:
     entries = played("S12", wrong=True)
     led = [entry for entry in entries if isinstance(entry.event, ev.BecamePrimary)]
-    said = told(explain_event(evidence_of(entries), led[-1]))
-    assert "A1 and A2 promised, which is a quorum.\nWRONG: L1 had already used 1.L1" in said
+    text = text_of(explain_event(evidence_of(entries), led[-1]))
+    assert "A1 and A2 promised, which is a quorum.\nWRONG: L1 had already used 1.L1" in text
 
 
 def test_a_leader_does_not_know_what_it_applied_without_learning_it() -> None:
-    said = told(explain_cell(evidence_of(played("S08", wrong=True)), "L2", 4))
-    assert said == "WRONG: L2 applied a no-op in #4 without knowing what is chosen there."
+    text = text_of(explain_cell(evidence_of(played("S08", wrong=True)), "L2", 4))
+    assert text == "WRONG: L2 applied a no-op in #4 without knowing what is chosen there."
 
 
 def test_a_promise_is_no_reason_to_refuse_a_higher_number() -> None:
@@ -410,8 +410,8 @@ def test_a_promise_is_no_reason_to_refuse_a_higher_number() -> None:
         ("A1", ev.Promised(lower, 1, None, (), 0, 1)), ("A1", ev.Rejected(1, higher, lower))
     )
     wrong = "WRONG: A1 refused 1.L2, though it had promised no higher number than 1.L1."
-    assert told(explain_event(evidence_of(entries), entries[-1])) == wrong
-    assert wrong in told(explain_cell(evidence_of(entries), "A1", 1))
+    assert text_of(explain_event(evidence_of(entries), entries[-1])) == wrong
+    assert wrong in text_of(explain_cell(evidence_of(entries), "A1", 1))
 
 
 # --- words -----------------------------------------------------------------------------------
@@ -421,7 +421,7 @@ def test_every_word_is_explained_in_two_short_lines_whatever_its_form() -> None:
     assert meaning("Promises") == meaning("promise") == GLOSSARY["promise"]
     assert meaning("zebra") == ""
     assert words_in("A2 promised 2.L2, and no-op votes") == ["promise", "no-op", "vote"]
-    assert all(len(said) <= 160 for said in GLOSSARY.values())
+    assert all(len(text) <= 160 for text in GLOSSARY.values())
 
 
 LATE_VOTE = """
@@ -457,9 +457,9 @@ def test_a_value_that_late_votes_choose_was_not_chosen_before_it_was_proposed_ag
     entries = perform(parse_scenario(LATE_VOTE, "late.toml")).entries
     votes = [entry.node for entry in entries if isinstance(entry.event, ev.AcceptedValue)]
     assert "A3" in votes, "who has promised nothing accepts under the old number"
-    said = told(explain_instance(evidence_of(entries), 3))
-    assert "If so, it was chosen. That is why L2 had to propose 'X' again." in said
-    assert "indeed" not in said
+    text = text_of(explain_instance(evidence_of(entries), 3))
+    assert "If so, it was chosen. That is why L2 had to propose 'X' again." in text
+    assert "indeed" not in text
 
 
 @pytest.mark.parametrize(
@@ -472,6 +472,6 @@ def test_a_value_that_late_votes_choose_was_not_chosen_before_it_was_proposed_ag
 def test_a_leader_that_lacks_history_says_why_it_asks_for_it(body: type, said: str) -> None:
     entries = played("S14")
     sent = [e for e in entries if isinstance(e.event, ev.Sent) and isinstance(e.event.body, body)]
-    answer = told(explain_event(evidence_of(entries), sent[0]))
+    answer = text_of(explain_event(evidence_of(entries), sent[0]))
     assert answer.startswith(said)
     assert "L1 had missed some values." in answer

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine.scenarios import Scenario, shipped_scenarios
-from tests.why.tell import TOLD, text
+from tests.why.tell import GOLDEN_DIR, golden_text
 
 SCENARIOS = [pytest.param(scenario, id=scenario.id) for scenario in shipped_scenarios()]
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_a_scenario_is_explained_as_it_is_written_down(scenario: Scenario) -> None:
-    written = (TOLD / f"{scenario.id}.txt").read_text(encoding="utf-8")
-    assert text(scenario) == written, "python -m tests.why.tell writes it anew"
+    written = (GOLDEN_DIR / f"{scenario.id}.txt").read_text(encoding="utf-8")
+    assert golden_text(scenario) == written, "python -m tests.why.tell writes it anew"

@@ -10,10 +10,10 @@ import pytest
 
 from paxos_engine import Entry
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.assembly import RIGHT, Rules
+from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, perform, shipped_scenarios
-from paxos_engine.simulation.swarm import draw
-from paxos_engine.simulation.trial import play
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.view import ClusterView
 from paxos_engine.why.cell import explain_cell
 from paxos_engine.why.command import explain_command
@@ -24,11 +24,11 @@ from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
 from paxos_engine.why.sentences import SENTENCES, unseen
 from paxos_engine.why.takeover import explain_takeover
-from tests.why.confirmed import RULES_TOLD, denied
-from tests.why.moment import Moment
-from tests.why.slow_reading import READINGS
+from tests.why.oracle import GENERAL_KINDS, unconfirmed
+from tests.why.slow_reading import SENTENCE_CHECKS
 from tests.why.tell import explained, is_wrong
-from tests.work import seeds
+from tests.why.trace_prefix import TracePrefix
+from tests.work_budget import seeds
 
 Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
 """Produces the explanations to check at a moment, from the available entries."""
@@ -37,7 +37,7 @@ Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanatio
 MESSAGES = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
 """The events that trace level "protocol" omits."""
 
-LINES = 12
+MAX_LINES = 12
 """The maximum length of an explanation, in lines."""
 
 PLAYS = [
@@ -51,7 +51,7 @@ PLAYS = [
 def run(seed: int, rules: Rules = RIGHT) -> list[Entry]:
     """Return the trace of a simulated run with faults of every kind."""
     entries: list[Entry] = []
-    play(draw(seed, rules), (entries.append,))
+    run_plan(generate_plan(seed, rules), (entries.append,))
     return entries
 
 
@@ -83,7 +83,7 @@ def everything_else(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Ex
         yield explain_event(evidence, entry)
 
 
-def untrue(
+def false_sentences(
     entries: Sequence[Entry],
     when: Iterable[int],
     known: int = 0,
@@ -100,22 +100,22 @@ def untrue(
         ask: produces the explanations at each position.
     """
     view, seen, found = ClusterView(), 0, []
-    end = Moment(entries) if foresee else None
+    end = TracePrefix(entries) if foresee else None
     for until in when:
         view.apply_all(entries[seen:until])
         seen, first = until, max(0, until - known) if known else 0
-        at_hand = entries[first:until]
-        evidence = Evidence(view, at_hand)
-        moment = Moment(entries[:until], end, is_whole=first == 0)
-        for explanation in ask(evidence, at_hand):
-            assert len(explanation.lines) <= LINES, (until, explanation.title.text)
-            found += [(until, text) for text in denied(moment, explanation)]
+        available = entries[first:until]
+        evidence = Evidence(view, available)
+        moment = TracePrefix(entries[:until], end, is_whole=first == 0)
+        for explanation in ask(evidence, available):
+            assert len(explanation.lines) <= MAX_LINES, (until, explanation.title.text)
+            found += [(until, text) for text in unconfirmed(moment, explanation)]
     return found
 
 
 def test_each_kind_of_sentence_is_confirmed_by_a_slow_reading() -> None:
     # test_unseen.py compares the sentences about missing events with the complete run.
-    assert {*SENTENCES} - {*unseen.SENTENCES} - RULES_TOLD == {*READINGS}
+    assert {*SENTENCES} - {*unseen.SENTENCES} - GENERAL_KINDS == {*SENTENCE_CHECKS}
 
 
 @seeds(3, many=60)
@@ -123,10 +123,10 @@ def test_what_is_said_of_an_instance_is_true_whatever_happens(seeds: range) -> N
     for seed in seeds:
         entries = run(seed)
         when = moments(entries, seed)
-        assert untrue(entries, when) == [], seed
-        assert untrue(entries, when, known=300) == [], f"{seed}, from the last entries"
+        assert false_sentences(entries, when) == [], seed
+        assert false_sentences(entries, when, known=300) == [], f"{seed}, from the last entries"
         short = [entry for entry in entries if not isinstance(entry.event, MESSAGES)]
-        assert untrue(short, moments(short, seed)) == [], f"{seed}, without messages"
+        assert false_sentences(short, moments(short, seed)) == [], f"{seed}, without messages"
 
 
 @seeds(4, many=60)
@@ -134,11 +134,11 @@ def test_what_is_said_of_nodes_commands_and_events_is_true_whatever_happens(seed
     for seed in seeds:
         entries = run(seed)
         when = moments(entries, seed)
-        assert untrue(entries, when, ask=everything_else) == [], seed
-        partly = untrue(entries, when, known=300, ask=everything_else)
+        assert false_sentences(entries, when, ask=everything_else) == [], seed
+        partly = false_sentences(entries, when, known=300, ask=everything_else)
         assert partly == [], f"{seed}, from the last entries"
         short = [entry for entry in entries if not isinstance(entry.event, MESSAGES)]
-        partly = untrue(short, moments(short, seed), ask=everything_else)
+        partly = false_sentences(short, moments(short, seed), ask=everything_else)
         assert partly == [], f"{seed}, without messages"
 
 
@@ -153,7 +153,7 @@ def test_what_is_said_of_takeovers_and_long_waits_is_true(seed: int) -> None:
                 yield explanation
 
     entries = run(seed)
-    assert untrue(entries, range(377, len(entries), 120), ask=takeovers) == []
+    assert false_sentences(entries, range(377, len(entries), 120), ask=takeovers) == []
 
 
 @pytest.mark.parametrize("rule", WRONG_RULES.values(), ids=lambda rule: rule.name)
@@ -162,8 +162,8 @@ def test_what_is_said_is_true_where_a_rule_is_broken(seeds: range, rule: WrongRu
     for seed in seeds:
         entries = run(seed, rule.rules)
         when = moments(entries, seed)
-        assert untrue(entries, when, foresee=False) == [], seed
-        assert untrue(entries, when, foresee=False, ask=everything_else) == [], seed
+        assert false_sentences(entries, when, foresee=False) == [], seed
+        assert false_sentences(entries, when, foresee=False, ask=everything_else) == [], seed
 
 
 @pytest.mark.parametrize(("scenario", "wrong"), PLAYS)
@@ -173,7 +173,7 @@ def test_what_is_said_of_a_scenario_is_true_and_names_what_was_wrong(
     performance = perform(scenario, wrong)
     entries = performance.entries
     when = [len(entries) * part // 4 for part in range(1, 5)]
-    assert untrue(entries, when, foresee=not wrong) == []
-    assert untrue(entries, when[1::2], foresee=not wrong, ask=everything_else) == []
+    assert false_sentences(entries, when, foresee=not wrong) == []
+    assert false_sentences(entries, when[1::2], foresee=not wrong, ask=everything_else) == []
     breaks = wrong and WRONG_RULES[scenario.wrong_rule].breaks == "safety"
     assert any(map(is_wrong, explained(performance))) is breaks

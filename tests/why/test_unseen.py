@@ -19,12 +19,12 @@ from paxos_engine import (
     explain_node,
 )
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.assembly import Shape
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.values import NOOP, ProposalNumber
-from paxos_engine.trace.decisions import VoteCount
+from paxos_engine.trace.decisions import VoteCounter
 from tests.why.simulated import SimulatedCluster
 from tests.why.test_true import run
-from tests.work import seeds
+from tests.work_budget import seeds
 
 
 def evidence_of(entries: Sequence[Entry]) -> Evidence:
@@ -40,9 +40,9 @@ def skipping(entries: Sequence[Entry], first: int, end: int) -> list[Entry]:
 
 @pytest.mark.parametrize("announced", [True, False])
 def test_a_late_reader_finds_the_primary_and_names_what_it_missed(announced: bool) -> None:
-    cluster = SimulatedCluster(Shape())
-    cluster.ask("early")
-    cluster.act("fail", "A1")
+    cluster = SimulatedCluster(ProtocolConfig())
+    cluster.submit("early")
+    cluster.inject("fail", "A1")
     cluster.run(2.0)
     joined, entries = len(cluster.entries), cluster.entries
     (primary,) = cluster.view.primaries
@@ -61,7 +61,7 @@ def test_a_late_reader_finds_the_primary_and_names_what_it_missed(announced: boo
     assert explain_node(idle, "A2").title.kind == "promises unseen"
     assert explain_cell(idle, "A2", 2).title.kind == "cell unseen"
     assert [r.kind for r in explain_instance(idle, 2).lines] == ["value unseen", "events missing"]
-    cluster.ask("late")
+    cluster.submit("late")
     cluster.run(0.5)
     kinds = [explain_instance(late(), instance).title.kind for instance in (2, 3, 4)]
     assert kinds == ["value unseen", "holds", "untouched"]
@@ -106,7 +106,7 @@ def compare_instances(part: Evidence, whole: ClusterView) -> None:
 
 
 def test_a_half_seen_instance_does_not_stop_the_vote_count_from_forgetting() -> None:
-    count = VoteCount(quorum=2, remembered=8)
+    count = VoteCounter(quorum=2, max_instances=8)
 
     def chooses(node: str, instance: int) -> bool:
         count.observe(node, ev.AcceptedValue(instance, ProposalNumber(1, 1), NOOP, 0))
@@ -118,6 +118,6 @@ def test_a_half_seen_instance_does_not_stop_the_vote_count_from_forgetting() -> 
     chooses("A1", 500)
     for instance in range(501, 700):
         assert [chooses("A1", instance), chooses("A2", instance)] == [False, True]
-    assert (len(count._votes), count._gone) == (9, [501, 692])
+    assert (len(count._votes), count._evicted) == (9, [501, 692])
     assert not any(chooses(node, 501) for node in ("A1", "A2"))
     assert chooses("A2", 500)

@@ -12,29 +12,31 @@ from typing import NamedTuple
 
 import pytest
 
-from paxos_engine.roles.assembly import Rules, Shape
+from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.events import Failed
-from paxos_engine.scenarios.performance import perform
-from paxos_engine.scenarios.reading import parse_scenario
-from paxos_engine.scenarios.wrong_progress import NeverSendsAgain
+from paxos_engine.scenarios.parser import parse_scenario
+from paxos_engine.scenarios.runner import perform
+from paxos_engine.scenarios.wrong_rules.progress import NeverSendsAgain
 from paxos_engine.trace.view import ClusterView
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.sentences.waits import CAUSES
 from paxos_engine.why.waits import explain_wait
-from tests.why.confirmed import denied
-from tests.why.moment import Moment
+from tests.why.oracle import unconfirmed
 from tests.why.simulated import SimulatedCluster
+from tests.why.trace_prefix import TracePrefix
 
-SOON = 10.0
+ANSWER_TIMEOUT = 10.0
 """Seconds within which an unblocked command must be answered."""
 
-USUAL = Shape()
-BRIEF = Shape(leaders=2, acceptors=3, snapshot_every=4, retain=12)
+USUAL = ProtocolConfig()
+SHORT_LOGS = ProtocolConfig(leaders=2, acceptors=3, snapshot_every=4, retain=12)
 """A cluster whose logs are full soon."""
-TRIPLE = Shape(leaders=3, acceptors=3, snapshot_every=4)
-FORGETFUL = Shape(rules=Rules(leader=NeverSendsAgain), timing=Timing(gap_fill_after=1000.0))
+TRIPLE = ProtocolConfig(leaders=3, acceptors=3, snapshot_every=4)
+NO_RETRANSMIT = ProtocolConfig(
+    rules=Rules(leader=NeverSendsAgain), timing=Timing(gap_fill_after=1000.0)
+)
 """A cluster that closes no gap by itself."""
 
 
@@ -52,18 +54,18 @@ class Case(NamedTuple):
     kind: str
     remedy: tuple[str, ...]
     trouble: Callable[[SimulatedCluster], None]
-    shape: Shape = USUAL
+    shape: ProtocolConfig = USUAL
     has_history: bool = True
 
     def begin(self, seconds: float = 1.5) -> SimulatedCluster:
         """Return a cluster in which a command has waited for `seconds`."""
         cluster = SimulatedCluster(self.shape)
         if self.has_history:
-            cluster.ask("first")
-            assert cluster.is_answered(SOON)
+            cluster.submit("first")
+            assert cluster.is_answered(ANSWER_TIMEOUT)
             cluster.run(1.0)
         self.trouble(cluster)
-        cluster.ask("second")
+        cluster.submit("second")
         assert not cluster.is_answered(seconds)
         return cluster
 
@@ -73,7 +75,7 @@ def acts(*given: tuple[str, ...]) -> Callable[[SimulatedCluster], None]:
 
     def happen(cluster: SimulatedCluster) -> None:
         for kind, *nodes in given:
-            cluster.act(kind, *nodes)
+            cluster.inject(kind, *nodes)
 
     return happen
 
@@ -88,14 +90,14 @@ def lose(senders: str, receivers: str) -> Callable[[SimulatedCluster], None]:
 
     def happen(cluster: SimulatedCluster) -> None:
         acts(*cuts(senders, receivers))(cluster)
-        cluster.ask("early")
+        cluster.submit("early")
         cluster.run(0.05)
-        cluster.act("heal")
+        cluster.inject("heal")
 
     return happen
 
 
-def ask_much_while(
+def submit_many_during(
     *before: tuple[str, ...], then: tuple[tuple[str, ...], ...] = ()
 ) -> Callable[[SimulatedCluster], None]:
     """Return a setup function that submits many commands between the first and last faults."""
@@ -103,7 +105,7 @@ def ask_much_while(
     def happen(cluster: SimulatedCluster) -> None:
         acts(*before)(cluster)
         for number in range(20):
-            cluster.ask(f"v{number}")
+            cluster.submit(f"v{number}")
             cluster.run(0.01)
         cluster.run(1.0)
         acts(*then)(cluster)
@@ -117,22 +119,22 @@ CASES = [
     Case("few acceptors", ("resume", "A2"), acts(("pause", "A2", "A4", "A5"))),
     Case("no leader", ("recover", "L1"), acts(("crash", "L1", "L2"))),
     Case("no leader", ("resume", "L1"), acts(("pause", "L1", "L2"))),
-    Case("full logs", ("recover", "L1"), ask_much_while(("fail", "L1")), BRIEF),
-    Case("full logs", ("write off", "L1"), ask_much_while(("disk failure", "L1")), BRIEF),
-    Case("full and cut off", ("heal",), ask_much_while(("partition", "L1")), BRIEF),
+    Case("full logs", ("recover", "L1"), submit_many_during(("fail", "L1")), SHORT_LOGS),
+    Case("full logs", ("write off", "L1"), submit_many_during(("disk failure", "L1")), SHORT_LOGS),
+    Case("full and cut off", ("heal",), submit_many_during(("partition", "L1")), SHORT_LOGS),
     Case(
         *("one may have", ("recover", "L2")),
-        ask_much_while(("partition", "L1"), then=(("crash", "L2", "L3"), ("heal",))),
+        submit_many_during(("partition", "L1"), then=(("crash", "L2", "L3"), ("heal",))),
         TRIPLE,
     ),
     Case(
         *("out of reach", ("heal",)),
-        ask_much_while(("partition", "L1"), then=(("heal",), ("partition", "L2", "L3"))),
+        submit_many_during(("partition", "L1"), then=(("heal",), ("partition", "L2", "L3"))),
         TRIPLE,
     ),
-    Case("cut off", ("heal",), acts(("partition", "L1", "A1", "A2")), Shape(acceptors=4)),
+    Case("cut off", ("heal",), acts(("partition", "L1", "A1", "A2")), ProtocolConfig(acceptors=4)),
     Case("cut off", ("heal",), acts(*cuts("L1 L2", "A1 A2 A3"))),
-    Case("client alone", ("heal",), acts(*cuts("C1", "L1 L2")), Shape(run="later")),
+    Case("client alone", ("heal",), acts(*cuts("C1", "L1 L2")), ProtocolConfig(run="later")),
     Case("client astray", ("heal",), acts(*cuts("C1 L1", "L2"))),
     Case(
         *("slow disks", ("fast disks",)),
@@ -146,8 +148,8 @@ CASES = [
     ),
     Case("lossy", ("calm",), lambda cluster: cluster.network(loss=0.9)),
     Case("slow network", ("calm",), lambda cluster: cluster.network(delay=5.0)),
-    Case("open gap", ("fill gaps",), lose("L2", "A1 A2 A3 L1"), FORGETFUL),
-    Case("unknown gap", ("fill gaps",), lose("A1 A2 A3", "L1 L2"), FORGETFUL),
+    Case("open gap", ("fill gaps",), lose("L2", "A1 A2 A3 L1"), NO_RETRANSMIT),
+    Case("unknown gap", ("fill gaps",), lose("A1 A2 A3", "L1 L2"), NO_RETRANSMIT),
 ]
 
 
@@ -163,52 +165,57 @@ def test_a_command_waits_until_what_is_named_is_done(case: Case) -> None:
     cause = explained.reasons[0]
     assert (cause.kind, explained.remedy) == (case.kind, case.remedy)
     assert cause.events, "it rests on something"
-    assert not cluster.is_answered(SOON), "it does not go on by itself"
+    assert not cluster.is_answered(ANSWER_TIMEOUT), "it does not go on by itself"
     cluster = case.begin()
-    cluster.help(case.remedy)
-    assert cluster.is_answered(SOON), "it waits for nothing else"
+    cluster.apply_remedy(case.remedy)
+    assert cluster.is_answered(ANSWER_TIMEOUT), "it waits for nothing else"
 
 
-PASSING = [
+TRANSIENT = [
     Case("nobody yet", (), acts(), has_history=False),
     Case("leader gone", (), acts(("fail", "L2"))),
     Case("leader cut off", (), acts(("partition", "L2", "A1"))),
-    Case("full for now", (), ask_much_while(("fail", "L1"), then=(("recover", "L1"),)), BRIEF),
+    Case(
+        "full for now",
+        (),
+        submit_many_during(("fail", "L1"), then=(("recover", "L1"),)),
+        SHORT_LOGS,
+    ),
     Case("goes on", (), acts()),
 ]
 """Causes that pass by themselves."""
 
 
-@pytest.mark.parametrize("case", PASSING, ids=name)
-def test_what_needs_no_help_goes_on_by_itself(case: Case) -> None:
+@pytest.mark.parametrize("case", TRANSIENT, ids=name)
+def test_a_transient_cause_passes_without_a_remedy(case: Case) -> None:
     cluster = case.begin(0.0)
     explained = cluster.explain_wait()
     assert (explained.reasons[0].kind, explained.remedy) == (case.kind, ())
     assert explained.reasons[-1].kind == "help: wait"
-    assert cluster.is_answered(SOON)
+    assert cluster.is_answered(ANSWER_TIMEOUT)
 
 
 def test_while_a_leader_asks_for_promises_that_is_what_a_command_waits_for() -> None:
-    cluster = PASSING[0].begin(0.0)
+    cluster = TRANSIENT[0].begin(0.0)
     leaders = cluster.view.leaders
-    cluster.world.run(SOON, lambda: any(node.phase == "preparing" for node in leaders))
+    cluster.world.run(ANSWER_TIMEOUT, lambda: any(node.phase == "preparing" for node in leaders))
     explained = cluster.explain_wait()
     assert explained.reasons[0].text == "Nobody leads yet: L2 asks for promises under 1.L2."
-    assert cluster.is_answered(SOON)
+    assert cluster.is_answered(ANSWER_TIMEOUT)
 
 
 def test_nothing_helps_where_the_only_leaders_that_had_the_history_lost_their_disks() -> None:
     cluster = SimulatedCluster(TRIPLE)
-    ask_much_while(("partition", "L1"))(cluster)
+    submit_many_during(("partition", "L1"))(cluster)
     for leader in ("L2", "L3"):
         cluster.world.node(leader).crash("wipe")
-    cluster.act("heal")
-    cluster.ask("x")
+    cluster.inject("heal")
+    cluster.submit("x")
     explained = cluster.explain_wait()
     assert (explained.reasons[0].kind, explained.remedy) == ("lost", ())
     assert explained.reasons[0].in_short.endswith("is lost with L2 and L3")
     assert explained.reasons[-1].kind == "no help"
-    assert not cluster.is_answered(SOON)
+    assert not cluster.is_answered(ANSWER_TIMEOUT)
 
 
 def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> None:
@@ -233,7 +240,7 @@ def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> Non
     assert explained is not None
     assert explained.remedy == ("fail", "L1")
     assert explained.reasons[0].text.startswith("L1 and L2 outbid each other, so nobody leads")
-    assert denied(Moment(entries[:failed]), explained) == []
+    assert unconfirmed(TracePrefix(entries[:failed]), explained) == []
     view.apply(entries[failed])
     explained = explain_wait(view)
     assert explained is not None
@@ -243,19 +250,19 @@ def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> Non
 
 
 def test_every_cause_is_tried_here() -> None:
-    assert {case.kind for case in (*CASES, *PASSING)} | {"claim", "lost", "duel"} == {*CAUSES}
+    assert {case.kind for case in (*CASES, *TRANSIENT)} | {"claim", "lost", "duel"} == {*CAUSES}
 
 
-def test_who_asks_about_one_command_is_told_the_same() -> None:
+def test_explaining_one_command_names_the_same_cause() -> None:
     cluster = SimulatedCluster(USUAL)
-    cluster.act("fail", "A1", "A2", "A3")
-    cluster.ask("x")
+    cluster.inject("fail", "A1", "A2", "A3")
+    cluster.submit("x")
     cluster.run(1.0)
-    said = explain_command(Evidence(cluster.view, cluster.entries), "C1", 1)
+    explanation = explain_command(Evidence(cluster.view, cluster.entries), "C1", 1)
     explained = cluster.explain_wait()
-    assert said.title.text == explained.title.text
-    assert said.lines[-len(explained.reasons) :] == explained.reasons
-    assert said.remedy == explained.remedy == ("recover", "A1")
+    assert explanation.title.text == explained.title.text
+    assert explanation.lines[-len(explained.reasons) :] == explained.reasons
+    assert explanation.remedy == explained.remedy == ("recover", "A1")
 
 
 def test_without_a_command_nothing_waits() -> None:

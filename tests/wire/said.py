@@ -46,7 +46,7 @@ from paxos_engine.roles.values import (
 )
 from paxos_engine.wire.codec import (
     MAC_BYTES,
-    MOST_RECEIVERS,
+    MAX_RECEIVERS,
     VERSION,
     Codec,
 )
@@ -54,7 +54,7 @@ from paxos_engine.wire.codec import (
 KEY = b"a key of this run"
 CODEC = Codec("here", KEY)
 HEAD = ("here", "L1", ["A1"])
-MOST = [f"A{n}" for n in range(99 - MOST_RECEIVERS, 99)]
+LONGEST_RECEIVER_LIST = [f"A{n}" for n in range(99 - MAX_RECEIVERS, 99)]
 NUMBER = ProposalNumber(3, 1)
 
 names = st.from_regex(r"[LAC][1-9][0-9]?", fullmatch=True)
@@ -107,7 +107,7 @@ def intervals(draw: st.DrawFn) -> tuple[tuple[int, int], ...]:
     return tuple(zip(ends[::2], ends[1::2], strict=False))
 
 
-OF_EACH_KIND: dict[type[Message], st.SearchStrategy[Any]] = {
+STRATEGY_BY_TYPE: dict[type[Message], st.SearchStrategy[Any]] = {
     Prepare: prepares(),
     Promise: promises(),
     Accept: st.builds(Accept, numbers, instances, values, counts),
@@ -147,7 +147,7 @@ OF_EACH_KIND: dict[type[Message], st.SearchStrategy[Any]] = {
     ),
     Replies: st.builds(Replies, st.lists(replies, min_size=1, max_size=4).map(tuple)),
 }
-messages = st.one_of(*OF_EACH_KIND.values())
+messages = st.one_of(*STRATEGY_BY_TYPE.values())
 
 
 def for_any(**examples: st.SearchStrategy[Any]) -> Callable[..., Any]:
@@ -167,18 +167,20 @@ def for_any(**examples: st.SearchStrategy[Any]) -> Callable[..., Any]:
 
 def forge(head: Any = HEAD, content: Any = (), version: int = VERSION, key: bytes = KEY) -> bytes:
     """Return a datagram with a valid MAC and any head and content; bytes are not re-encoded."""
-    said, told = (x if isinstance(x, bytes) else msgpack.packb(x) for x in (head, content))
-    said = (1).to_bytes(6, "big") + len(said).to_bytes(2, "big") + said
-    mac = blake2b(bytes([version]), digest_size=MAC_BYTES, key=key, person=_person(told))
-    mac.update(said + (told if len(told) < 512 else sha256(told).digest()))
-    return bytes([version]) + mac.digest() + said + told
+    header, payload = (x if isinstance(x, bytes) else msgpack.packb(x) for x in (head, content))
+    header = (1).to_bytes(6, "big") + len(header).to_bytes(2, "big") + header
+    mac = blake2b(
+        bytes([version]), digest_size=MAC_BYTES, key=key, person=_personalization(payload)
+    )
+    mac.update(header + (payload if len(payload) < 512 else sha256(payload).digest()))
+    return bytes([version]) + mac.digest() + header + payload
 
 
-def _person(content: bytes) -> bytes:
+def _personalization(content: bytes) -> bytes:
     return b"whole" if len(content) < 512 else b"digest"
 
 
-def carrying(*items: Any) -> bytes:
+def datagram_with(*items: Any) -> bytes:
     """Return a datagram from L1 with these messages in it."""
     return forge(content=items)
 
@@ -187,7 +189,7 @@ def batch(sequences: list[Any], values: list[Any] | None = None) -> bytes:
     """Return a datagram with an accept for a batch of C1's commands in it."""
     values = ["x"] * len(sequences) if values is None else values
     run = ["C1", 1, sequences, sequences, values]
-    return carrying([2, [3, 1], 1, [run], 0])
+    return datagram_with([2, [3, 1], 1, [run], 0])
 
 
 def heartbeat() -> bytes:

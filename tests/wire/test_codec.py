@@ -29,30 +29,30 @@ from paxos_engine.roles.values import (
 )
 from paxos_engine.wire import codec
 from paxos_engine.wire.codec import (
+    MAX_COALESCE_BYTES,
     MAX_DATAGRAM,
-    MOST_COALESCED,
     Codec,
 )
-from paxos_engine.wire.reading import MAX_ITEMS, WireError
+from paxos_engine.wire.fields import MAX_ITEMS, WireError
 from paxos_engine.wire.schema import SCHEMA
 from tests.wire.said import (
     CODEC,
     KEY,
-    MOST,
+    LONGEST_RECEIVER_LIST,
     NUMBER,
-    OF_EACH_KIND,
+    STRATEGY_BY_TYPE,
     heartbeat,
 )
 
 
 def test_every_kind_of_message_has_a_form_on_the_wire_and_a_property_here() -> None:
-    assert {message for message, _ in SCHEMA} == set(KINDS) == set(OF_EACH_KIND)
+    assert {message for message, _ in SCHEMA} == set(KINDS) == set(STRATEGY_BY_TYPE)
 
 
-@pytest.mark.parametrize("kind", list(OF_EACH_KIND), ids=lambda kind: str(KINDS[kind]))
+@pytest.mark.parametrize("kind", list(STRATEGY_BY_TYPE), ids=lambda kind: str(KINDS[kind]))
 def test_a_message_arrives_as_it_was_sent(kind: type[Message]) -> None:
     @settings(max_examples=15, deadline=None, database=None)
-    @given(message=OF_EACH_KIND[kind])
+    @given(message=STRATEGY_BY_TYPE[kind])
     def arrives(message: Message) -> None:
         [(data, count)] = CODEC.encode("L1", 41, ["A2"], [message])
         [envelope] = CODEC.decode(data, "A2")
@@ -76,25 +76,25 @@ def test_a_batch_of_five_sessions_is_not_taken_for_commands_in_columns() -> None
     assert [envelope.message for envelope in CODEC.decode(data, "A1")] == [sent]
 
 
-def test_what_is_said_to_several_is_one_datagram_that_each_reads_under_ids_of_its_own() -> None:
+def test_a_broadcast_is_one_datagram_with_distinct_ids_per_receiver() -> None:
     sent: list[Message] = [Heartbeat(NUMBER, n) for n in range(3)]
     [(data, count)] = CODEC.encode("L1", 10, ["A1", "A2", "L2"], sent)
     assert count == 3
-    heard = {to: CODEC.decode(data, to) for to in ("A1", "A2", "L2")}
-    assert [e.id for e in heard["A1"]] == ["L1.10", "L1.11", "L1.12"]
-    assert [e.id for e in heard["A2"]] == ["L1.13", "L1.14", "L1.15"]
-    assert [e.id for e in heard["L2"]] == ["L1.16", "L1.17", "L1.18"]
-    assert all([e.message for e in envelopes] == sent for envelopes in heard.values())
+    decoded = {to: CODEC.decode(data, to) for to in ("A1", "A2", "L2")}
+    assert [e.id for e in decoded["A1"]] == ["L1.10", "L1.11", "L1.12"]
+    assert [e.id for e in decoded["A2"]] == ["L1.13", "L1.14", "L1.15"]
+    assert [e.id for e in decoded["L2"]] == ["L1.16", "L1.17", "L1.18"]
+    assert all([e.message for e in envelopes] == sent for envelopes in decoded.values())
 
 
-def test_what_several_hear_is_read_once() -> None:
+def test_a_broadcast_is_decoded_once() -> None:
     accept = Accept(NUMBER, 7, Command("C1", 1, "x", 0, 1), 6)
     [(data, _)] = CODEC.encode("L1", 1, ["A1", "A2"], [accept])
-    heard = [CODEC.decode(bytes(bytearray(data)), to)[0].message for to in ("A1", "A2")]
-    assert heard[0] is heard[1]
+    decoded = [CODEC.decode(bytes(bytearray(data)), to)[0].message for to in ("A1", "A2")]
+    assert decoded[0] is decoded[1]
 
 
-def test_what_one_cluster_has_proved_is_not_believed_by_another() -> None:
+def test_a_datagram_verified_by_one_cluster_is_refused_by_another() -> None:
     data = heartbeat()
     assert CODEC.decode(data, "A1")
     for stranger in (Codec("here", b"another key"), Codec("there", KEY)):
@@ -107,12 +107,12 @@ def test_the_ids_of_messages_count_up_across_the_datagrams_of_one_batch() -> Non
     datagrams = CODEC.encode("C1", 10, ["L1", "L2"], sent)
     assert len(datagrams) > 1
     assert sum(count for _, count in datagrams) == 5
-    heard = {
+    decoded = {
         to: [envelope for data, _ in datagrams for envelope in CODEC.decode(data, to)]
         for to in ("L1", "L2")
     }
-    assert all([envelope.message for envelope in came] == sent for came in heard.values())
-    ids = [envelope.id for came in heard.values() for envelope in came]
+    assert all([envelope.message for envelope in came] == sent for came in decoded.values())
+    ids = [envelope.id for came in decoded.values() for envelope in came]
     assert sorted(ids) == sorted(f"C1.{n}" for n in range(10, 20))
 
 
@@ -133,11 +133,14 @@ def test_how_much_shares_a_datagram_is_a_setting_and_nothing_is_lost_by_it(
 
 
 def test_messages_that_share_the_largest_datagram_that_may_be_asked_for_fit_it() -> None:
-    codec = Codec("h" * 64, KEY, MOST_COALESCED)
+    codec = Codec("h" * 64, KEY, MAX_COALESCE_BYTES)
     name = "L" * 64
     for size in range(900, 1_100):
         sent: list[Message] = [Request(Command("C1", n, "x" * size)) for n in range(100)]
-        assert all(len(data) <= MAX_DATAGRAM for data, _ in codec.encode(name, 2**47, MOST, sent))
+        assert all(
+            len(data) <= MAX_DATAGRAM
+            for data, _ in codec.encode(name, 2**47, LONGEST_RECEIVER_LIST, sent)
+        )
 
 
 def test_more_messages_than_a_datagram_may_list_are_split_and_all_arrive() -> None:
@@ -157,12 +160,12 @@ def test_the_largest_command_that_a_client_may_submit_fits_every_message_that_ca
         CatchUpReply(far, ((top, command),), far),
     ]
     for message in carriers:
-        [(data, _)] = CODEC.encode("L1", far - 99, MOST, [message])
+        [(data, _)] = CODEC.encode("L1", far - 99, LONGEST_RECEIVER_LIST, [message])
         assert len(data) <= MAX_DATAGRAM, KINDS[type(message)]
-        assert CODEC.decode(data, MOST[-1])[0].message == message
+        assert CODEC.decode(data, LONGEST_RECEIVER_LIST[-1])[0].message == message
 
 
-def test_what_no_message_may_carry_is_refused_and_never_becomes_a_no_op() -> None:
+def test_an_invalid_value_is_refused_and_never_becomes_a_no_op() -> None:
     with pytest.raises(TypeError, match="a set does not travel"):
         CODEC.encode("L1", 1, ["A1"], [Accept(NUMBER, 1, {1}, 0)])  # type: ignore[arg-type]
     [(data, _)] = CODEC.encode("L1", 1, ["A1"], [Accept(NUMBER, 1, 1.5, 0)])  # type: ignore[arg-type]
@@ -170,13 +173,13 @@ def test_what_no_message_may_carry_is_refused_and_never_becomes_a_no_op() -> Non
         CODEC.decode(data, "A1")
 
 
-def test_so_many_datagrams_of_late_are_read_once_and_no_more_are_kept() -> None:
+def test_the_decode_cache_is_bounded() -> None:
     several = [
         CODEC.encode("L1", first, ["A1", "A2"], [Accept(NUMBER, first, NOOP, 0)])[0][0]
-        for first in range(1, codec._READ_AT_ONCE + 45)
+        for first in range(1, codec._DECODE_CACHE_SIZE + 45)
     ]
     read = [CODEC.decode(data, "A1")[0].message for data in several]
-    assert len(codec._lately) == codec._READ_AT_ONCE
-    again = [CODEC.decode(data, "A2")[0].message for data in several[-codec._READ_AT_ONCE :]]
-    kept = zip(read[-codec._READ_AT_ONCE :], again, strict=True)
-    assert all(heard is message for message, heard in kept)
+    assert len(codec._decode_cache) == codec._DECODE_CACHE_SIZE
+    again = [CODEC.decode(data, "A2")[0].message for data in several[-codec._DECODE_CACHE_SIZE :]]
+    kept = zip(read[-codec._DECODE_CACHE_SIZE :], again, strict=True)
+    assert all(decoded is message for message, decoded in kept)

@@ -20,7 +20,7 @@ from paxos_engine.wire.pump import AdversarialMessagePump, MessagePump, PortInUs
 
 NUMBER = ProposalNumber(1, 1)
 LIMIT = 10_000
-STUCK = 30.0  # seconds after which a datagram on the loopback counts as never coming
+RECEIVE_TIMEOUT = 30.0  # seconds after which a datagram on the loopback counts as never coming
 
 
 class Net:
@@ -30,7 +30,7 @@ class Net:
         names = ("L1", "A1", "A2")
         self.codec = Codec("test", b"key")
         self.plan = FaultPlan(4)
-        self.said: list[tuple[str, Event]] = []
+        self.published: list[tuple[str, Event]] = []
         self.sockets = dict(zip(names, bind_ports(len(names)), strict=True))
         peers = {name: sock.getsockname() for name, sock in self.sockets.items()}
         self.pumps: dict[str, MessagePump] = {}
@@ -42,7 +42,7 @@ class Net:
 
     def publish(self, node: str, event: Event) -> None:
         """Record an event."""
-        self.said.append((node, event))
+        self.published.append((node, event))
 
     def send(self, to: str, *messages: Message, now: float = 0.0) -> None:
         """Have L1 send messages to one node."""
@@ -50,21 +50,23 @@ class Net:
 
     def receive(self, node: str, count: int) -> list[Envelope]:
         """Wait for at least `count` messages, and return them."""
-        came: list[Envelope] = []
-        while len(came) < count:
-            assert select.select([self.pumps[node]], [], [], STUCK)[0], f"only {len(came)} came"
-            came += self.pumps[node].receive_all(LIMIT)
-        return came
+        received: list[Envelope] = []
+        while len(received) < count:
+            assert select.select([self.pumps[node]], [], [], RECEIVE_TIMEOUT)[0], (
+                f"only {len(received)} came"
+            )
+            received += self.pumps[node].receive_all(LIMIT)
+        return received
 
     def settle(self, node: str) -> list[Envelope]:
         """Send a marker that bypasses the faults; return all messages received before it."""
         marker = Heartbeat(ProposalNumber(999, 1), 0)
         data, _ = self.codec.encode("L1", 999_999, [node], [marker])[0]
         self.sockets["L1"].sendto(data, self.sockets[node].getsockname())
-        came: list[Envelope] = []
-        while not (came and came[-1].message == marker):
-            came += self.receive(node, 1)
-        return came[:-1]
+        received: list[Envelope] = []
+        while not (received and received[-1].message == marker):
+            received += self.receive(node, 1)
+        return received[:-1]
 
     def raw(self, node: str, data: bytes) -> None:
         """Send bytes to a node from a stranger's socket."""
@@ -73,7 +75,7 @@ class Net:
 
     def events(self, kind: type[Event]) -> list[tuple[str, Event]]:
         """Return the published events of one type, in order."""
-        return [(node, event) for node, event in self.said if type(event) is kind]
+        return [(node, event) for node, event in self.published if type(event) is kind]
 
     def close(self) -> None:
         """Close every socket."""
@@ -110,8 +112,8 @@ def test_messages_arrive_in_order_with_the_ids_under_which_they_were_said_to_be_
 ) -> None:
     net.send("A1", beat(1), beat(2))
     net.send("A1", beat(3))
-    came = net.receive("A1", 3)
-    assert came == [Envelope(f"L1.{n}", "L1", "A1", beat(n)) for n in (1, 2, 3)]
+    received = net.receive("A1", 3)
+    assert received == [Envelope(f"L1.{n}", "L1", "A1", beat(n)) for n in (1, 2, 3)]
     assert net.events(Sent) == [("L1", Sent(f"L1.{n}", "A1", beat(n), 3)) for n in (1, 2, 3)]
 
 
@@ -121,7 +123,7 @@ def test_ids_are_never_used_twice_whoever_the_messages_are_for(net: Net) -> None
     assert sorted(ids) == ["L1.1", "L1.2", "L1.3", "L1.4"]
 
 
-def test_sent_is_said_before_the_datagram_leaves(net: Net) -> None:
+def test_the_sent_event_is_published_before_the_datagram_leaves(net: Net) -> None:
     there: list[bool] = []
 
     def watch(node: str, event: Event) -> None:
@@ -135,7 +137,7 @@ def test_sent_is_said_before_the_datagram_leaves(net: Net) -> None:
 
 def test_a_batch_for_one_peer_is_one_datagram(net: Net) -> None:
     net.send("A1", *(beat(n) for n in range(200)))
-    assert select.select([net.sockets["A1"]], [], [], STUCK)[0]
+    assert select.select([net.sockets["A1"]], [], [], RECEIVE_TIMEOUT)[0]
     assert len(net.pumps["A1"].receive_all(1)) == 200
 
 
@@ -204,7 +206,7 @@ def test_a_pump_that_tells_nobody_makes_no_event_and_counts_all_the_same(adversa
     assert [envelope.id for envelope in silent.receive("A1", 2)] == ["L1.1", "L1.2"]
     assert silent.pumps["A1"].counts == Counter(refused=1, received=2)
     assert silent.pumps["L1"].counts == Counter(sent=4, lost=1 + adversarial)
-    assert silent.said == []
+    assert silent.published == []
     silent.close()
 
 
@@ -311,7 +313,7 @@ def test_a_delayed_datagram_leaves_when_it_is_due_and_not_before(hostile: Net) -
     assert pump.deadline is None
 
 
-def test_what_is_due_together_leaves_in_the_order_in_which_it_was_sent(hostile: Net) -> None:
+def test_datagrams_due_together_leave_in_sending_order(hostile: Net) -> None:
     hostile.plan.set_everywhere(LinkFaults(delay=0.5))
     for n in range(20):
         hostile.send("A1", beat(n), now=1.0)
@@ -343,15 +345,15 @@ def test_under_the_hostile_profile_every_message_is_either_lost_or_arrives(hosti
         hostile.send("A1", beat(n), now=n / 100)
         hostile.pumps["L1"].tick(n / 100)
     hostile.pumps["L1"].tick(100.0)
-    came = [envelope.id for envelope in hostile.settle("A1")]
+    received = [envelope.id for envelope in hostile.settle("A1")]
     lost = {event.message for _, event in hostile.events(Lost) if isinstance(event, Lost)}
     twice = hostile.events(Duplicated)
     assert lost
     assert twice
-    assert lost | set(came) == {f"L1.{n}" for n in range(1, 301)}
-    assert not lost & set(came)
-    assert len(came) == 300 - len(lost) + len(twice)
-    assert came != sorted(came, key=lambda ident: int(ident.split(".")[1]))
+    assert lost | set(received) == {f"L1.{n}" for n in range(1, 301)}
+    assert not lost & set(received)
+    assert len(received) == 300 - len(lost) + len(twice)
+    assert received != sorted(received, key=lambda ident: int(ident.split(".")[1]))
 
 
 # --- ports -------------------------------------------------------------------------------------

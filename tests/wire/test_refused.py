@@ -20,14 +20,14 @@ from paxos_engine.wire.codec import (
     MAC_BYTES,
     VERSION,
 )
-from paxos_engine.wire.reading import MAX_ITEMS, WireError
+from paxos_engine.wire.fields import MAX_ITEMS, WireError
 from paxos_engine.wire.schema import SCHEMA
 from tests.wire.said import (
     CODEC,
     HEAD,
     KEY,
     batch,
-    carrying,
+    datagram_with,
     for_any,
     forge,
     heartbeat,
@@ -60,36 +60,45 @@ REFUSED: dict[str, tuple[bytes, str]] = {
     "for nobody": (forge(["here", "L1", []]), "for nobody, and this is A1"),
     "for one in no list": (forge(["here", "L1", "A1"]), "'A1' where a list"),
     "for no name": (forge(["here", "L1", ["A1", 7]]), "7 is no name"),
-    "a message that is no list": (carrying(13), "13 where a list"),
-    "an empty message": (carrying([]), "an empty message"),
-    "an unknown kind": (carrying([99]), "unknown kind 99"),
-    "a bool as kind": (carrying([True]), "unknown kind True"),
-    "too few fields": (carrying([5, [3, 1]]), "a list of 2 items where 5 belong"),
-    "a bool as number": (carrying([5, [3, 1], True, 0, True]), "True is no whole number"),
-    "a number as bool": (carrying([1, [3, 1], 1, None, 1, None, 7, 0, []]), "7 is neither true"),
-    "a number as text": (carrying([14, "C1", 1, 2, 7, "chosen"]), "7 is no text"),
-    "a fraction": (carrying([5, [3, 1], 1.0, 0, True]), "1.0 is no whole number"),
+    "a message that is no list": (datagram_with(13), "13 where a list"),
+    "an empty message": (datagram_with([]), "an empty message"),
+    "an unknown kind": (datagram_with([99]), "unknown kind 99"),
+    "a bool as kind": (datagram_with([True]), "unknown kind True"),
+    "too few fields": (datagram_with([5, [3, 1]]), "a list of 2 items where 5 belong"),
+    "a bool as number": (datagram_with([5, [3, 1], True, 0, True]), "True is no whole number"),
+    "a number as bool": (
+        datagram_with([1, [3, 1], 1, None, 1, None, 7, 0, []]),
+        "7 is neither true",
+    ),
+    "a number as text": (datagram_with([14, "C1", 1, 2, 7, "chosen"]), "7 is no text"),
+    "a fraction": (datagram_with([5, [3, 1], 1.0, 0, True]), "1.0 is no whole number"),
     "a list as round": (
-        carrying([5, [[1], 1], 7, 0, True]),
+        datagram_with([5, [[1], 1], 7, 0, True]),
         "a list of 1 items is no whole number",
     ),
-    "a bool as round": (carrying([5, [True, 1], 7, 0, True]), "True is no whole number"),
+    "a bool as round": (datagram_with([5, [True, 1], 7, 0, True]), "True is no whole number"),
     "round 2^60": (
-        carrying([5, [2**60, 1], 7, 0, True]),
+        datagram_with([5, [2**60, 1], 7, 0, True]),
         "is no whole number from 0 to 1099511627775",
     ),
     "a rank of a million": (
-        carrying([5, [3, 10**6], 7, 0, True]),
+        datagram_with([5, [3, 10**6], 7, 0, True]),
         "is no whole number from 0 to 1000",
     ),
-    "instance 2^48": (carrying([4, [3, 1], 2**48, [3, 1]]), "is no whole number"),
-    "instance 0": (carrying([4, [3, 1], 0, [3, 1]]), "instances begin at 1"),
-    "a range backwards": (carrying([7, 9, 8]), "last 8 lies before first 9"),
-    "an interval backwards": (carrying([3, [3, 1], [[5, 4]]]), "the interval 5..4"),
-    "no hash of a state": (carrying([11, 1, "g" * 16, 1, b"", 0, b""]), "is no hash of a state"),
-    "text where bytes belong": (carrying([11, 1, "0" * 16, 1, "", 0, b""]), "is no bytes"),
-    "overlapping intervals": (carrying([3, [3, 1], [[1, 5], [5, 6]]]), "the interval 5..6 after 5"),
-    "a value of no type": (carrying([12, ["C1", 1, 0, 0, 7]]), "7 is neither text nor bytes"),
+    "instance 2^48": (datagram_with([4, [3, 1], 2**48, [3, 1]]), "is no whole number"),
+    "instance 0": (datagram_with([4, [3, 1], 0, [3, 1]]), "instances begin at 1"),
+    "a range backwards": (datagram_with([7, 9, 8]), "last 8 lies before first 9"),
+    "an interval backwards": (datagram_with([3, [3, 1], [[5, 4]]]), "the interval 5..4"),
+    "no hash of a state": (
+        datagram_with([11, 1, "g" * 16, 1, b"", 0, b""]),
+        "is no hash of a state",
+    ),
+    "text where bytes belong": (datagram_with([11, 1, "0" * 16, 1, "", 0, b""]), "is no bytes"),
+    "overlapping intervals": (
+        datagram_with([3, [3, 1], [[1, 5], [5, 6]]]),
+        "the interval 5..6 after 5",
+    ),
+    "a value of no type": (datagram_with([12, ["C1", 1, 0, 0, 7]]), "7 is neither text nor bytes"),
     "a batch of one": (batch([1]), "a batch of 1 commands"),
     "a batch of too many": (
         batch([*range(1, MAX_BATCH + 2)]),
@@ -102,19 +111,19 @@ REFUSED: dict[str, tuple[bytes, str]] = {
     "a batch with sequence 2^48": (batch([1, 2**48]), "is no whole number"),
     "a batch with a number as value": (batch([1, 2], ["x", 7]), "7 is neither text nor bytes"),
     "a batch with a value too few": (batch([1, 2], ["x"]), "a list of 2 items where 1 belong"),
-    "requests of nobody": (carrying([15, []]), "an empty list"),
+    "requests of nobody": (datagram_with([15, []]), "an empty list"),
     "requests of too many": (
-        carrying([15, [["C1", 1, [1] * 2_049, [1] * 2_049, ["x"] * 2_049]] * 2]),
+        datagram_with([15, [["C1", 1, [1] * 2_049, [1] * 2_049, ["x"] * 2_049]] * 2]),
         "4098 rows in one message",
     ),
-    "accepts for nothing": (carrying([17, [3, 1], 1, [], 0]), "an empty list"),
+    "accepts for nothing": (datagram_with([17, [3, 1], 1, [], 0]), "an empty list"),
     "accepts for too many": (
-        carrying([17, [3, 1], 1, [None] * (MAX_BATCH + 1), 0]),
+        datagram_with([17, [3, 1], 1, [None] * (MAX_BATCH + 1), 0]),
         f"accepts for {MAX_BATCH + 1} instances",
     ),
-    "replies to nobody": (carrying([16, []]), "an empty list"),
+    "replies to nobody": (datagram_with([16, []]), "an empty list"),
     "a second report of one instance": (
-        carrying([1, [3, 1], 1, None, 1, None, True, 0, [[4, [2, 1], None]] * 2]),
+        datagram_with([1, [3, 1], 1, None, 1, None, True, 0, [[4, [2, 1], None]] * 2]),
         "instance 4 reported after 4",
     ),
 }
@@ -131,13 +140,13 @@ def test_a_datagram_that_makes_no_sense_is_refused_with_its_own_reason(case: str
 
 
 def test_the_mac_covers_the_version() -> None:
-    said = b"\x00" * 8 + b"\x90"
-    without = blake2b(said, digest_size=MAC_BYTES, key=KEY, person=b"whole").digest()
+    body = b"\x00" * 8 + b"\x90"
+    without = blake2b(body, digest_size=MAC_BYTES, key=KEY, person=b"whole").digest()
     with pytest.raises(WireError, match="MAC"):
-        CODEC.decode(bytes([VERSION]) + without + said, "A1")
+        CODEC.decode(bytes([VERSION]) + without + body, "A1")
 
 
-def test_a_digest_in_the_place_of_what_it_stands_for_is_refused() -> None:
+def test_a_payload_replaced_by_its_digest_is_refused() -> None:
     data = forge(content=["x" * 1_000])
     head_ends = data.index(msgpack.packb(["x" * 1_000]))
     digest = sha256(data[head_ends:]).digest()
@@ -156,13 +165,13 @@ def test_a_byte_that_changes_sides_between_head_and_messages_is_refused() -> Non
 @pytest.mark.parametrize("place", ["head", "sender", "receivers", "messages"])
 def test_lists_nested_to_any_depth_are_refused_wherever_they_stand(depth: int, place: str) -> None:
     deep = b"\x91" * depth + b"\x01"
-    before, behind = {
+    before, after = {
         "head": (b"", b""),
         "sender": (b"\x93\xa4here", b"\x01"),
         "receivers": (b"\x93\xa4here\xa2L1", b""),
         "messages": (b"", b""),
     }[place]
-    data = forge(content=deep) if place == "messages" else forge(before + deep + behind)
+    data = forge(content=deep) if place == "messages" else forge(before + deep + after)
     with pytest.raises(WireError):
         CODEC.decode(data, "A1")
 
@@ -196,7 +205,7 @@ def test_a_flipped_bit_never_gets_past_version_and_mac(message: Message, bit: in
         CODEC.decode(bytes(data), "A1")
 
 
-def test_what_bears_the_mac_of_a_datagram_that_was_read_is_not_believed_for_it() -> None:
+def test_reusing_the_mac_of_a_cached_datagram_is_refused() -> None:
     data = heartbeat()
     CODEC.decode(data, "A1")
     for at in range(len(data)):

@@ -14,8 +14,8 @@ from textual.widgets import Static
 
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.paint import Painter
-from paxos_tui.telling.text import counted, visible
-from paxos_tui.timeline.story import Story
+from paxos_tui.text import counted, visible
+from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import Timeline
 
 Paragraph: TypeAlias = tuple[str, list[tuple[str, str]]]
@@ -32,34 +32,36 @@ class AboutText(Painter, Static):
     def on_mount(self) -> None:
         """Render the paragraphs."""
         text, story = Text(), self._timeline.story
-        told = _of_story(story) if story is not None else _of_run(self._timeline)
-        for head, lines in told:
+        paragraphs = (
+            _describe_scenario(story) if story is not None else _describe_run(self._timeline)
+        )
+        for head, lines in paragraphs:
             text.append(f"{head}\n", self.paint("head"))
             for line, paint in lines:
-                text.append(f"{visible(line, whole=True)}\n", self.paint(paint))
+                text.append(f"{visible(line, full=True)}\n", self.paint(paint))
             text.append("\n")
         self.update(text)
 
 
-def _of_run(timeline: Timeline) -> Iterator[Paragraph]:
-    header, survey = timeline.playback.source.header, timeline.playback.survey
-    shape = (
+def _describe_run(timeline: Timeline) -> Iterator[Paragraph]:
+    header, index = timeline.cursor.source.header, timeline.cursor.index
+    sizes = (
         f"{counted(len(header.leaders), 'leader')}, {counted(len(header.acceptors), 'acceptor')}"
     )
-    agree = f"{header.quorum[0]} must promise, {header.quorum[1]} must accept"
-    yield "cluster", [(f"{shape}; {agree}", "plain"), (f"{header.mode} mode", "plain")]
+    quorums = f"{header.quorum[0]} must promise, {header.quorum[1]} must accept"
+    yield "cluster", [(f"{sizes}; {quorums}", "plain"), (f"{header.mode} mode", "plain")]
     yield "seed", [(f"{header.seed}", "plain")]
     if header.command:
         yield "command", [(header.command, "plain")]
     verdict = timeline.verdict
     chosen = counted(timeline.view.chosen_count, "instance")
-    watched = f"{verdict.rules} invariants over {survey.place.line - 1:,} events; {chosen} chosen"
-    yield "checked", [(verdict.words, "up" if verdict.is_good else "fault"), (watched, "plain")]
+    checked = f"{verdict.rules} invariants over {index.place.line - 1:,} events; {chosen} chosen"
+    yield "checked", [(verdict.label, "up" if verdict.is_good else "fault"), (checked, "plain")]
     if timeline.view.scope:
         yield "kept", [(timeline.view.scope, "plain")]
 
 
-def _of_story(story: Story) -> Iterator[Paragraph]:
+def _describe_scenario(story: NarratedScenario) -> Iterator[Paragraph]:
     scenario, performance = story.scenario, story.performance
     yield scenario.title, []
     yield "question", [(" ".join(scenario.question.split()), "strong")]

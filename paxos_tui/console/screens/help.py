@@ -14,13 +14,13 @@ from textual.containers import VerticalScroll
 from textual.screen import ModalScreen
 from textual.widgets import Static
 
-from paxos_tui.console.actions import ACTIONS, MOVING, SECTIONS
+from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, SECTIONS
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.paint import COLOURS, Painter
-from paxos_tui.console.widgets.quoting import Said
-from paxos_tui.picture.legend import HEADINGS, LEGEND, STATUS, WORDS, status
-from paxos_tui.picture.parts import Signs
-from paxos_tui.telling.text import visible
+from paxos_tui.console.widgets.quoting import QuotedText
+from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
+from paxos_tui.picture.parts import Glyphs
+from paxos_tui.text import visible
 
 SIDE_BY_SIDE: Final = 104
 """Minimum terminal width for showing glyphs and keys side by side."""
@@ -35,9 +35,9 @@ INTRO: Final = (
 class HelpText(Painter, Static):
     """The text of the help screen, in the theme's colours and the given glyph set."""
 
-    def __init__(self, signs: Signs) -> None:
+    def __init__(self, glyphs: Glyphs) -> None:
         super().__init__(markup=False)
-        self._signs = signs
+        self._glyphs = glyphs
 
     def on_mount(self) -> None:
         """Render the help text."""
@@ -49,14 +49,14 @@ class HelpText(Painter, Static):
 
     def text(self, width: int) -> Group:
         """Return the glyph legend and the keys, side by side if `width` allows."""
-        signs = Group(self._head("signs"), self._legend(), Text(), self._colours())
+        glyphs = Group(self._head("signs"), self._legend(), Text(), self._colours())
         keys = Group(*self._keys())
         if width < SIDE_BY_SIDE:
-            return Group(Text(INTRO), Text(), signs, Text(), keys)
+            return Group(Text(INTRO), Text(), glyphs, Text(), keys)
         table = Table.grid(padding=(0, 3), expand=True)
         table.add_column(ratio=1)
         table.add_column(ratio=1)
-        table.add_row(signs, keys)
+        table.add_row(glyphs, keys)
         return Group(Text(INTRO), Text(), table)
 
     def _head(self, words: str) -> Text:
@@ -67,24 +67,24 @@ class HelpText(Painter, Static):
             yield self._head(title)
             table = _two_columns()
             actions = [a for a in ACTIONS if a.name.partition(".")[0] == part]
-            if any(action.shown.isdecimal() for action in actions):
+            if any(action.key_label.isdecimal() for action in actions):
                 by_number = "Fail or recover acceptor A1 to A9"
                 table.add_row(Text("1 to 9", self.paint("primary")), Text(by_number))
-            for action in (a for a in actions if not a.shown.isdecimal()):
-                table.add_row(Text(action.shown, self.paint("primary")), Text(action.help))
+            for action in (a for a in actions if not a.key_label.isdecimal()):
+                table.add_row(Text(action.key_label, self.paint("primary")), Text(action.help))
             yield table
             yield Text()
         yield self._head("move")
         table = _two_columns()
-        for keys, meaning in MOVING:
+        for keys, meaning in NAVIGATION_KEYS:
             table.add_row(Text(keys, self.paint("primary")), Text(meaning))
         yield table
 
     def _legend(self) -> Table:
         table = _two_columns()
-        for sign, (paint, meaning) in LEGEND.items():
-            table.add_row(Text(getattr(self._signs, sign), self.paint(paint)), Text(meaning))
-        for words, meaning in WORDS.items():
+        for glyph, (paint, meaning) in LEGEND.items():
+            table.add_row(Text(getattr(self._glyphs, glyph), self.paint(paint)), Text(meaning))
+        for words, meaning in NOTATION.items():
             table.add_row(Text(words, self.paint("strong")), Text(meaning))
         for heading, meaning in HEADINGS["heads"].items():
             table.add_row(Text(heading, self.paint("strong")), Text(meaning))
@@ -119,16 +119,16 @@ class HelpScreen(ClosesOnce, ModalScreen[None]):
         Binding("home", "scroll(-10000)", show=False),
     ]
 
-    def __init__(self, signs: Signs) -> None:
+    def __init__(self, glyphs: Glyphs) -> None:
         super().__init__()
-        self._signs = signs
+        self._glyphs = glyphs
 
     def compose(self) -> ComposeResult:
         """Show the text."""
         with VerticalScroll(id="help", can_focus=False) as scroll:
             scroll.border_title = "help"
             scroll.border_subtitle = "up down pgup pgdn end: scroll   escape: close"
-            yield HelpText(self._signs)
+            yield HelpText(self._glyphs)
 
     def action_scroll(self, lines: int) -> None:
         """Scroll by lines."""
@@ -161,4 +161,4 @@ class ViolationScreen(ClosesOnce, ModalScreen[None]):
             scroll.border_title = "SAFETY VIOLATION: the view is stopped"
             scroll.border_subtitle = "escape: look around   q: quit"
             text = "\n\n".join(visible(line) for line in self._explanation)
-            yield Said(text)
+            yield QuotedText(text)

@@ -13,7 +13,7 @@ from textual.screen import Screen
 from textual.widgets import Input, Static
 
 from paxos_engine import ClusterView, Explanation
-from paxos_tui.console.screens.offers import offered
+from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.screens.resizing import UsesLatestSize
 from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
@@ -26,26 +26,26 @@ from paxos_tui.console.widgets.instances import Instances, NodeTable
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
-from paxos_tui.console.widgets.message_log import MessageLog
+from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.narration import NarrationPane
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.console.widgets.progress import Progress
 from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.why_pane import WhyPane
-from paxos_tui.picture.columns import Columns, busy_in, lay_out, ordered
-from paxos_tui.picture.heads import cut_off
-from paxos_tui.picture.legend import HEADINGS, signs_in
-from paxos_tui.picture.parts import SIGNS, Part, Signs
+from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
+from paxos_tui.picture.heads import partition_sides
+from paxos_tui.picture.legend import HEADINGS, glyphs_in
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.timeline.timeline import Timeline
 
-LEAST: Final = (60, 16)
+MIN_SIZE: Final = (60, 16)
 """Minimum usable terminal size, as (columns, rows)."""
 
 WIDE: Final = 160
 """Minimum terminal width for showing a side pane next to the ladder."""
 
-ROWS: Final = 40
+CONTEXT_ROWS: Final = 40
 """If not all nodes fit, those active within this many rows of the cursor get a column."""
 
 SIDE: Final = {
@@ -81,12 +81,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
     ]
     AUTO_FOCUS = "#ladder"  # otherwise the first table would briefly get the focus
 
-    def __init__(self, saying: Callable[[], Part], signs: Signs = SIGNS) -> None:
+    def __init__(self, status_message: Callable[[], Part], glyphs: Glyphs = GLYPHS) -> None:
         super().__init__()
-        self.saying = saying
-        self.node_in_focus = "L1"
+        self.status_message = status_message
+        self.selected_node = "L1"
         self.ready = False
-        self.signs = signs
+        self.glyphs = glyphs
         self._active = "ladder"
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
@@ -101,7 +101,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.ladder, self._node, self._log = (
             LadderPane(id="ladder"),
             NodeTable("node"),
-            MessageLog("log"),
+            MessageLogPane("log"),
         )
         self._lists: dict[str, LineTable] = {
             "instances": self._instances,
@@ -141,7 +141,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def on_mount(self) -> None:
         """Hide the filter and focus the ladder."""
         self.query_one("#filter").display = False
-        self._instances.signs = self._node.signs = self.ladder.signs = self.signs
+        self._instances.glyphs = self._node.glyphs = self.ladder.glyphs = self.glyphs
         self._mark_active("ladder")
         self.ladder.focus()
         self.ready = True
@@ -149,7 +149,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     # --- queries -------------------------------------------------------------------------
 
     @property
-    def is_whole(self) -> bool:
+    def is_fully_mounted(self) -> bool:
         """Whether all widgets are mounted; False before composing and after unmounting."""
         return self.ready and self._status.is_attached
 
@@ -183,60 +183,60 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline, self._notes = timeline, notes
         view = timeline.view
         columns = self._columns = self._lay_out_columns(timeline)
-        is_other = (timeline.playback.follows, view) != self._seen
-        self._seen = (timeline.playback.follows, view)
+        view_changed = (timeline.cursor.follows, view) != self._seen
+        self._seen = (timeline.cursor.follows, view)
         self._top.show(timeline)
-        self._heads.show(view, columns, self.node_in_focus, self.signs)
+        self._heads.show(view, columns, self.selected_node, self.glyphs)
         self._instances.columns = columns
         for table in self._lists.values():
-            if is_other or not timeline.playback.follows:
-                table.forget_painted()  # time may have gone backwards
+            if view_changed or not timeline.cursor.follows:
+                table.invalidate()  # time may have gone backwards
             if table.is_on_screen and table.size:
                 table.show(view)
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
-        self._entitle(view)
+        self._update_titles(view)
         self.set_class(not timeline.is_live, "-recorded")
         self.set_class(timeline.story is not None, "-told")
-        self.set_class(bool(cut_off(view)), "-split")
+        self.set_class(bool(partition_sides(view)), "-split")
         if not timeline.is_live:
             self._progress.show(timeline)
             self._narration.show(timeline)
-        self._status.show(timeline, notes, self.saying())
-        self.footer.show(offered(timeline))
+        self._status.show(timeline, notes, self.status_message())
+        self.footer.show(footer_actions(timeline))
 
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
-        ladder = timeline.playback.survey.ladder
-        nodes = ordered(timeline.playback.source.header, ladder.senders)
+        ladder = timeline.cursor.index.ladder
+        nodes = ordered(timeline.cursor.source.header, ladder.senders)
         width = self.query_one("#picture").size.width or self.size.width
         columns = lay_out(nodes, width)
-        if not columns.folded:
+        if not columns.hidden:
             return columns
-        rungs = [*timeline.playback.rows().rungs]
-        here = timeline.row_here(rungs)
+        rows = [*timeline.cursor.rows().rungs]
+        here = timeline.selected_row(rows)
         leading = [node.name for node in timeline.view.leaders if node.leads]
-        around = rungs[max(0, here - ROWS) : here + ROWS]
-        busy = [self.node_in_focus, *leading, *busy_in(around, nodes)]
-        shown = {*self._columns.places} if self._columns is not None else set()
+        around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]
+        busy = [self.selected_node, *leading, *active_nodes(around, nodes)]
+        shown = {*self._columns.positions} if self._columns is not None else set()
         return lay_out(nodes, width, shown if shown.issuperset(busy) else busy)
 
-    def _entitle(self, view: ClusterView) -> None:
+    def _update_titles(self, view: ClusterView) -> None:
         node = self._node
-        found = view.nodes.get(self.node_in_focus)
+        found = view.nodes.get(self.selected_node)
         port = f"  port {found.port}" if found is not None and found.port else ""
-        node.entitle(f"{self.node_in_focus}{port}", node.counters())
+        node.set_titles(f"{self.selected_node}{port}", node.counters())
         self._tabs.show(self._active)
 
-    def show_again(self) -> None:
+    def redraw(self) -> None:
         """Repaint at the same cursor position, after a display setting has changed."""
-        if self._timeline is not None and self.is_whole:
+        if self._timeline is not None and self.is_fully_mounted:
             self.show(self._timeline, self._notes)
 
-    def look_at(self, node: str) -> None:
+    def select_node(self, node: str) -> None:
         """Select `node` and show it in the node pane."""
-        self.node_in_focus = node
+        self.selected_node = node
         self._node.focus_on(node)
-        self.show_again()
+        self.redraw()
 
     def follow(self) -> None:
         """Have every list follow its newest row again."""
@@ -248,21 +248,21 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def on_resize(self, event: events.Resize) -> None:
         """Choose the layout for the new size, or show that the terminal is too small."""
         width, height = event.size
-        too_small = width < LEAST[0] or height < LEAST[1]
+        too_small = width < MIN_SIZE[0] or height < MIN_SIZE[1]
         self.set_class(too_small, "-too-small")
         self.set_class(width >= WIDE, "-wide")
         self.set_class(height < 20, "-lowest")
         self.set_class(height < 30, "-low")
         self.set_class(height >= 45, "-high")
-        text = f"The terminal is {width}x{height}.\npaxos-tui needs {LEAST[0]}x{LEAST[1]}."
+        text = f"The terminal is {width}x{height}.\npaxos-tui needs {MIN_SIZE[0]}x{MIN_SIZE[1]}."
         self.query_one("#too-small", Static).update(text)
-        self.call_after_refresh(self._take_up)
+        self.call_after_refresh(self._restore_focus)
 
-    def _take_up(self) -> None:
+    def _restore_focus(self) -> None:
         """Refocus the active pane, which loses the focus while hidden, and repaint."""
-        if self.focused is None and not self.is_too_small and self.is_whole:
+        if self.focused is None and not self.is_too_small and self.is_fully_mounted:
             self._focus_active()
-        self.show_again()
+        self.redraw()
 
     @property
     def zoomed(self) -> bool:
@@ -272,7 +272,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def zoom(self) -> None:
         """Maximise the active pane, or restore the layout."""
         self.toggle_class("-zoomed")
-        self.call_after_refresh(self.show_again)
+        self.call_after_refresh(self.redraw)
 
     # --- moving between lists --------------------------------------------------------------
 
@@ -284,7 +284,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Show and focus the pane `name`."""
         self._mark_active(name)
         self._focus_active()
-        self.call_after_refresh(self.show_again)
+        self.call_after_refresh(self.redraw)
 
     def _focus_active(self) -> None:
         (self.table() or self.ladder).focus()
@@ -304,7 +304,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         name = event.widget.id
         if name in PANES and name != self._active:
             self._mark_active(name)
-            self.call_after_refresh(self.show_again)
+            self.call_after_refresh(self.redraw)
 
     @on(PaneTabs.Picked)
     def _pick(self, event: PaneTabs.Picked) -> None:
@@ -312,7 +312,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     @on(Heads.Chosen)
     def _choose(self, event: Heads.Chosen) -> None:
-        self.look_at(event.node)
+        self.select_node(event.node)
 
     # --- the explanation -----------------------------------------------------------------
 
@@ -332,11 +332,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
             headings: the key in `HEADINGS` of the pane whose columns to explain.
         """
         drawn = self._heads.text if headings == "heads" else self._drawn_at_cursor()
-        signs = [*signs_in(drawn, self.signs), *HEADINGS.get(headings, {}).items()]
+        glyphs = [*glyphs_in(drawn, self.glyphs), *HEADINGS.get(headings, {}).items()]
         self.set_class(True, "-why")
-        self.call_later(self.why.tell, explanation, more, signs, remedy)
+        self.call_later(self.why.show_explanation, explanation, more, glyphs, remedy)
         self.why.focus()
-        self.call_after_refresh(self.show_again)
+        self.call_after_refresh(self.redraw)
 
     def _drawn_at_cursor(self) -> str:
         """Return the text of the node columns in the line under the cursor."""
@@ -345,8 +345,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             drawn = self.ladder.line_at_cursor().parts
         elif self.table() is self._instances and self._instances.row_count():
             drawn = self._instances.row(self._instances.cursor, self.size.width)
-        words = self._columns.words if self._columns is not None else 0
-        return "".join(part.text for part in drawn)[:words]
+        label_x = self._columns.label_x if self._columns is not None else 0
+        return "".join(part.text for part in drawn)[:label_x]
 
     # --- the filter ----------------------------------------------------------------------
 
@@ -359,8 +359,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     @on(Input.Changed, "#filter")
     def _filter_changed(self, event: Input.Changed) -> None:
-        self.ladder.words = self._log.filter = event.value
-        self.show_again()
+        self.ladder.filter_text = self._log.filter = event.value
+        self.redraw()
 
     @on(Input.Submitted, "#filter")
     def _filter_done(self) -> None:
@@ -372,10 +372,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.has_class("-why"):
             self.remove_class("-why")
             self._focus_active()
-            self.call_after_refresh(self.show_again)
-        elif field.display or self.ladder.words or self.ladder.since:
+            self.call_after_refresh(self.redraw)
+        elif field.display or self.ladder.filter_text or self.ladder.cleared_seq:
             field.value = ""
-            self.ladder.since = 0
+            self.ladder.cleared_seq = 0
             self._close_filter()
         elif self.zoomed:
             self.zoom()
@@ -383,7 +383,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self.activate("ladder")
         else:
             self.post_message(Do("look.back"))
-        self.show_again()
+        self.redraw()
 
     def _close_filter(self) -> None:
         field = self.query_one("#filter", Input)

@@ -17,12 +17,12 @@ from textual.screen import ModalScreen
 from textual.widgets import Input
 
 from paxos_tui.console.screens.closing import ClosesOnce
-from paxos_tui.console.widgets.quoting import Field, Said
-from paxos_tui.telling.text import picture
+from paxos_tui.console.widgets.quoting import Field, QuotedText
+from paxos_tui.text import display_character
 
 Answer = TypeVar("Answer")
 
-ASK_AGAIN = 0.2
+REFRESH_SECONDS = 0.2
 """Interval at which a confirmation dialog recomputes its text."""
 
 
@@ -31,10 +31,12 @@ class ValueInput(Field):
 
     @property
     def _value(self) -> Text:
-        return Text("".join(map(picture, self.value)), no_wrap=True, overflow="ignore", end="")
+        return Text(
+            "".join(map(display_character, self.value)), no_wrap=True, overflow="ignore", end=""
+        )
 
     def _position_to_cell(self, position: int) -> int:
-        return cell_len("".join(map(picture, self.value[:position])))
+        return cell_len("".join(map(display_character, self.value[:position])))
 
     async def _on_key(self, event: events.Key) -> None:
         if event.key == "enter":
@@ -54,7 +56,7 @@ class ValueInput(Field):
             self.replace(event.text, *self.selection)
 
 
-class Asking(ClosesOnce, ModalScreen[Answer]):
+class DialogScreen(ClosesOnce, ModalScreen[Answer]):
     """The base of dialogs. Keyboard input is queued while a dialog is busy."""
 
     class Ready(Message):
@@ -68,7 +70,7 @@ class Asking(ClosesOnce, ModalScreen[Answer]):
         """Mark the dialog busy if `event`, which is delivered next, may close it."""
         self.is_busy = isinstance(event, events.Key) and event.key in ("enter", "escape")
 
-    def go_on(self) -> None:
+    def resume_input(self) -> None:
         """Clear the busy flag and request the queued input."""
         self.is_busy = False
         self.post_message(self.Ready())
@@ -76,11 +78,11 @@ class Asking(ClosesOnce, ModalScreen[Answer]):
     def dismiss(self, result: Any = None) -> AwaitComplete:
         """Close with `result`; a covered dialog stays open and can be answered later."""
         if not self.is_on_top:
-            self.go_on()
+            self.resume_input()
         return super().dismiss(result)
 
 
-class PromptScreen(Asking[str | None]):
+class PromptScreen(DialogScreen[str | None]):
     """Prompts for one line of text. The result is None if the user cancels.
 
     Args:
@@ -103,33 +105,33 @@ class PromptScreen(Asking[str | None]):
         question: str,
         history: list[str],
         initial: str = "",
-        refuse: Callable[[str], str] | None = None,
+        validate: Callable[[str], str] | None = None,
     ) -> None:
         super().__init__()
-        self._refuse = refuse
+        self._validator = validate
         self._question = question
         self._history = [*history, initial]
-        self._at = len(history)
+        self._history_index = len(history)
         self.is_busy = True
 
     def compose(self) -> ComposeResult:
         """Show the question over the input."""
         with Vertical(id="prompt"):
-            yield Said(self._question)
+            yield QuotedText(self._question)
             yield ValueInput(self._history[-1])
 
     def on_mount(self) -> None:
         """Focus the field, then accept the input that was queued while mounting."""
         self.set_focus(self.query_one(Input))
-        self.go_on()
+        self.resume_input()
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
         """Close with the answer, or show the validation error."""
         answer = event.value.rstrip("\r\n")  # a pasted line often includes its newline
-        reason = self._refuse(answer) if self._refuse is not None and self.is_on_top else ""
+        reason = self._validator(answer) if self._validator is not None and self.is_on_top else ""
         if reason:
-            self.query_one(Said).update(f"{reason}\n{self._question}")
-            self.go_on()
+            self.query_one(QuotedText).update(f"{reason}\n{self._question}")
+            self.resume_input()
         else:
             self.dismiss(answer)
 
@@ -143,13 +145,13 @@ class PromptScreen(Asking[str | None]):
 
     def action_recall(self, step: int) -> None:
         """Put an earlier or later answer into the input."""
-        self._at = max(0, min(len(self._history) - 1, self._at + step))
+        self._history_index = max(0, min(len(self._history) - 1, self._history_index + step))
         field = self.query_one(Input)
-        field.value = self._history[self._at]
+        field.value = self._history[self._history_index]
         field.cursor_position = len(field.value)
 
 
-class ConfirmScreen(Asking[bool]):
+class ConfirmScreen(DialogScreen[bool]):
     """Asks for confirmation: enter confirms, escape cancels.
 
     Args:
@@ -161,16 +163,18 @@ class ConfirmScreen(Asking[bool]):
         Binding("escape", "dismiss(False)", "Leave it"),
     ]
 
-    def __init__(self, tell: Callable[[], str]) -> None:
+    def __init__(self, describe: Callable[[], str]) -> None:
         super().__init__()
-        self._tell = tell
+        self._describe = describe
 
     def compose(self) -> ComposeResult:
         """Show the text and the two keys."""
         with Vertical(id="prompt"):
-            yield Said(self._tell())
-            yield Said("enter: continue    escape: cancel")
+            yield QuotedText(self._describe())
+            yield QuotedText("enter: continue    escape: cancel")
 
     def on_mount(self) -> None:
         """Keep the text current: a slow fsync may complete while the user reads."""
-        self.set_interval(ASK_AGAIN, lambda: self.query(Said).first().update(self._tell()))
+        self.set_interval(
+            REFRESH_SECONDS, lambda: self.query(QuotedText).first().update(self._describe())
+        )

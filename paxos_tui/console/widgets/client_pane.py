@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView
-from paxos_tui.console.widgets.line_table import LineTable, column, rest
+from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.console.widgets.paint import bars
 from paxos_tui.picture.parts import Part
 
@@ -14,7 +14,7 @@ SLOWEST = 0.5
 class ClientPane(LineTable):
     """A table with one row per client statistic."""
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return the command counters, for change detection."""
         counts = (view.answered, view.unknown, view.retried, view.duplicates_suppressed)
         return (len(view.pending), *counts)
@@ -34,7 +34,7 @@ class ClientPane(LineTable):
         if figure is None:
             assert self.view is not None
             latencies = list(self.view.latencies)
-            parts.append(Part(bars(latencies, rest(parts, width), SLOWEST), paint))
+            parts.append(Part(bars(latencies, remaining_width(parts, width), SLOWEST), paint))
         else:
             parts.append(Part(f"{figure:,}", paint))
         return parts

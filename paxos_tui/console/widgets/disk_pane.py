@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
-from paxos_tui.console.widgets.line_table import LineTable, column, rest
+from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
 
 NARROW = 46
@@ -13,7 +13,7 @@ NARROW = 46
 class DiskPane(LineTable):
     """One row for each node that keeps records."""
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with every record and every tenth of a second."""
         return (int(view.now * 10), [(n.written, n.synced) for n in view.nodes.values()])
 
@@ -42,7 +42,7 @@ class DiskPane(LineTable):
         if width < NARROW:
             del parts[1]
         since = "never" if node.synced_at is None else f"{self.view.now - node.synced_at:.1f} s ago"
-        parts.append(Part(since[: rest(parts, width)], "dim"))
+        parts.append(Part(since[: remaining_width(parts, width)], "dim"))
         return parts
 
 

@@ -13,7 +13,7 @@ class Do(Message):
         args: the action's arguments.
     """
 
-    def __init__(self, name: str, *given: int | str) -> None:
+    def __init__(self, name: str, *args: int | str) -> None:
         super().__init__()
         self.name = name
-        self.given = given
+        self.args = args

@@ -18,36 +18,36 @@ class KeyLine(Line):
 
     def __init__(self) -> None:
         super().__init__(id="footer")
-        self._offered: Sequence[Action] = ()
+        self._footer_actions: Sequence[Action] = ()
 
-    def show(self, offered: Sequence[Action]) -> None:
+    def show(self, actions: Sequence[Action]) -> None:
         """Show `actions`, which are ordered by importance."""
-        if offered != self._offered:
-            self._offered = offered
-            self._say_what_fits()
+        if actions != self._footer_actions:
+            self._footer_actions = actions
+            self._update_parts()
 
     def on_resize(self) -> None:
         """Recompute which hints fit."""
-        self._say_what_fits()
+        self._update_parts()
 
     def on_click(self, event: events.Click) -> None:
         """Run the action that was clicked."""
         for action, start, end in self._fitting():
             if start <= event.x < end:
-                self.post_message(Do(action.name, *action.given))
+                self.post_message(Do(action.name, *action.args))
 
-    def _say_what_fits(self) -> None:
+    def _update_parts(self) -> None:
         parts = [
-            (Part(action.shown, "key"), Part(f" {action.word} ", "plain"))
+            (Part(action.key_label, "key"), Part(f" {action.footer_label} ", "plain"))
             for action, _, _ in self._fitting()
         ]
-        self.say(part for pair in parts for part in pair)
+        self.set_parts(part for pair in parts for part in pair)
 
     def _fitting(self) -> Iterator[tuple[Action, int, int]]:
         """Yield (action, start, end) for each hint that fits; `end` is exclusive."""
         start = 0
-        for action in self._offered:
-            end = start + cell_len(f"{action.shown} {action.word}")
+        for action in self._footer_actions:
+            end = start + cell_len(f"{action.key_label} {action.footer_label}")
             if end > self.size.width:
                 return
             yield action, start, end

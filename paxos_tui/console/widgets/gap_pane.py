@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from paxos_engine import ClusterView, GapLine
 from paxos_tui.console.widgets.instances import value_text
-from paxos_tui.console.widgets.line_table import LineTable, column, rest
+from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
-from paxos_tui.telling.text import Quoted, fit
+from paxos_tui.text import Quoted, fit
 
 
 def outcome_text(gap: GapLine) -> str:
@@ -29,9 +29,9 @@ def outcome_text(gap: GapLine) -> str:
 class GapPane(LineTable):
     """A table of the most recent gaps."""
 
-    TELLS_TIME = True
+    CHRONOLOGICAL = True
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes when a gap is found or filled."""
         return [(gap.t, gap.outcome) for gap in view.gaps][-64:], len(view.gaps)
 
@@ -67,5 +67,5 @@ class GapPane(LineTable):
         ]
         if gap.outcome == "open":
             parts.append(Part("◇ ", paint))
-        parts.append(Part(fit(Quoted(outcome_text(gap)), rest(parts, width)), paint))
+        parts.append(Part(fit(Quoted(outcome_text(gap)), remaining_width(parts, width)), paint))
         return parts

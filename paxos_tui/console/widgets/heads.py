@@ -9,7 +9,7 @@ from paxos_engine import ClusterView
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.heads import heads
-from paxos_tui.picture.parts import Part, Signs
+from paxos_tui.picture.parts import Glyphs, Part
 
 
 class Heads(Drawn):
@@ -25,10 +25,10 @@ class Heads(Drawn):
     _lines: list[list[Part]]
     _columns: Columns | None = None
 
-    def show(self, view: ClusterView, columns: Columns, focus: str, signs: Signs) -> None:
+    def show(self, view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs) -> None:
         """Update the headers from `view`."""
         self._columns = columns
-        self._lines = heads(view, columns, focus, self.size.height, signs)
+        self._lines = heads(view, columns, focus, self.size.height, glyphs)
         self.refresh_changed()
 
     @property
@@ -46,7 +46,7 @@ class Heads(Drawn):
     def on_click(self, event: events.Click) -> None:
         """Select the node that was clicked."""
         if self._columns is not None:
-            for node, x in self._columns.places.items():
+            for node, x in self._columns.positions.items():
                 if abs(event.x - x) <= self._columns.step // 2:
                     self.post_message(self.Chosen(node))
                     return

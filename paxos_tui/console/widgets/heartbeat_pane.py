@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
-from paxos_tui.console.widgets.line_table import LineTable, column, rest
-from paxos_tui.picture.parts import SIGNS, Part
+from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
+from paxos_tui.picture.parts import GLYPHS, Part
 
 BUCKET_SECONDS = 0.25
 
@@ -28,7 +28,7 @@ def beats(node: NodeView, now: float, width: int) -> str:
 class HeartbeatPane(LineTable):
     """A table with one row per leader and acceptor."""
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with each time bucket."""
         return (int(view.now / BUCKET_SECONDS), view.primaries, len(view.nodes))
 
@@ -45,17 +45,17 @@ class HeartbeatPane(LineTable):
         assert self.view is not None
         node = [*self.view.leaders, *self.view.acceptors][number]
         failed = node.status != "up"
-        name = f"{SIGNS.leads if node.leads else ' '} {node.name}"
+        name = f"{GLYPHS.leads if node.leads else ' '} {node.name}"
         since = "never" if node.heartbeat_at is None else f"{self._age(node):.1f} s"
-        heard = node.heartbeat_from
-        if heard in ("", node.name):
-            heard = "(primary)" if node.leads else "nobody"
+        sender = node.heartbeat_from
+        if sender in ("", node.name):
+            sender = "(primary)" if node.leads else "nobody"
         parts = [
             column(name, 5, "primary" if node.leads else "strong"),
-            column(node.standing.upper() if failed else heard, 11, "plain"),
+            column(node.standing.upper() if failed else sender, 11, "plain"),
             column(since, 7, "down" if self._age(node) > 1.0 else "plain"),
         ]
-        free = rest(parts, width)
+        free = remaining_width(parts, width)
         parts.append(Part(beats(node, self.view.now, free), "down" if failed else "primary"))
         return parts
 

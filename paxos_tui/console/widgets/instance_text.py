@@ -12,9 +12,9 @@ from textual.widgets import Static
 from paxos_engine import Batch, Cell, CellState, ClusterView, Command, Value
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.console.widgets.quoting import Quoting
-from paxos_tui.picture.instances import NOT_SEEN, cell_sign
-from paxos_tui.picture.parts import SIGNS, Signs
-from paxos_tui.telling.text import counted, visible
+from paxos_tui.picture.instances import NOT_SEEN, cell_glyph
+from paxos_tui.picture.parts import GLYPHS, Glyphs
+from paxos_tui.text import counted, visible
 
 _NONE: Final[Mapping[Command, int]] = MappingProxyType({})
 
@@ -25,12 +25,12 @@ class Holder(NamedTuple):
     node: str
     is_leader: bool
     cell: Cell
-    sign: str
+    glyph: str
     paint: str
     is_unsynced: bool = False
 
 
-class Facts(NamedTuple):
+class InstanceFacts(NamedTuple):
     """The details of one instance, extracted from a view.
 
     Args:
@@ -45,20 +45,20 @@ class Facts(NamedTuple):
     values: tuple[Value, ...] = ()
     chosen: int = 0
     holders: tuple[Holder, ...] = ()
-    again: Mapping[Command, int] = _NONE
+    duplicates: Mapping[Command, int] = _NONE
 
 
-def facts_of(view: ClusterView, instance: int, signs: Signs = SIGNS) -> Facts:
+def facts_of(view: ClusterView, instance: int, glyphs: Glyphs = GLYPHS) -> InstanceFacts:
     """Collect the details of `instance` from `view`."""
     chosen = [value for _, value in view.chosen_values(instance)]
     if not chosen and instance <= view.before_trace:
-        return Facts(NOT_SEEN)
+        return InstanceFacts(NOT_SEEN)
     if not view.is_kept(instance):
-        return Facts("no longer kept")
+        return InstanceFacts("no longer kept")
     holders = tuple(
         Holder(
             *(name, is_leader, view.cell(name, instance)),
-            *cell_sign(view, name, instance, signs),
+            *cell_glyph(view, name, instance, glyphs),
             not is_leader and view.is_unsynced(name, instance),
         )
         for is_leader, nodes in ((True, view.leaders), (False, view.acceptors))
@@ -69,7 +69,7 @@ def facts_of(view: ClusterView, instance: int, signs: Signs = SIGNS) -> Facts:
     for held in (holder.cell.value for holder in holders):
         if held is not None and held not in values:
             values.append(held)
-    return Facts(
+    return InstanceFacts(
         _state(view, instance),
         tuple(values),
         len(view.chosen_values(instance)),
@@ -96,7 +96,7 @@ def _state(view: ClusterView, instance: int) -> str:
 class InstanceText(Quoting, Painter, Static):
     """A widget that shows the details of one instance."""
 
-    def __init__(self, facts: Facts) -> None:
+    def __init__(self, facts: InstanceFacts) -> None:
         super().__init__(markup=False, classes="facts")
         self._facts = facts
 
@@ -104,7 +104,7 @@ class InstanceText(Quoting, Painter, Static):
         """Render the details."""
         self.update(self.text(self._facts))
 
-    def text(self, facts: Facts) -> Text:
+    def text(self, facts: InstanceFacts) -> Text:
         """Return state, nodes and values; each command of a value begins a line."""
         text = Text()
         self._head(text, "state", facts.state)
@@ -114,8 +114,8 @@ class InstanceText(Quoting, Painter, Static):
         several = len(facts.values) > 1
         for holder in facts.holders:
             value = holder.cell.value
-            said = f"value {facts.values.index(value) + 1}" if several and value else ""
-            self._holder(text, holder, said)
+            label = f"value {facts.values.index(value) + 1}" if several and value else ""
+            self._holder(text, holder, label)
         for count, value in enumerate(facts.values, 1):
             text.append("\n")
             self._value(text, value, count, facts)
@@ -128,28 +128,28 @@ class InstanceText(Quoting, Painter, Static):
     def _holder(self, text: Text, holder: Holder, value: str) -> None:
         cell = holder.cell
         text.append(f"  {holder.node:<4}", self.paint("strong"))
-        text.append(f"{holder.sign} {_does(holder):<26} ", self.paint(holder.paint))
+        text.append(f"{holder.glyph} {_holder_label(holder):<26} ", self.paint(holder.paint))
         text.append(f"{cell.number or ''!s:<8} {value}".rstrip() + "\n")
 
-    def _value(self, text: Text, value: Value, count: int, facts: Facts) -> None:
+    def _value(self, text: Text, value: Value, count: int, facts: InstanceFacts) -> None:
         chosen, name = count <= facts.chosen, f" {count}" if len(facts.values) > 1 else ""
         has_votes = any(not h.is_leader and h.cell.value == value for h in facts.holders)
         leads = count == 1 and has_votes
-        standing = "chosen" if chosen else "highest vote" if leads else "not chosen"
-        self._head(text, f"value{name}, {standing}", _kind(value))
-        for line in lines_of(value, facts.again):
+        status = "chosen" if chosen else "highest vote" if leads else "not chosen"
+        self._head(text, f"value{name}, {status}", _kind(value))
+        for line in lines_of(value, facts.duplicates):
             text.append(f"  {line}\n", self.paint("chosen" if chosen else "accepted"))
 
 
-def _does(holder: Holder) -> str:
+def _holder_label(holder: Holder) -> str:
     """Describe a node's state; an acceptor only votes for the chosen value, never learns it."""
     state = holder.cell.state
     voted = not holder.is_leader and state in (CellState.CHOSEN, CellState.NOOP)
-    said = "accepted what is chosen" if voted else _WORDS.get(state, state.value)
-    return f"{said}, not on disk yet" if holder.is_unsynced else said
+    text = "accepted what is chosen" if voted else _STATE_LABELS.get(state, state.value)
+    return f"{text}, not on disk yet" if holder.is_unsynced else text
 
 
-_WORDS = {
+_STATE_LABELS = {
     CellState.CHOSEN: "learned",
     CellState.NOOP: "learned the no-op",
     CellState.EMPTY: "nothing",
@@ -162,7 +162,7 @@ def _kind(value: Value) -> str:
     return "1 command" if isinstance(value, Command) else "no-op"
 
 
-def lines_of(value: Value, again: Mapping[Command, int] = _NONE) -> Iterator[str]:
+def lines_of(value: Value, duplicates: Mapping[Command, int] = _NONE) -> Iterator[str]:
     """Yield one line per command in `value`: client, sequence number and full operation.
 
     Args:
@@ -172,12 +172,12 @@ def lines_of(value: Value, again: Mapping[Command, int] = _NONE) -> Iterator[str
     commands = value.commands if isinstance(value, Batch) else (value,)
     for command in commands:
         if isinstance(command, Command):
-            asked = (
-                "opens a session" if command.opens_session else visible(command.value, whole=True)
+            operation = (
+                "opens a session" if command.opens_session else visible(command.value, full=True)
             )
-            done = again.get(command)
+            done = duplicates.get(command)
             where = f"instance {done}" if done else "an earlier instance"
             no_effect = "" if done is None else f"  (no effect: already applied in {where})"
-            yield f"{command.client}#{command.sequence}  {asked}{no_effect}"
+            yield f"{command.client}#{command.sequence}  {operation}{no_effect}"
         else:
             yield "no-op: it fills the instance, and does nothing"

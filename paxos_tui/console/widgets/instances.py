@@ -10,9 +10,9 @@ from paxos_engine import CellState, ClusterView, Value, words
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.line_table import LineTable, column
 from paxos_tui.picture.columns import Columns, lay_out
-from paxos_tui.picture.instances import GONE, NOT_SEEN, cell_sign, instance_row
-from paxos_tui.picture.parts import SIGNS, Part, Signs
-from paxos_tui.telling.text import fit, visible
+from paxos_tui.picture.instances import GONE, NOT_SEEN, cell_glyph, instance_row
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+from paxos_tui.text import fit, visible
 
 
 def value_text(value: Value | None, width: int) -> str:
@@ -23,14 +23,14 @@ def value_text(value: Value | None, width: int) -> str:
 class InstanceTable(LineTable):
     """Base of the tables with a row for every instance that has been touched."""
 
-    TELLS_TIME: ClassVar = True
-    signs: Signs = SIGNS
+    CHRONOLOGICAL: ClassVar = True
+    glyphs: Glyphs = GLYPHS
 
     def row_count(self) -> int:
         """Return how many instances have been touched."""
         return self.view.highest_instance if self.view is not None else 0
 
-    def place_of(self, number: int) -> tuple[int, int]:
+    def instance_of_row(self, number: int) -> tuple[int, int]:
         """Return the instance in row `number`, and the index of the chosen value shown."""
         assert self.view is not None
         return self.view.highest_instance - number, 0
@@ -38,19 +38,19 @@ class InstanceTable(LineTable):
     @property
     def instance_at_cursor(self) -> int:
         """The instance under the cursor; 0 while there is none."""
-        return self.place_of(self.cursor)[0] if self.row_count() else 0
+        return self.instance_of_row(self.cursor)[0] if self.row_count() else 0
 
     def select(self, instance: int) -> None:
         """Put the cursor on an instance, and scroll to it."""
         for row in range(self.row_count()):
-            if self.place_of(row)[0] == instance:
+            if self.instance_of_row(row)[0] == instance:
                 self.action_move(self.cursor - row)
                 return
 
     def on_click(self, event: events.Click) -> None:
         """Explain the instance on a double click."""
-        place = event.get_content_offset(self)
-        if event.chain == 2 and place is not None and place.y > 0:
+        position = event.get_content_offset(self)
+        if event.chain == 2 and position is not None and position.y > 0:
             self.post_message(Do("why.here"))
 
 
@@ -65,7 +65,7 @@ class Instances(InstanceTable):
             return 0
         return super().row_count() + sum(map(len, self.view.matrix.conflicts.values()))
 
-    def place_of(self, number: int) -> tuple[int, int]:
+    def instance_of_row(self, number: int) -> tuple[int, int]:
         """Return the instance in row `number`, and the index of the chosen value shown."""
         assert self.view is not None
         conflicts = self.view.matrix.conflicts
@@ -76,19 +76,19 @@ class Instances(InstanceTable):
             if number <= below + len(conflicts[instance]):
                 return instance, len(conflicts[instance]) - (number - below)
             number -= len(conflicts[instance])
-        return super().place_of(number)
+        return super().instance_of_row(number)
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with the instances and the column layout."""
         return (view.matrix.version, self.columns, view.now // 1 if view.pending else 0)
 
     def heading(self, width: int) -> list[Part]:
         """Return the title and the glyph legend."""
-        signs = self.signs
-        legend = f"{signs.knows} knows it is chosen  {signs.accepted} has accepted it"
+        glyphs = self.glyphs
+        legend = f"{glyphs.knows} knows it is chosen  {glyphs.accepted} has accepted it"
         if width < 100:
-            legend = f"{signs.knows} chosen  {signs.accepted} accepted"
-        legend += f"  {signs.differs} another value"
+            legend = f"{glyphs.knows} chosen  {glyphs.accepted} accepted"
+        legend += f"  {glyphs.differs} another value"
         line = "─" * max(1, width - len(legend) - len("instances") - 7)
         return [
             Part("── ", "dim"),
@@ -100,8 +100,8 @@ class Instances(InstanceTable):
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one instance."""
         assert self.view is not None
-        instance, which = self.place_of(number)
-        return instance_row(self.view, instance, self.columns, self.signs, which)
+        instance, which = self.instance_of_row(number)
+        return instance_row(self.view, instance, self.columns, self.glyphs, which)
 
 
 class NodeTable(InstanceTable):
@@ -109,7 +109,7 @@ class NodeTable(InstanceTable):
 
     node = "L1"
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with the instances and the selected node."""
         return (view.matrix.version, self.node)
 
@@ -124,20 +124,20 @@ class NodeTable(InstanceTable):
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one instance on this node."""
         assert self.view is not None
-        instance, _ = self.place_of(number)
+        instance, _ = self.instance_of_row(number)
         cell = self.view.cell(self.node, instance)
         name = column(f"#{instance}", 8, "strong")
         if instance > self.view.before_trace and not self.view.is_kept(instance):
             return [name, Part(GONE, "dim")]
-        sign, paint = cell_sign(self.view, self.node, instance, self.signs)
+        glyph, paint = cell_glyph(self.view, self.node, instance, self.glyphs)
         free = max(1, width - 29)
         is_older = cell.state is CellState.UNSEEN and instance <= self.view.before_trace
-        said = NOT_SEEN if is_older else value_text(cell.value, free)
+        text = NOT_SEEN if is_older else value_text(cell.value, free)
         return [
             name,
-            column(f"{sign} {cell.state.value}", 10, paint),
+            column(f"{glyph} {cell.state.value}", 10, paint),
             column(str(cell.number or ""), 8, "plain"),
-            Part(fit(said, free), paint),
+            Part(fit(text, free), paint),
         ]
 
     def counters(self) -> str:
@@ -146,5 +146,5 @@ class NodeTable(InstanceTable):
             return ""
         node = self.view.nodes[self.node]
         names = ("learned", "promised", "accepted", "rejected")
-        said = [f"{name} {node.counters[name]}" for name in names if node.counters[name]]
-        return "  ".join(said)
+        labels = [f"{name} {node.counters[name]}" for name in names if node.counters[name]]
+        return "  ".join(labels)

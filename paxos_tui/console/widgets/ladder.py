@@ -8,30 +8,31 @@ from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
-from paxos_engine import Rung, tell_rung
+from paxos_engine.ladder.labels import row_label
+from paxos_engine.ladder.rows import Row
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import SIGNS, Part, Signs
-from paxos_tui.picture.rows import draw, draw_letter
-from paxos_tui.telling.text import counted, fit, visible
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+from paxos_tui.picture.rows import draw, draw_message
+from paxos_tui.text import counted, fit, visible
 from paxos_tui.timeline.timeline import Timeline, row_at
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-LETTERS_SHOWN: Final = 12
+MAX_EXPANDED_MESSAGES: Final = 12
 """Maximum number of messages listed under an expanded row."""
 
 NO_MESSAGES: Final = "messages: not recorded at this trace level"
 
-TEXTS_KEPT: Final = 5_000
+MAX_CACHED_TEXTS: Final = 5_000
 
 WHEEL: Final = 3
 """Rows moved per step of the mouse wheel."""
 
 
-class Shown(NamedTuple):
+class LadderLine(NamedTuple):
     """A screen line, and the `seq` of its ladder row (0 for a heading)."""
 
     row: int
@@ -49,71 +50,77 @@ class LadderPane(Drawn, can_focus=True):
         Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
-    words = ""
-    since = 0  # rows up to this event are hidden
-    signs: Signs = SIGNS
+    filter_text = ""
+    cleared_seq = 0  # rows up to this event are hidden
+    glyphs: Glyphs = GLYPHS
 
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
         super().__init__(id=id)
-        self.opened: set[int] = set()  # the `seq` of each row that lists its messages
-        self._shown: list[Shown] = []
+        self.expanded_rows: set[int] = set()  # the `seq` of each row that lists its messages
+        self._shown: list[LadderLine] = []
         self._top = 0  # `seq` of the top row while the cursor is in the past
         self._painted: tuple[Timeline, Columns] | None = None
-        self._looked: tuple[object, ...] = ()
-        self._newest: dict[int, tuple[object, list[Shown]]] = {}  # row -> its state, and its lines
-        self._newest_are_for: tuple[object, ...] = ()
+        self._painted_key: tuple[object, ...] = ()
+        self._newest: dict[
+            int, tuple[object, list[LadderLine]]
+        ] = {}  # row -> its state, and its lines
+        self._newest_key: tuple[object, ...] = ()
         self._texts: dict[tuple[int, int], str] = {}
 
     # --- which rows ----------------------------------------------------------------------
 
-    def shows(self, rung: Rung) -> bool:
+    def shows(self, row: Row) -> bool:
         """Return whether a row matches the filter and has not been cleared."""
-        if rung.seq <= self.since:
+        if row.seq <= self.cleared_seq:
             return False
-        if not self.words:
+        if not self.filter_text:
             return True
-        key = (rung.seq, rung.told)
+        key = (row.seq, row.told)
         if key not in self._texts:
-            if len(self._texts) > TEXTS_KEPT:
+            if len(self._texts) > MAX_CACHED_TEXTS:
                 self._texts.clear()
-            self._texts[key] = _text_of(rung)
-        return all(_has(rung, self._texts[key], word) for word in self.words.lower().split())
+            self._texts[key] = _search_text(row)
+        return all(
+            _matches(row, self._texts[key], word) for word in self.filter_text.lower().split()
+        )
 
-    def rows(self, timeline: Timeline) -> list[Rung]:
+    def rows(self, timeline: Timeline) -> list[Row]:
         """Return the rows that are shown."""
-        return [rung for rung in timeline.playback.rows().rungs if self.shows(rung)]
+        return [row for row in timeline.cursor.rows().rungs if self.shows(row)]
 
     # --- painting ------------------------------------------------------------------------
 
     def show(self, timeline: Timeline, columns: Columns) -> None:
         """Paint the rows around the cursor."""
         self._painted = timeline, columns
-        ladder, looks = timeline.playback.rows(), self._looks(timeline, columns)
-        if (ladder, ladder.version, looks) == self._looked:
+        ladder, display_key = timeline.cursor.rows(), self._display_key(timeline, columns)
+        if (ladder, ladder.version, display_key) == self._painted_key:
             return  # the common case: heartbeats add no rows
-        self._looked = ladder, ladder.version, looks
-        acceptors = len(timeline.playback.source.header.acceptors)
-        room = max(1, self.size.height - 1)
-        letters = max(1, min(LETTERS_SHOWN, room - 3))
-        painter = _Painter(columns, acceptors, timeline.seq, self.signs, self.opened, letters)
-        if timeline.playback.follows:
-            if looks != self._newest_are_for:
-                self._newest, self._newest_are_for = {}, looks
-            lines = self._last(painter, filter(self.shows, reversed(ladder.rungs)), room)
+        self._painted_key = ladder, ladder.version, display_key
+        acceptors = len(timeline.cursor.source.header.acceptors)
+        height = max(1, self.size.height - 1)
+        max_messages = max(1, min(MAX_EXPANDED_MESSAGES, height - 3))
+        painter = _RowRenderer(
+            columns, acceptors, timeline.seq, self.glyphs, self.expanded_rows, max_messages
+        )
+        if timeline.cursor.follows:
+            if display_key != self._newest_key:
+                self._newest, self._newest_key = {}, display_key
+            lines = self._last(painter, filter(self.shows, reversed(ladder.rungs)), height)
         else:
-            rungs = self.rows(timeline)
-            lines = self._around(painter, rungs, timeline.row_here(rungs), room)
+            rows = self.rows(timeline)
+            lines = self._around(painter, rows, timeline.selected_row(rows), height)
         title = "messages" if timeline.view.tells_messages else NO_MESSAGES
-        self._shown = [Shown(0, tuple(_heading(self, title, columns))), *lines]
-        if not lines and self.words:
-            said = f"No row has {visible(self.words, 40)}. Press escape to show all."
-            self._shown.append(Shown(0, (Part(f" {said}", "dim"),)))
+        self._shown = [LadderLine(0, tuple(_heading(self, title, columns))), *lines]
+        if not lines and self.filter_text:
+            text = f"No row has {visible(self.filter_text, 40)}. Press escape to show all."
+            self._shown.append(LadderLine(0, (Part(f" {text}", "dim"),)))
         self.refresh_changed()
 
-    def _looks(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
+    def _display_key(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
         """Return a cache key of all settings that affect how rows are displayed."""
-        at = None if timeline.playback.follows else (timeline.seq, timeline.cursor)
-        wanted = (self.words, self.since, frozenset(self.opened), self.signs)
+        at = None if timeline.cursor.follows else (timeline.seq, timeline.selected_seq)
+        wanted = (self.filter_text, self.cleared_seq, frozenset(self.expanded_rows), self.glyphs)
         return (timeline, at, timeline.view.tells_messages, columns, self.size, wanted)
 
     def on_resize(self) -> None:
@@ -121,39 +128,43 @@ class LadderPane(Drawn, can_focus=True):
         if self._painted is not None:
             self.show(*self._painted)
 
-    def _last(self, painter: _Painter, newest_first: Iterable[Rung], room: int) -> list[Shown]:
+    def _last(
+        self, painter: _RowRenderer, newest_first: Iterable[Row], height: int
+    ) -> list[LadderLine]:
         """Return the last `height` lines, reusing the cached lines of unchanged rows."""
         before, self._newest = self._newest, {}
-        lines: list[Shown] = []
-        for rung in newest_first:
-            state, known = rung.state, before.get(rung.seq)
+        lines: list[LadderLine] = []
+        for row in newest_first:
+            state, known = row.state, before.get(row.seq)
             if known is None or known[0] != state:
-                known = state, [*painter.row(rung)]
-            self._newest[rung.seq] = known
+                known = state, [*painter.row(row)]
+            self._newest[row.seq] = known
             lines += reversed(known[1])
-            if len(lines) >= room:
+            if len(lines) >= height:
                 break
-        return lines[:room][::-1]
+        return lines[:height][::-1]
 
-    def _around(self, painter: _Painter, rungs: list[Rung], at: int, room: int) -> list[Shown]:
+    def _around(
+        self, painter: _RowRenderer, rows: list[Row], at: int, height: int
+    ) -> list[LadderLine]:
         """Return the lines around the cursor, scrolling only if it has left the viewport."""
-        top = row_at(rungs, self._top) if self._top else -1
-        free = room if at == len(rungs) - 1 else room - 1  # one line for the "later" heading
+        top = row_at(rows, self._top) if self._top else -1
+        free = height if at == len(rows) - 1 else height - 1  # one line for the "later" heading
         if not top <= at < top + free or top < 0:
-            top = at - 2 * room // 3
-        top = max(0, min(top, len(rungs) - free))  # leave no empty lines at the bottom
-        before = [line for rung in rungs[top : max(0, at)] for line in painter.row(rung)]
+            top = at - 2 * height // 3
+        top = max(0, min(top, len(rows) - free))  # leave no empty lines at the bottom
+        before = [line for row in rows[top : max(0, at)] for line in painter.row(row)]
         if at >= 0:
-            before += painter.row(rungs[at], under_cursor=True)
+            before += painter.row(rows[at], under_cursor=True)
         before = before[-free:]
-        begun = row_at(rungs, painter.at)  # later rows may overlap the cursor's row in time
-        before += [line for rung in rungs[at + 1 : begun + 1] for line in painter.row(rung)]
+        begun = row_at(rows, painter.seq)  # later rows may overlap the cursor's row in time
+        before += [line for row in rows[at + 1 : begun + 1] for line in painter.row(row)]
         later = [
-            line for rung in rungs[max(at, begun) + 1 : at + room] for line in painter.later(rung)
+            line for row in rows[max(at, begun) + 1 : at + height] for line in painter.later(row)
         ]
-        head = [Shown(0, tuple(_rule("later", painter.columns, "")))] if later else []
+        head = [LadderLine(0, tuple(_rule("later", painter.columns, "")))] if later else []
         self._top = before[0].row if before else 0
-        return [*before, *head, *later][:room]
+        return [*before, *head, *later][:height]
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return one line."""
@@ -175,7 +186,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def toggle(self, seq: int) -> None:
         """Expand the row `seq` into its messages, or collapse it."""
-        self.opened ^= {seq}
+        self.expanded_rows ^= {seq}
 
     def on_click(self, event: events.Click) -> None:
         """Go to the row under the mouse; a second click explains it."""
@@ -194,59 +205,59 @@ class LadderPane(Drawn, can_focus=True):
         """Go forward."""
         self._do("time.rows", WHEEL)
 
-    def _do(self, name: str, *given: int) -> None:
-        self.post_message(Do(name, *given))
+    def _do(self, name: str, *args: int) -> None:
+        self.post_message(Do(name, *args))
 
 
-class _Painter:
+class _RowRenderer:
     """Renders ladder rows as screen lines."""
 
     def __init__(
         self,
         columns: Columns,
         acceptors: int,
-        at: int,
-        signs: Signs,
-        opened: set[int],
-        letters: int,
+        seq: int,
+        glyphs: Glyphs,
+        expanded: set[int],
+        max_messages: int,
     ) -> None:
         self.columns = columns
         self._acceptors = acceptors
-        self.at = at
-        self._signs = signs
-        self._open = opened
-        self._letters = letters
+        self.seq = seq
+        self._glyphs = glyphs
+        self._expanded = expanded
+        self._max_messages = max_messages
 
-    def row(self, rung: Rung, *, under_cursor: bool = False) -> Iterator[Shown]:
+    def row(self, row: Row, *, under_cursor: bool = False) -> Iterator[LadderLine]:
         """Yield the line of a row that has begun, and its messages if it is expanded."""
-        first, *parts = draw(rung, self.columns, self._acceptors, self.at, self._signs)
+        first, *parts = draw(row, self.columns, self._acceptors, self.seq, self._glyphs)
         if under_cursor:
             parts = [Part(first.text[1:], first.paint), *parts]
             first = Part(">", "primary")
-        yield Shown(rung.seq, (first, *parts), under_cursor)
-        if rung.seq in self._open:
-            letters = [*rung.until(self.at)]
-            for letter in letters[: self._letters]:
-                told = draw_letter(rung, letter, self.columns, self.at, self._signs)
-                yield Shown(rung.seq, tuple(told))
-            if len(letters) > self._letters:
-                more = counted(len(letters) - self._letters, "further message")
-                yield Shown(rung.seq, (Part(" " * self.columns.words), Part(more, "dim")))
+        yield LadderLine(row.seq, (first, *parts), under_cursor)
+        if row.seq in self._expanded:
+            messages = [*row.until(self.seq)]
+            for message in messages[: self._max_messages]:
+                message_parts = draw_message(row, message, self.columns, self.seq, self._glyphs)
+                yield LadderLine(row.seq, tuple(message_parts))
+            if len(messages) > self._max_messages:
+                more = counted(len(messages) - self._max_messages, "further message")
+                yield LadderLine(row.seq, (Part(" " * self.columns.label_x), Part(more, "dim")))
 
-    def later(self, rung: Rung) -> Iterator[Shown]:
+    def later(self, row: Row) -> Iterator[LadderLine]:
         """Yield the dimmed line of a row after the cursor."""
-        parts = draw(rung, self.columns, self._acceptors, signs=self._signs)
-        yield Shown(rung.seq, tuple(Part(part.text, "dim") for part in parts))
+        parts = draw(row, self.columns, self._acceptors, glyphs=self._glyphs)
+        yield LadderLine(row.seq, tuple(Part(part.text, "dim") for part in parts))
 
 
 def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
-    signs = pane.signs
-    legend = f"{signs.says} sends  {signs.right} receives  {signs.flying_right} in flight"
-    legend += f"  {signs.lost} lost  {signs.down} down"
-    hint = "↑ goes back  enter explains" if signs is SIGNS else "up goes back  enter explains"
-    if pane.words:
-        legend, hint = f"only rows with: {visible(pane.words, 30)}", "escape shows all"
-    elif pane.since:
+    glyphs = pane.glyphs
+    legend = f"{glyphs.sender} sends  {glyphs.right} receives  {glyphs.flying_right} in flight"
+    legend += f"  {glyphs.lost} lost  {glyphs.down} down"
+    hint = "↑ goes back  enter explains" if glyphs is GLYPHS else "up goes back  enter explains"
+    if pane.filter_text:
+        legend, hint = f"only rows with: {visible(pane.filter_text, 30)}", "escape shows all"
+    elif pane.cleared_seq:
         legend, hint = "cleared", "escape shows all"
     elif columns.width < 100:
         legend = ""
@@ -266,16 +277,16 @@ def _rule(title: str, columns: Columns, right: str) -> list[Part]:
     ]
 
 
-def _has(rung: Rung, text: str, word: str) -> bool:
+def _matches(row: Row, text: str, word: str) -> bool:
     """Return whether a row matches `word`; "#4" matches the range #2 to #7, but not #42."""
     if word[:1] != "#" or not word[1:].isdecimal():
         return word in text
     instance = int(word[1:])
-    is_about = any(low <= instance <= high for low, high in rung.instances)
+    is_about = any(low <= instance <= high for low, high in row.instances)
     return is_about or word in text.replace(",", " ").split()
 
 
-def _text_of(rung: Rung) -> str:
+def _search_text(row: Row) -> str:
     """Return the lower-case text that the filter searches for a row."""
-    told = " ".join(piece.text for piece in tell_rung(rung))
-    return f"{rung.what} {rung.kind} {' '.join(rung.takes_part())} {told} ".lower()
+    label = " ".join(piece.text for piece in row_label(row))
+    return f"{row.what} {row.kind} {' '.join(row.takes_part())} {label} ".lower()

@@ -15,7 +15,7 @@ from textual.scroll_view import ScrollView
 from paxos_engine import ClusterView
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
-from paxos_tui.telling.text import fit
+from paxos_tui.text import fit
 
 if TYPE_CHECKING:
     from typing import Self
@@ -33,7 +33,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
-    TELLS_TIME: ClassVar = False
+    CHRONOLOGICAL: ClassVar = False
     """Whether row 0 is the newest. If so, it is shown at the bottom and the table follows it."""
 
     cursor: reactive[int] = reactive(0, repaint=False)
@@ -60,7 +60,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         """Return how many rows there are."""
         raise NotImplementedError
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes whenever the table's content changes."""
         raise NotImplementedError
 
@@ -69,18 +69,18 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     def show(self, view: ClusterView) -> Self:
         """Paint `view` if its fingerprint has changed."""
         self.view = view
-        stamp = self.stamp(view)
+        stamp = self.fingerprint(view)
         if stamp != self._painted:
             self._painted = stamp
             self._resize_to(self.row_count())
             self.refresh_changed()
         return self
 
-    def forget_painted(self) -> None:
+    def invalidate(self) -> None:
         """Force an update at the next `show`."""
         self._painted = None
 
-    def entitle(self, head: str, foot: str) -> None:
+    def set_titles(self, head: str, foot: str) -> None:
         """Set the border title and subtitle if they differ; neither is parsed as markup."""
         if head != self._titles[0]:
             self.border_title = Content(head)
@@ -88,7 +88,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
             self.border_subtitle = Content(foot) if foot else None
         self._titles = (head, foot)
 
-    def room(self) -> Size:
+    def drawable_size(self) -> Size:
         """Return the size of the drawable area."""
         return self.scrollable_content_region.size
 
@@ -102,42 +102,42 @@ class LineTable(ScrollView, Drawn, can_focus=True):
                 for part in self.heading(width)
             ]
             return DrawnLine(tuple(named))
-        place = y - 1 + self.scroll_offset.y
-        if place >= self._count:
+        position = y - 1 + self.scroll_offset.y
+        if position >= self._count:
             return DrawnLine()
-        number = self._at(place)
+        number = self._row_at(position)
         return DrawnLine(tuple(self.row(number, width)), number == self.cursor and self.has_focus)
 
     def watch_cursor(self) -> None:
         """Repaint the cursor's old and new rows."""
         self.refresh_changed()
 
-    def _at(self, place: int) -> int:
+    def _row_at(self, position: int) -> int:
         """Convert a position from the top into a row number, or vice versa."""
-        return self._count - 1 - place if self.TELLS_TIME else place
+        return self._count - 1 - position if self.CHRONOLOGICAL else position
 
     def _resize_to(self, count: int) -> None:
         grown = count - self._count
         self._count = count
-        if self.TELLS_TIME and not self.follow and grown > 0:
+        if self.CHRONOLOGICAL and not self.follow and grown > 0:
             self.cursor += grown  # keep the cursor on the same item
         self.cursor = max(0, min(self.cursor, count - 1))
-        self._give_room(Size(self.scrollable_content_region.width, count + 1))
+        self._update_virtual_size(Size(self.scrollable_content_region.width, count + 1))
         if self.follow:
             self._show_cursor()
 
-    def _give_room(self, room: Size) -> None:
+    def _update_virtual_size(self, size: Size) -> None:
         """Update the virtual size and the scroll bar without triggering a layout."""
-        if room != self.virtual_size:
-            self.set_reactive(LineTable.virtual_size, room)
-            self._scroll_update(room)
+        if size != self.virtual_size:
+            self.set_reactive(LineTable.virtual_size, size)
+            self._scroll_update(size)
 
     # --- moving --------------------------------------------------------------------------
 
     def action_move(self, rows: int) -> None:
         """Move the cursor down by `rows`; the table follows new rows only from row 0."""
-        place = max(0, min(self._count - 1, self._at(self.cursor) + rows))
-        self.cursor = max(0, self._at(place))
+        position = max(0, min(self._count - 1, self._row_at(self.cursor) + rows))
+        self.cursor = max(0, self._row_at(position))
         self.follow = self.cursor == 0
         self._show_cursor()
 
@@ -151,32 +151,32 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self._show_cursor()
 
     def _show_cursor(self) -> None:
-        place, seen = self._at(self.cursor), max(1, self.size.height - 1)
+        position, visible_rows = self._row_at(self.cursor), max(1, self.size.height - 1)
         top = self.scroll_offset.y
-        if place < top:
-            self.scroll_to(y=place, animate=False, immediate=True)
-        elif place >= top + seen:
-            self.scroll_to(y=place - seen + 1, animate=False, immediate=True)
+        if position < top:
+            self.scroll_to(y=position, animate=False, immediate=True)
+        elif position >= top + visible_rows:
+            self.scroll_to(y=position - visible_rows + 1, animate=False, immediate=True)
 
     def on_mouse_down(self, event: events.MouseDown) -> None:
         """Put the cursor where the mouse is.
 
         Not on the click that follows: by then the pane may have grown under the mouse.
         """
-        place = event.get_content_offset(self)
-        if place is None or place.y == 0:
+        position = event.get_content_offset(self)
+        if position is None or position.y == 0:
             return  # on the border, or on the heading
-        row = place.y - 1 + self.scroll_offset.y
+        row = position.y - 1 + self.scroll_offset.y
         if row < self._count:
-            self.cursor = self._at(row)
+            self.cursor = self._row_at(row)
             self.follow = self.cursor == 0
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
         """Stop following when the mouse wheel leaves the newest row."""
         super().watch_scroll_y(old_value, new_value)
         if self.follow and old_value != new_value:
-            place, seen = self._at(self.cursor), max(1, self.size.height - 1)
-            self.follow = new_value <= place < new_value + seen
+            position, visible_rows = self._row_at(self.cursor), max(1, self.size.height - 1)
+            self.follow = new_value <= position < new_value + visible_rows
 
 
 def column(text: str, width: int, paint: str = "plain") -> Part:
@@ -184,6 +184,6 @@ def column(text: str, width: int, paint: str = "plain") -> Part:
     return Part(type(text)(f"{fit(text, width)} "), paint)
 
 
-def rest(parts: list[Part], width: int) -> int:
+def remaining_width(parts: list[Part], width: int) -> int:
     """Return how many cells are left after `parts`."""
     return max(0, width - sum(cell_len(part.text) for part in parts))

@@ -9,8 +9,8 @@ from rich.cells import cell_len
 from paxos_engine import Header
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, width_of
-from paxos_tui.picture.standing import standing, unusual
-from paxos_tui.telling.text import Quoted, counted, fit, visible
+from paxos_tui.picture.status import active_faults, status_sentences
+from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.timeline import Timeline
 
 
@@ -21,7 +21,7 @@ class Line(Drawn):
         super().__init__(id=id)
         self.parts: tuple[Part, ...] = ()
 
-    def say(self, parts: Iterable[Part]) -> None:
+    def set_parts(self, parts: Iterable[Part]) -> None:
         """Show these parts."""
         self.parts = tuple(parts)
         self.refresh_changed()
@@ -42,33 +42,33 @@ class TopLine(Line):
     def show(self, timeline: Timeline) -> None:
         """Update the line, always keeping the verdict at the right end."""
         width = self.size.width
-        alarm = "alarm" if timeline.verdict.broken else "doubt"
+        alarm = "alarm" if timeline.verdict.violation else "doubt"
         verdict = Part(
-            Quoted(f" {visible(timeline.verdict.words, max(10, width - 30))} "),
+            Quoted(f" {visible(timeline.verdict.label, max(10, width - 30))} "),
             "badge" if timeline.verdict.is_good else alarm,
         )
         title = Part(Quoted(f" {timeline.title} "), "title")
-        shape = Part(_shape(timeline.playback.source.header), "plain")
+        summary = Part(_cluster_summary(timeline.cursor.source.header), "plain")
         hints = []
-        signals = [Part(f" {said} ", "doubt") for said in unusual(timeline.view)]
+        signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
         if timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))
         if timeline.story is not None and timeline.story.performance.wrong:
             signals.append(Part(f" WRONG RULE: {timeline.story.scenario.wrong_rule} ", "alarm"))
-        room = width - width_of([verdict])
-        told = [shape, *signals, *hints]
-        for least_needed in (shape, *hints, *signals):
-            if width_of([title, *told]) + 2 * len(told) >= room:
-                told.remove(least_needed)
-        parts = [title, *(piece for part in told for piece in (Part("  "), part))]
-        self.say([*parts, Part(" " * max(1, room - width_of(parts))), verdict])
+        max_width = width - width_of([verdict])
+        items = [summary, *signals, *hints]
+        for optional in (summary, *hints, *signals):
+            if width_of([title, *items]) + 2 * len(items) >= max_width:
+                items.remove(optional)
+        parts = [title, *(piece for part in items for piece in (Part("  "), part))]
+        self.set_parts([*parts, Part(" " * max(1, max_width - width_of(parts))), verdict])
 
 
 class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
 
-    def show(self, timeline: Timeline, notes: Sequence[str], saying: Part) -> None:
+    def show(self, timeline: Timeline, notes: Sequence[str], message: Part) -> None:
         """Update the line.
 
         Args:
@@ -76,22 +76,24 @@ class StatusLine(Line):
             notes: background activity, such as a workload or a failed recording.
             message: a transient message that replaces everything else, unless it is empty.
         """
-        if saying.text:
-            self.say([Part(" "), _quoted(saying)])
+        if message.text:
+            self.set_parts([Part(" "), _quoted(message)])
             return
         is_over = not timeline.is_live and timeline.is_now
-        leading, *others = standing(timeline.view, is_over=is_over)
-        told_above = [leading]
+        leading, *others = status_sentences(timeline.view, is_over=is_over)
+        redundant = [leading]
         if timeline.is_live and not timeline.is_now:
             past = Part("This is the past; the cluster keeps running.", "doubt")
-            told_above = [past, leading]
+            redundant = [past, leading]
         first = [Part(f"{note}.", "fault") for note in notes]
-        fitting = whole(first, told_above, others, self.size.width - 1)
-        self.say([Part(" "), *(piece for part in fitting for piece in (_quoted(part), Part(" ")))])
+        fitting = fit_sentences(first, redundant, others, self.size.width - 1)
+        self.set_parts(
+            [Part(" "), *(piece for part in fitting for piece in (_quoted(part), Part(" ")))]
+        )
 
 
-def whole(
-    first: Sequence[Part], told_above: Sequence[Part], others: Sequence[Part], room: int
+def fit_sentences(
+    first: Sequence[Part], redundant: Sequence[Part], others: Sequence[Part], width: int
 ) -> list[Part]:
     """Drop whole sentences until the rest fits, since a truncated one is useless.
 
@@ -101,11 +103,11 @@ def whole(
         others: dropped next, from the end.
         width: the available cells.
     """
-    above = [*told_above]
-    while above and _width([*first, *above, *others]) > room:
+    above = [*redundant]
+    while above and _width([*first, *above, *others]) > width:
         del above[0]
     left = [*first, *above, *others]
-    while len(left) > 1 and _width(left) > room and left[-1].paint != "fault":
+    while len(left) > 1 and _width(left) > width and left[-1].paint != "fault":
         left.pop()
     return left
 
@@ -119,7 +121,7 @@ def _quoted(sentence: Part) -> Part:
     return sentence._replace(text=Quoted(sentence.text))
 
 
-def _shape(header: Header) -> str:
+def _cluster_summary(header: Header) -> str:
     leaders, acceptors = len(header.leaders), len(header.acceptors)
     agree = f"{max(header.quorum)} must agree"
     return f"{counted(leaders, 'leader')}  {counted(acceptors, 'acceptor')}  {agree}"

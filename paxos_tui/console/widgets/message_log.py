@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from paxos_engine import ClusterView, LogLine
 from paxos_tui.console.widgets.drawn import DrawnLine
-from paxos_tui.console.widgets.line_table import LineTable, column, rest
+from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
-from paxos_tui.telling.text import counted, fit, visible
+from paxos_tui.text import counted, fit, visible
 
 LOST, DELAYED, DELIVERED, IN_FLIGHT = "✗", "»", "→", "~"
 """The glyph for each fate of a message."""
 
 
-def sign_of(line: LogLine) -> tuple[str, str]:
+def fate_glyph(line: LogLine) -> tuple[str, str]:
     """Return the glyph and style name for a message's fate."""
     if line.fate.startswith(("lost", "refused")):
         return LOST, "lost"
@@ -21,14 +21,14 @@ def sign_of(line: LogLine) -> tuple[str, str]:
     return (DELIVERED, "plain") if line.fate == "delivered" else (IN_FLIGHT, "dim")
 
 
-class MessageLog(LineTable):
+class MessageLogPane(LineTable):
     """The last messages; `filter` keeps those that contain all its words."""
 
-    TELLS_TIME = True
+    CHRONOLOGICAL = True
     filter = ""
     _rows: list[LogLine]
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return the log's version and the filter; refilter the rows if either changed."""
         stamp = (view.messages.version, self.filter)
         if stamp != self._painted:
@@ -72,7 +72,7 @@ class MessageLog(LineTable):
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one message."""
         line = self._rows[number]
-        sign, paint = sign_of(line)
+        glyph, paint = fate_glyph(line)
         size = _value_width(width)
         parts = [
             column(f"{line.t:7.2f}", 7, "dim"),
@@ -82,9 +82,9 @@ class MessageLog(LineTable):
             column(line.number, 6),
             column(visible(line.value, size), size, "chosen"),
         ]
-        free = rest(parts, width)
+        free = remaining_width(parts, width)
         fate = fate_text(line.fate, free - 2)
-        parts.append(Part(fit(f"{sign} {fate}", free), paint))
+        parts.append(Part(fit(f"{glyph} {fate}", free), paint))
         return parts
 
 

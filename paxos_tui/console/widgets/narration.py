@@ -9,23 +9,23 @@ from rich.cells import cell_len
 
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
-from paxos_tui.telling.text import Quoted, fit, visible
+from paxos_tui.text import Quoted, fit, visible
 from paxos_tui.timeline.timeline import Timeline
 
-LEAST: Final = 20
+MIN_WIDTH: Final = 20
 """Minimum width for wrapping the text, in cells."""
 
-USUAL: Final = 4
+DEFAULT_LINES: Final = 4
 """The pane's height during the scenario."""
 
-MOST: Final = 8
+MAX_LINES: Final = 8
 """The pane's height at the end, when the answer is shown too."""
 
-FEW: Final = 6
+COMPACT_LINES: Final = 6
 """The height at the end on a 24-line screen, which fits only the answer."""
 
-STANDARD: Final = 24
-HIGH: Final = 30
+STANDARD_SCREEN: Final = 24
+TALL_SCREEN: Final = 30
 """Minimum screen height for using `MAX_LINES`."""
 
 
@@ -39,28 +39,31 @@ class NarrationPane(Drawn):
         story = timeline.story
         if story is None:
             return
-        at, text = story.told_at(timeline.seq)
+        at, text = story.narration_at(timeline.seq)
         count = f"  {at} of {len(story.narration.lines)}"
-        width, is_over = max(LEAST, self.size.width - 2), timeline.playback.is_at_end
-        most = USUAL
+        width, is_over = max(MIN_WIDTH, self.size.width - 2), timeline.cursor.is_at_end
+        max_lines = DEFAULT_LINES
         title = fit(visible(story.title), max(1, width - cell_len(count))).rstrip()
         paint, outcome = "strong", ""
         if is_over:
             height, answer = self.screen.size.height, f"The answer: {story.scenario.answer}"
-            if STANDARD <= height < HIGH:
-                text, most = answer, FEW
+            if STANDARD_SCREEN <= height < TALL_SCREEN:
+                text, max_lines = answer, COMPACT_LINES
             else:
-                text, most = f"{text} {answer}", MOST if height >= HIGH else USUAL
+                text, max_lines = (
+                    f"{text} {answer}",
+                    MAX_LINES if height >= TALL_SCREEN else DEFAULT_LINES,
+                )
             outcome = f"{story.outcome} Press i for more."
-        told = [Part(line, paint) for line in _wrapped(text, width, most - 1 - bool(outcome))]
+        body = [Part(line, paint) for line in _wrapped(text, width, max_lines - 1 - bool(outcome))]
         if outcome:
             good = "up" if story.performance.good and not story.performance.wrong else "fault"
-            told.append(Part(fit(visible(outcome), width).rstrip(), good))
+            body.append(Part(fit(visible(outcome), width).rstrip(), good))
         self._lines = [
             (Part("┃ ", "primary"), Part(Quoted(title), "primary"), Part(count, "dim")),
-            *((Part("┃ ", "primary"), Part(Quoted(text), paint)) for text, paint in told),
+            *((Part("┃ ", "primary"), Part(Quoted(text), paint)) for text, paint in body),
         ]
-        self.styles.height = max(USUAL, len(self._lines))
+        self.styles.height = max(DEFAULT_LINES, len(self._lines))
         self.refresh_changed()
 
     @property
@@ -77,5 +80,7 @@ class NarrationPane(Drawn):
         self._lines = []
 
 
-def _wrapped(text: str, width: int, most: int) -> list[str]:
-    return textwrap.wrap(visible(text, whole=True), width, max_lines=max(1, most), placeholder=" …")
+def _wrapped(text: str, width: int, max_lines: int) -> list[str]:
+    return textwrap.wrap(
+        visible(text, full=True), width, max_lines=max(1, max_lines), placeholder=" …"
+    )

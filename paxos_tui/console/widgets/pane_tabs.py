@@ -42,7 +42,7 @@ class PaneTabs(Line):
         for name, title in self._titles():
             here = name == self._active
             parts.append(Part(f"[{title}]" if here else f" {title} ", "primary" if here else "dim"))
-        self.say(parts)
+        self.set_parts(parts)
 
     def on_resize(self) -> None:
         """Choose titles that fit."""

@@ -6,17 +6,16 @@ from typing import Final
 
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part, width_of
-from paxos_tui.telling.sentences import brief, sentence
-from paxos_tui.telling.text import visible
+from paxos_tui.text import event_sentence, shorten_sentence, visible
 from paxos_tui.timeline.timeline import Timeline
 
-LEAST_BAR, MOST_BAR = 8, 30
+MIN_BAR, MAX_BAR = 8, 30
 """Width limits of the progress bar, in cells. The bar is omitted if the minimum does not fit."""
 
-WORDS: Final = 60
+EVENT_WIDTH: Final = 60
 """Cells reserved for the last event's description before the bar gets any."""
 
-ROOMY: Final = 100
+WIDE: Final = 100
 """Minimum width at which the playback state is spelled out next to its glyph."""
 
 
@@ -25,26 +24,26 @@ class Progress(Line):
 
     def show(self, timeline: Timeline) -> None:
         """Update the line for the cursor position."""
-        playback = timeline.playback
-        entry, growing = playback.place.entry, playback.source.is_growing
+        cursor = timeline.cursor
+        entry, growing = cursor.place.entry, cursor.source.is_growing
         playing, width = timeline.player.playing, self.size.width
-        sign, state = ("▶", "playing") if playing else ("‖", "paused")
-        if playback.is_at_end and not growing:
-            sign, state = "■", "at the end"
-        count = f"event {playback.position:,} of {playback.count:,}{' so far' if growing else ''}"
+        glyph, state = ("▶", "playing") if playing else ("‖", "paused")
+        if cursor.is_at_end and not growing:
+            glyph, state = "■", "at the end"
+        count = f"event {cursor.position:,} of {cursor.count:,}{' so far' if growing else ''}"
         speed = f"  {timeline.player.speed:g}x" if playing or timeline.player.speed != 1 else ""
-        foot = f"  {playback.view.now:.3f} s{speed}  "
-        state = f"{sign} {state}  " if width >= ROOMY else f"{sign} "
+        foot = f"  {cursor.view.now:.3f} s{speed}  "
+        state = f"{glyph} {state}  " if width >= WIDE else f"{glyph} "
         head = [Part(state, "primary" if playing else "strong"), Part(count)]
         free = width - width_of([*head, Part(foot)])
-        bar = _bar(playback.position, playback.count, min(MOST_BAR, free - WORDS))
-        event = sentence(entry.event, playback.view.messages)
-        told = brief(f"{entry.node} {event}", free - width_of(bar))
-        self.say([*head, *bar, Part(foot, "plain"), Part(visible(told), "dim")])
+        bar = _bar(cursor.position, cursor.count, min(MAX_BAR, free - EVENT_WIDTH))
+        event = event_sentence(entry.event, cursor.view.messages)
+        event_text = shorten_sentence(f"{entry.node} {event}", free - width_of(bar))
+        self.set_parts([*head, *bar, Part(foot, "plain"), Part(visible(event_text), "dim")])
 
 
-def _bar(done: int, whole: int, width: int) -> list[Part]:
-    if width < LEAST_BAR:
+def _bar(done: int, total: int, width: int) -> list[Part]:
+    if width < MIN_BAR:
         return []
-    filled = min(width, width * done // max(1, whole))
+    filled = min(width, width * done // max(1, total))
     return [Part("  "), Part("━" * filled, "primary"), Part("─" * (width - filled), "dim")]

@@ -11,28 +11,28 @@ from textual.filter import LineFilter
 from textual.widget import Widget
 from textual.widgets import Input, Static
 
-from paxos_tui.picture.ascii import in_ascii
-from paxos_tui.telling.text import Quoted
+from paxos_tui.picture.ascii import to_ascii
+from paxos_tui.text import Quoted
 
 
-class InAscii(LineFilter):
+class AsciiFilter(LineFilter):
     """Converts output to ASCII glyphs, for terminals that cannot draw the others."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         """Return the segments with the console's own glyphs replaced."""
-        return [Segment(in_ascii(text), style, control) for text, style, control in segments]
+        return [Segment(to_ascii(text), style, control) for text, style, control in segments]
 
 
-class _QuotedInAscii(LineFilter):
+class _QuotedAsciiFilter(LineFilter):
     """An ASCII filter that treats the entire line as user-supplied text."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         return [
-            Segment(in_ascii(Quoted(text)), style, control) for text, style, control in segments
+            Segment(to_ascii(Quoted(text)), style, control) for text, style, control in segments
         ]
 
 
-_QUOTED_IN_ASCII: Final = _QuotedInAscii()
+_QUOTED_ASCII_FILTER: Final = _QuotedAsciiFilter()
 
 
 class Quoting:
@@ -42,10 +42,10 @@ class Quoting:
         """Replace the ASCII filter by one that preserves user-supplied text."""
         assert isinstance(self, Widget)
         filters = self.app.get_line_filters()
-        return [_QUOTED_IN_ASCII if isinstance(each, InAscii) else each for each in filters]
+        return [_QUOTED_ASCII_FILTER if isinstance(each, AsciiFilter) else each for each in filters]
 
 
-class Said(Quoting, Static):
+class QuotedText(Quoting, Static):
     """A label that may contain user-supplied text; never parsed as markup."""
 
     def __init__(self, text: str) -> None:

@@ -5,17 +5,17 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine import ClusterView, NodeView
-from paxos_tui.console.widgets.line_table import LineTable, column, rest
+from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
-from paxos_tui.telling.text import fit, visible
+from paxos_tui.text import fit, visible
 
-LACKING: Final = "older keys are not listed: submit get KEY to read one"
+MISSING_KEYS_NOTE: Final = "older keys are not listed: submit get KEY to read one"
 
 
 class StatePane(LineTable):
     """One row for each leader, then one for each key that has changed since the trace began."""
 
-    def stamp(self, view: ClusterView) -> object:
+    def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with each applied instance."""
         return [(n.applied_up_to, n.state_hash, n.fetched, view.behind(n)) for n in view.leaders]
 
@@ -43,10 +43,10 @@ class StatePane(LineTable):
         ahead = self._ahead()
         assert ahead is not None
         if number == len(leaders) + len(ahead.items):
-            return [Part(fit(LACKING, width), "dim")]
+            return [Part(fit(MISSING_KEYS_NOTE, width), "dim")]
         key = sorted(ahead.items)[number - len(leaders)]
         parts = [column(visible(key, 14), 14)]
-        parts.append(Part(visible(ahead.items[key], rest(parts, width)), "plain"))
+        parts.append(Part(visible(ahead.items[key], remaining_width(parts, width)), "plain"))
         return parts
 
     def _ahead(self) -> NodeView | None:

@@ -15,12 +15,12 @@ from paxos_engine import GLOSSARY, Explanation, Reason, words_in
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.console.widgets.quoting import Quoting
-from paxos_tui.telling.text import visible
+from paxos_tui.text import visible
 
-WORDS_TOLD: Final = 4
+MAX_GLOSSARY_TERMS: Final = 4
 """Maximum number of glossary terms defined below an explanation."""
 
-Signed: TypeAlias = Sequence[tuple[str, str]]
+Legend: TypeAlias = Sequence[tuple[str, str]]
 """Pairs of a glyph or heading and its meaning."""
 
 
@@ -40,7 +40,7 @@ class ReasonLine(Quoting, Painter, Static):
         """Render the sentence."""
         wrong = self.reason.text.startswith("WRONG")
         style = self.paint("down" if wrong else "strong" if self.has_class("title") else "plain")
-        self.update(Text(visible(self.reason.text, whole=True), style))
+        self.update(Text(visible(self.reason.text, full=True), style))
 
     def on_click(self) -> None:
         """Seek to the sentence's last supporting event."""
@@ -62,15 +62,15 @@ class WhyPane(VerticalScroll, can_focus=True):
         super().__init__(id=id)
         self.border_title = "why?   up down: sentence   enter: its event   escape: close"
         self._lines: list[ReasonLine] = []
-        self._at = 0
+        self._selected_index = 0
 
     @property
     def text(self) -> str:
         """The pane as plain text."""
         return "\n".join(str(each.content) for each in self.children if isinstance(each, Static))
 
-    async def tell(
-        self, explanation: Explanation | None, more: Sequence[Static], signs: Signed, remedy: str
+    async def show_explanation(
+        self, explanation: Explanation | None, more: Sequence[Static], legend: Legend, remedy: str
     ) -> None:
         """Replace the pane's content.
 
@@ -84,25 +84,25 @@ class WhyPane(VerticalScroll, can_focus=True):
         reasons = explanation.lines if explanation is not None else ()
         self._lines = [ReasonLine(r, is_title=not n) for n, r in enumerate(reasons)]
         below = [Static(remedy, markup=False, classes="remedy")] if remedy else []
-        await self.mount_all([*self._lines, *below, *more, WordsText(reasons, signs)])
+        await self.mount_all([*self._lines, *below, *more, WordsText(reasons, legend)])
         self.scroll_home(animate=False)
-        self._at = -1
+        self._selected_index = -1
         self.action_move(1)
 
     @property
     def event(self) -> int:
         """The `seq` of the selected sentence's latest event; 0 if there is none."""
-        if not 0 <= self._at < len(self._lines):
+        if not 0 <= self._selected_index < len(self._lines):
             return 0
-        return max(self._lines[self._at].reason.events, default=0)
+        return max(self._lines[self._selected_index].reason.events, default=0)
 
     def action_move(self, step: int) -> None:
         """Choose the next sentence that has an event, or scroll where there is none."""
-        at = self._at + step
+        at = self._selected_index + step
         while 0 <= at < len(self._lines) and not self._lines[at].reason.events:
             at += step
         if 0 <= at < len(self._lines):
-            self._at = at
+            self._selected_index = at
             for number, line in enumerate(self._lines):
                 line.set_class(number == at, "-here")
             self._lines[at].scroll_visible(animate=False)
@@ -121,12 +121,12 @@ class WhyPane(VerticalScroll, can_focus=True):
 class WordsText(Painter, Static):
     """The glossary terms and the legend below an explanation."""
 
-    def __init__(self, reasons: Sequence[Reason], signs: Signed) -> None:
+    def __init__(self, reasons: Sequence[Reason], legend: Legend) -> None:
         super().__init__(markup=False, classes="words")
-        self._signs = signs
-        named = {name for name, _ in signs}
+        self._legend = legend
+        named = {name for name, _ in legend}
         words = words_in(" ".join(reason.text for reason in reasons))
-        self._words = [word for word in words if word not in named][:WORDS_TOLD]
+        self._words = [word for word in words if word not in named][:MAX_GLOSSARY_TERMS]
 
     def on_mount(self) -> None:
         """Render the definitions."""
@@ -134,7 +134,7 @@ class WordsText(Painter, Static):
         for word in self._words:
             text.append(f"\n{word}  ", self.paint("head"))
             text.append(GLOSSARY[word], self.paint("dim"))
-        for sign, meaning in self._signs:
-            text.append(f"\n{sign}  ", self.paint("head"))
+        for glyph, meaning in self._legend:
+            text.append(f"\n{glyph}  ", self.paint("head"))
             text.append(meaning, self.paint("dim"))
         self.update(text)

@@ -1,0 +1,231 @@
+"""Checks that the client history of the key-value store is linearizable.
+
+A history is linearizable if each command seems to take effect at one moment between its submission
+and its answer (Herlihy, Wing, 1990). Keys are independent, so each is searched on its own.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Final
+
+from paxos_engine.checks.applied import AppliedCommands, key_of, result_matches
+from paxos_engine.checks.base import Invariant
+from paxos_engine.checks.linearization_search import (
+    NEVER,
+    Budget,
+    KeyState,
+    NotDecided,
+    Operation,
+    initial_states,
+    is_linearizable,
+)
+from paxos_engine.roles.events import (
+    Answered,
+    Applied,
+    Entry,
+    Header,
+    Restarted,
+    Skipped,
+    Submitted,
+    Violation,
+)
+from paxos_engine.roles.machine import KeyValueStore
+from paxos_engine.trace.reader import EntryReader
+
+LINEARIZABLE: Final = Invariant(
+    "what clients see is linearizable",
+    'Herlihy, Wing, "Linearizability", 2',
+    "Each command on a key takes effect at one moment between its submission and its answer, and"
+    " every answer is what one single copy of the key would have given.",
+)
+
+MAX_STEPS: Final = 1_000_000
+"""The default search budget, in commands tried over all keys; it lasts a few seconds."""
+
+
+class OtherMachine(NotDecided):
+    """The commands are not those of the key-value store; the text gives an example."""
+
+
+def check_linearizable(entries: Iterable[Entry], steps: int = MAX_STEPS) -> Violation | None:
+    """Check the client history in a trace for linearizability, key by key.
+
+    Args:
+        entries: the trace, from its beginning. Only a `Recording` detects missing entries.
+        steps: the number of commands that the search may try.
+
+    Returns:
+        A violation with the offending submissions and replies, or None if linearizable.
+
+    Raises:
+        NotDecided: the history is incomplete, belongs to another state machine, or takes more
+            than `steps` to search.
+    """
+    history = ClientHistory()
+    reader = entries if isinstance(entries, EntryReader) else None
+    for entry in entries:
+        if reader is not None:
+            history.mark_incomplete(reader.hole)
+        history.observe(entry)
+    if reader is not None:
+        history.mark_incomplete(reader.hole or str(reader.damage or ""))
+    return history.check(steps)
+
+
+class ClientHistory:
+    """Collects clients' submissions and replies for a final linearizability check.
+
+    Memory: grows with the number of key-value commands; other commands are dropped once answered.
+    """
+
+    def __init__(self) -> None:
+        self.inherited = False  # whether there was a state before this trace began
+        self._seq_after_header: int | None = None  # the `seq` that follows the header
+        self._pending: dict[tuple[str, int], Operation] = {}
+        self._done: list[Operation] = []
+        self._applied = AppliedCommands()
+        self._seen: set[str] = set()
+        self._hole = ""
+        self._mismatch = ""
+
+    @property
+    def count(self) -> int:
+        """How many commands on keys were answered."""
+        return len(self._done)
+
+    def check(self, steps: int = MAX_STEPS) -> Violation | None:
+        """Check the history so far; see `check_linearizable`."""
+        if self._hole:
+            raise NotDecided(self._hole)
+        # The results of the leaders show which machine it is. Some traces only have clients.
+        if mismatch := self._applied.mismatch if self._applied.up_to else self._mismatch:
+            raise OtherMachine(mismatch)
+        budget = Budget(steps)
+        for key, operations in self._by_key().items():
+            starts: list[KeyState] = initial_states(key, operations) if self.inherited else [None]
+            if not is_linearizable(key, operations, starts, budget):
+                return _violation(key, operations, starts)
+        return None
+
+    def mark_incomplete(self, reason: str) -> None:
+        """Mark the history as incomplete; an empty `reason` has no effect."""
+        self._hole = self._hole or reason
+
+    def observe(self, entry: Entry) -> None:
+        """Add one trace entry to the history."""
+        event = entry.event
+        if self._seq_after_header is not None and entry.seq > self._seq_after_header:
+            self.inherited = True  # the cluster ran before it was recorded
+        self._seq_after_header = entry.seq + 1 if isinstance(event, Header) else None
+        match event:
+            case Submitted():
+                self._submit(event, entry.seq)
+            case Answered():
+                self._answer(event, entry.seq)
+            case Applied():
+                self._applied.observe(entry, event)
+            case Restarted(applied=applied, accepted=accepted):
+                if entry.node not in self._seen:
+                    self.inherited = self.inherited or applied > 0 or accepted > 0
+                self._applied.on_restart(entry.node, applied)
+            case Skipped(count):
+                self.mark_incomplete(f"{count} entries of the trace were missed")
+        self._seen.add(entry.node)
+
+    def _submit(self, event: Submitted, seq: int) -> None:
+        name, value = (event.client, event.sequence), event.command.value
+        command = value if isinstance(value, str) else ""  # bytes touch no key either
+        before = self._pending.get(name)  # a restarted client reuses sequence numbers
+        if before is not None and key_of(before.command) is not None:
+            self._done.append(before)
+        self._pending[name] = Operation(*name, command, seq)
+        if key_of(command) is None and key_of(command.lower()) is not None:
+            self._mismatch = self._mismatch or f"{command!r:.60} is written in capitals"
+
+    def _answer(self, event: Answered, seq: int) -> None:
+        name = (event.client, event.sequence)
+        submitted = self._pending.get(name)
+        if submitted is None:
+            self.mark_incomplete(
+                f"{event.client}#{event.sequence} was answered without an open submission"
+            )
+        elif event.outcome == "chosen":
+            del self._pending[name]
+            if key_of(submitted.command) is not None:
+                self._done.append(replace(submitted, answered=seq, result=event.result))
+            elif not result_matches(
+                submitted.command, event.result, KeyValueStore().apply(submitted.command).result
+            ):
+                text = f"{submitted.command!r:.60} was answered {event.result!r:.60}"
+                self._mismatch = self._mismatch or text
+        elif event.outcome != "unknown":
+            outcome = f"{event.outcome!r:.60}"
+            self.mark_incomplete(
+                f"the outcome of {submitted.label} is {outcome} instead of chosen or unknown"
+            )
+
+    def _by_key(self) -> dict[str, list[Operation]]:
+        """Return the operations on each key, in the order of their submission."""
+        instances = self._applied.instances
+        operations = [
+            replace(each, hint=instances.get((each.client, each.sequence, each.command), NEVER))
+            for each in (*self._done, *self._pending.values())
+        ]
+        submitted = {(each.client, each.sequence, each.command) for each in operations}
+        # Add commands that were applied in this trace but submitted before it began.
+        operations += [
+            Operation(*name, -1, hint=instance)
+            for name, instance in instances.items()
+            if name not in submitted
+        ]
+        keyed: dict[str, list[Operation]] = defaultdict(list)
+        for operation in sorted(operations, key=lambda each: each.called):
+            key = key_of(operation.command)
+            if key is not None:
+                keyed[key].append(operation)
+        return keyed
+
+
+# --- reporting ------------------------------------------------------------------------
+
+
+def _violation(key: str, operations: list[Operation], starts: list[KeyState]) -> Violation:
+    """Bisect for the first non-linearizable reply, and report it with nearby writes."""
+    answers = sorted(o.answered for o in operations if o.answered != NEVER)
+    good, bad = 0, len(answers)  # prefix lengths, in replies: linearizable, and not
+    while bad - good > 1:
+        middle = (good + bad) // 2
+        prefix = _prefix(operations, answers[middle - 1])
+        try:
+            linearizable = is_linearizable(key, prefix, starts, Budget(MAX_STEPS))
+        except NotDecided:
+            break
+        good, bad = (middle, bad) if linearizable else (good, middle)
+    culprit = next(o for o in operations if o.answered == answers[bad - 1])
+    text = (
+        f"no order of the commands on {key} explains that {culprit.label}, {culprit.command!r:.60},"
+        f" was answered {culprit.result!r:.60}"
+    )
+    shown = {culprit.called, culprit.answered}
+    for other in _recent_writes(operations, culprit):
+        shown |= {other.called, other.answered}
+    evidence = tuple(sorted(seq for seq in shown if 0 <= seq <= culprit.answered))
+    return Violation(LINEARIZABLE.name, evidence, text)
+
+
+def _prefix(operations: list[Operation], seq: int) -> list[Operation]:
+    """Return the history as it was right after the answer `seq`."""
+    return [
+        o if o.answered <= seq else replace(o, answered=NEVER, result=None)
+        for o in operations
+        if o.called < seq
+    ]
+
+
+def _recent_writes(operations: list[Operation], culprit: Operation) -> list[Operation]:
+    """Return the last few writes that could have affected the result of `culprit`."""
+    writes = [o for o in operations if not o.is_read_only and o.called < culprit.answered]
+    return [o for o in writes if o is not culprit][-4:]

@@ -1,0 +1,262 @@
+"""P2c: a leader proposes the highest-numbered value that a quorum's promises report.
+
+("Paxos Made Simple", 2.2, P2c and phase 2 (a): the value is that of the highest-numbered proposal
+among the responses of a majority, or any value if they reported no proposals.)
+
+Memory: up to `MESSAGES_KEPT` promise messages for each of a leader's last `NUMBERS_KEPT` numbers.
+Single-instance promises are dropped once the instance is proposed.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from typing import ClassVar, Final
+
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.roles.events import Delivered, Entry, Prepared, Proposed, Sent, Violation
+from paxos_engine.roles.messages import AcceptedReport, Promise
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.values import ZERO, ProposalNumber
+from paxos_engine.trace.value_text import brief
+
+QUORUM_PROMISED: Final = "a quorum promises before a value is proposed"
+DEMANDED: Final = "what is proposed is what the promises demand"
+
+NUMBERS_KEPT: Final = 2
+"""Proposal numbers of one leader for which promises are kept: the present one, and one before."""
+
+MESSAGES_KEPT: Final = 100_000
+"""Promise messages that are kept for one number: some millions of reported instances."""
+
+
+@dataclass(slots=True)
+class _PromisePage:
+    """One sent promise message, and whether it has been delivered."""
+
+    acceptor: str
+    body: Promise
+    seq: int
+    arrived: bool = False
+
+
+@dataclass(slots=True)
+class _PromiseSet:
+    """All promise messages for one number."""
+
+    pages: dict[str, _PromisePage] = field(default_factory=dict)  # message -> page, oldest first
+    singles: dict[int, list[str]] = field(default_factory=lambda: defaultdict(list))
+    proposed: IntSet = field(default_factory=IntSet)  # only those with single-instance promises
+    evicted: bool = False
+    justification: _Justification | None = None
+
+
+@dataclass(slots=True)
+class _Justification:
+    """The complete promises among the messages that a proposal cites.
+
+    All proposals that follow the same phase 1 share one justification.
+    """
+
+    promises: tuple[str, ...]
+    defect: str = ""  # why a cited message does not count
+    complete: dict[str, _CompletePromise] = field(default_factory=dict)
+    evidence: tuple[int, ...] = ()
+    highest_votes: dict[int, AcceptedReport] = field(default_factory=dict)
+
+
+@dataclass(slots=True)
+class _CompletePromise:
+    """The cited pages of one acceptor's promise, including the final page."""
+
+    pages: list[Promise]
+
+    def covers(self, instance: int) -> bool:
+        """Return whether any page reports on `instance`."""
+        return any(
+            _covers(page.first, instance, page.last)
+            and _covers(page.cursor, instance, page.covers_to)
+            and instance > page.compacted
+            for page in self.pages
+        )
+
+
+class ProposalValueCheck(InvariantCheck):
+    """Checks each proposal against the promise messages that it cites.
+
+    Args:
+        quorums: the acceptors and the phase 1 quorum size.
+    """
+
+    watches: ClassVar[WatchedTypes] = (Prepared, Proposed, Promise, Delivered)
+    needs_messages: ClassVar[bool] = True
+    rules: ClassVar[tuple[Invariant, ...]] = (
+        Invariant(
+            QUORUM_PROMISED,
+            '"Paxos Made Simple", 2.2, phase 2 (a)',
+            "A leader proposes only after a quorum of distinct acceptors has promised its number"
+            " for that instance, each with its whole report.",
+        ),
+        Invariant(
+            DEMANDED,
+            '"Paxos Made Simple", 2.2, P2c',
+            "A leader proposes the value of the highest-numbered proposal that the promises of"
+            " its quorum report, and a value of its own only where none is reported.",
+        ),
+    )
+
+    def __init__(self, quorums: Quorums) -> None:
+        self._quorums = quorums
+        self._numbers: dict[ProposalNumber, _PromiseSet] = {}
+        self._retired: dict[int, ProposalNumber] = {}  # rank -> the highest number dropped
+        self._in_flight: dict[str, _PromisePage] = {}  # message id -> undelivered page
+
+    def observe(self, entry: Entry) -> Violation | None:
+        """Check one trace entry, and return the violation that it reveals, if any."""
+        event = entry.event
+        if isinstance(event, Delivered):
+            page = self._in_flight.pop(event.message, None)
+            if page is not None:
+                page.arrived = True
+        elif isinstance(event, Proposed):
+            return self._check_proposal(entry, event)
+        elif isinstance(event, Sent) and isinstance(event.body, Promise):
+            if event.to == event.body.number.leader:
+                self._store(entry, event.message, event.body)
+        elif isinstance(event, Prepared):
+            self._promises_for(event.number)
+        return None
+
+    # --- storing promises ----------------------------------------------------------------
+
+    def _promises_for(self, number: ProposalNumber) -> _PromiseSet | None:
+        """Return or create the promise set of `number`; None if it is already evicted."""
+        known = self._numbers.get(number)
+        if known is not None:
+            return known
+        if number <= self._retired.get(number.rank, ZERO):
+            return None
+        known = self._numbers[number] = _PromiseSet()
+        own = sorted(other for other in self._numbers if other.rank == number.rank)
+        for old in own[:-NUMBERS_KEPT]:
+            for message in self._numbers.pop(old).pages:
+                self._in_flight.pop(message, None)
+            self._retired[number.rank] = old
+        return self._numbers.get(number)
+
+    def _store(self, entry: Entry, message: str, body: Promise) -> None:
+        stored = self._promises_for(body.number)
+        if stored is None or (body.last == body.first and body.first in stored.proposed):
+            return  # too late: its phase is over
+        if message in stored.pages:
+            return  # a repeated id must not reset `arrived`
+        page = _PromisePage(entry.node, body, entry.seq)
+        stored.pages[message] = self._in_flight[message] = page
+        if body.last == body.first:
+            stored.singles[body.first].append(message)
+        if len(stored.pages) > MESSAGES_KEPT:
+            self._drop(stored, next(iter(stored.pages)))
+            stored.evicted = True
+
+    def _drop(self, stored: _PromiseSet, message: str) -> None:
+        stored.pages.pop(message, None)
+        self._in_flight.pop(message, None)
+
+    def _close(self, stored: _PromiseSet, instance: int) -> None:
+        """Drop the single-instance promises for `instance`, once it is proposed."""
+        stored.proposed.add(instance)
+        for message in stored.singles.pop(instance, ()):
+            self._drop(stored, message)
+
+    # --- checking proposals --------------------------------------------------------------
+
+    def _check_proposal(self, entry: Entry, event: Proposed) -> Violation | None:
+        stored = self._promises_for(event.number)
+        if stored is None:
+            return None
+        justification = stored.justification
+        if justification is None or justification.promises != event.promises:
+            justification = stored.justification = self._justify(stored, event)
+        found = self._check_quorum(entry, event, justification, stored) or _check_value(
+            entry, event, justification
+        )
+        if event.instance in stored.singles:
+            self._close(stored, event.instance)
+            stored.justification = None
+        return found
+
+    def _justify(self, stored: _PromiseSet, event: Proposed) -> _Justification:
+        """Assemble the pages that a proposal cites into one promise per acceptor."""
+        justification = _Justification(event.promises)
+        pages: dict[str, list[_PromisePage]] = defaultdict(list)
+        for message in event.promises:
+            page = stored.pages.get(message)
+            if page is None:
+                justification.defect = f"{message} is no promise of {event.number}"
+            elif not page.arrived:
+                justification.defect = f"{message} has not arrived"
+            else:
+                pages[page.acceptor].append(page)
+        for acceptor, cited in pages.items():
+            promise = _assemble(cited)
+            if promise is None:
+                justification.defect = f"the promise of {acceptor} is not whole"
+            elif acceptor in self._quorums.acceptors:
+                justification.complete[acceptor] = promise
+                _merge_highest_votes(justification.highest_votes, cited)
+        justification.evidence = tuple(page.seq for cited in pages.values() for page in cited)
+        return justification
+
+    def _check_quorum(
+        self, entry: Entry, event: Proposed, justification: _Justification, stored: _PromiseSet
+    ) -> Violation | None:
+        covering = [
+            a for a, promise in justification.complete.items() if promise.covers(event.instance)
+        ]
+        if len(covering) >= self._quorums.phase1 or stored.evicted:
+            return None
+        why = f": {justification.defect}" if justification.defect else ""
+        text = (
+            f"{entry.node} proposes {brief(event.value)} for #{event.instance} under"
+            f" {event.number} after only {len(covering)} complete promises,"
+            f" {self._quorums.phase1} needed{why}"
+        )
+        return Violation(QUORUM_PROMISED, (*sorted(justification.evidence), entry.seq), text)
+
+
+def _covers(first: int, instance: int, last: int | None) -> bool:
+    return first <= instance and (last is None or instance <= last)
+
+
+def _assemble(pages: list[_PromisePage]) -> _CompletePromise | None:
+    """Combine one acceptor's pages; None if their ranges differ or none is final.
+
+    Pages about other instances are irrelevant to the proposal, and need not be cited.
+    """
+    bodies = [page.body for page in pages]
+    ranges = {(body.first, body.last) for body in bodies}
+    if len(ranges) > 1 or not any(body.final for body in bodies):
+        return None
+    return _CompletePromise(bodies)
+
+
+def _merge_highest_votes(
+    highest_votes: dict[int, AcceptedReport], pages: list[_PromisePage]
+) -> None:
+    """Merge an acceptor's reported votes, keeping the highest-numbered one per instance."""
+    for page in pages:
+        for report in page.body.reported:
+            known = highest_votes.get(report.instance)
+            if known is None or report.number > known.number:
+                highest_votes[report.instance] = report
+
+
+def _check_value(entry: Entry, event: Proposed, justification: _Justification) -> Violation | None:
+    report = justification.highest_votes.get(event.instance)
+    if report is None or report.value == event.value:
+        return None
+    text = (
+        f"{entry.node} proposes {brief(event.value)} for #{event.instance} under {event.number},"
+        f" although its promises report {report.number} {brief(report.value)} there"
+    )
+    return Violation(DEMANDED, (*sorted(justification.evidence), entry.seq), text)

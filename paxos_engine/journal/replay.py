@@ -1,0 +1,138 @@
+"""Deterministic replay: regenerates a run's trace entries from checkpoints and inputs."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple, Protocol
+
+from paxos_engine.inputs import MISSED, Input, Order
+from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim
+from paxos_engine.journal.codec import NodeInput, version_error
+from paxos_engine.journal.input_queue import NodeCheckpoint
+from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.roles.effects import Role
+from paxos_engine.roles.events import Entry, Event, Skipped
+
+
+class Hole(Exception):
+    """Part of the record is missing here; the text says which."""
+
+
+class BlockSource(Protocol):
+    """A source of journal blocks."""
+
+    def read(self, number: int) -> tuple[list[NodeInput], list[Stamps]]:
+        """Return a block's inputs and stamps. LookupError if the block is not stored."""
+
+
+class NodeStart(NamedTuple):
+    """A node's checkpoint, and the journal position at which its replay continues.
+
+    Args:
+        block: the block number.
+        inputs_before: the number of this node's inputs in that block that precede the checkpoint.
+        checkpoint: the node's state.
+    """
+
+    block: int
+    inputs_before: int
+    checkpoint: NodeCheckpoint
+
+
+class JournalReplay:
+    """An iterator over the trace entries after a starting point, made by replaying the nodes.
+
+    Args:
+        blocks: the journal of the run.
+        start: the checkpoint and journal position of each node.
+    """
+
+    def __init__(self, blocks: BlockSource, start: Sequence[NodeStart]) -> None:
+        self.seq = max(node_start.checkpoint.seq for node_start in start) - 1  # of the last entry
+        self._blocks = blocks
+        self._start = start
+        self._nodes = [node_start.checkpoint.node.copy() for node_start in start]
+        self._next_block = min(node_start.block for node_start in start)
+        self._inputs: list[deque[Input]] = [deque() for _ in start]
+        self._events: list[deque[Event]] = [deque() for _ in start]
+        self._stamps: deque[Stamps] = deque()
+        self._entries = self._replay(self.seq + 1)
+
+    def __iter__(self) -> Iterator[Entry]:
+        return self._entries
+
+    def __next__(self) -> Entry:
+        return next(self._entries)
+
+    @property
+    def roles(self) -> dict[str, Role]:
+        """Each node's role, as of the end of the turn that emitted its latest entry."""
+        return {node.role.name: node.role for node in self._nodes}
+
+    def _replay(self, first: int) -> Iterator[Entry]:
+        """Yield the entries from the number `first` on. Raises Hole and JournalError."""
+        expected: int | None = None
+        while self._stamps or self._load_block():
+            if not self._stamps:
+                continue
+            stamps = self._stamps.popleft()
+            verbatim, hashes = iter(stamps.verbatim), stamps.hashes()
+            # Without hashes, nothing else would notice that events are paired with wrong numbers.
+            if not hashes and stamps.first > (first if expected is None else expected):
+                raise Hole(f"events before {stamps.first:,} are missing")
+            expected = stamps.first + len(stamps.nodes)
+            rows = zip(stamps.nodes, stamps.seconds(), strict=True)
+            for seq, (index, t) in enumerate(rows, stamps.first):
+                if index == VERBATIM:
+                    node, event = decode_verbatim(next(verbatim))
+                    if isinstance(event, Skipped):
+                        raise Hole(f"events from {seq:,} on are missing")
+                elif seq < self._start[index].checkpoint.seq:
+                    continue
+                else:
+                    replayed = self._next_event(index)
+                    if replayed is None:
+                        return  # the journal ends in the middle of this node's turn
+                    node, event = self._nodes[index].role.name, replayed
+                    if hashes and hash(event) != hashes[seq - stamps.first]:
+                        raise version_error(f"{node} does something else at event {seq:,}")
+                if seq >= first:
+                    self.seq = seq
+                    yield Entry(seq, t, node, event)
+
+    def _next_event(self, index: int) -> Event | None:
+        events, inputs = self._events[index], self._inputs[index]
+        while not events:
+            while not inputs:
+                if not self._load_block():
+                    return None
+            item = inputs.popleft()
+            if isinstance(item, Order) and item.what == MISSED.what:
+                raise Hole(f"inputs of {self._nodes[index].role.name} are missing")
+            try:
+                events.extend(self._nodes[index].apply(item))
+            except (ValueError, TypeError, AttributeError) as error:
+                raise version_error(error) from error
+        return events.popleft()
+
+    def _load_block(self) -> bool:
+        """Load the next block; return whether there was one."""
+        number = self._next_block
+        try:
+            inputs, stamps = self._blocks.read(number)
+        except LookupError:
+            return False
+        self._next_block += 1
+        seen = [0] * len(self._nodes)
+        for index, item in inputs:
+            seen[index] += 1
+            if (number, seen[index]) > self._start[index][:2]:
+                self._inputs[index].append(item)
+        self._stamps.extend(stamps)
+        return True
+
+
+def initial_checkpoints(nodes: Sequence[ReplayNode]) -> list[NodeStart]:
+    """Return each node's initial checkpoint, at block 0."""
+    return [NodeStart(0, 0, NodeCheckpoint(0, node)) for node in nodes]

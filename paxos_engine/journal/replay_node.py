@@ -1,0 +1,235 @@
+"""Nodes that replay their recorded inputs, without sockets, disks or clocks.
+
+Replay uses the real `Node` class. The inputs include the received datagrams and the results of disk
+operations.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Sequence
+from functools import partial
+
+from paxos_engine.inputs import Input, Order, RoleCall, Turn
+from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.node import CRASHES, Node
+from paxos_engine.roles.clone import clone
+from paxos_engine.roles.effects import Record, Role
+from paxos_engine.roles.events import Event
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.storage.disk import Disk, DiskFailure, StorageError
+from paxos_engine.wire.codec import decode_payload
+
+
+class ReplayDisk:
+    """A stub disk that returns the recorded results of the original disk.
+
+    Args:
+        kind: the name of the original kind of storage in the trace.
+    """
+
+    def __init__(self, kind: str) -> None:
+        self.kind = kind
+        self.mark = 0
+        self.held = 0
+        self.wiped = False
+        self.refusal = ""
+        self._pending: list[Record] = []
+        self._records: Sequence[Record] | None = None
+        self._results: deque[int | float] = deque()
+        self._failure = ""
+
+    def load_results(
+        self,
+        results: Sequence[int | float],
+        failure: str,
+        records: Sequence[Record] | None = None,
+    ) -> None:
+        """Set the results, and the failure if any, for the next disk operations."""
+        self._results = deque(results)
+        self._failure = failure
+        self._records = records
+
+    def resume(self, disk: Disk) -> None:
+        """Continue from the state of another disk, without its durable records."""
+        self.mark, self.held = disk.mark, disk.held
+        self.wiped, self.refusal = disk.wiped, disk.refusal
+        self._pending = [*disk.pending]
+
+    @property
+    def pending(self) -> Sequence[Record]:
+        """The records appended since the last sync."""
+        return self._pending
+
+    def delay(self) -> float:
+        """Return the recorded delay of the next sync, in seconds."""
+        return self._next_result()
+
+    def append(self, records: Sequence[Record]) -> None:
+        """Buffer records at the end of the log."""
+        self._pending.extend(records)
+
+    def sync(self) -> int:
+        """Replay a sync; return the recorded byte count. Raises DiskFailure."""
+        written = int(self._next_result())
+        self.mark += len(self._pending)
+        self.held += len(self._pending)
+        self._pending.clear()
+        return written
+
+    def replace(self, records: Sequence[Record]) -> None:
+        """Replay a compaction of the WAL to `records`. Raises DiskFailure."""
+        self._next_result()
+        self.mark += len(self._pending)
+        self._pending.clear()
+        self.held = len(records)
+
+    def records(self) -> list[Record]:
+        """Return the records that the original restart read. Raises StorageError."""
+        if self._records is None:
+            raise StorageError(self._failure)
+        self.held = len(self._records)
+        return [*self._records]
+
+    def power_cut(self) -> None:
+        """Discard the unsynced records."""
+        self._pending.clear()
+
+    def wipe(self) -> None:
+        """Replay a wipe. Raises DiskFailure."""
+        self._next_result()
+        self._pending.clear()
+        self.wiped, self.held = True, 0
+
+    def renew(self) -> None:
+        """Replay the creation of an empty log after a wipe. Raises DiskFailure."""
+        self._next_result()
+        self.wiped = False
+
+    def close(self) -> None:
+        """Do nothing."""
+
+    def _next_result(self) -> int | float:
+        if self._results:
+            return self._results.popleft()
+        if self._failure:
+            raise DiskFailure(self._failure)
+        return 0
+
+
+class ReplayNode:
+    """One node of a replay.
+
+    Args:
+        name: the node id.
+        run_config: the configuration of the original run.
+        role: the role state to continue from; None starts with a new role.
+    """
+
+    def __init__(self, name: str, run_config: RunConfig, role: Role | None = None) -> None:
+        self._run_config = run_config
+        self._first_role = role
+        self._name = name
+        self._incarnation = 0
+        self._written_off = run_config.written_off
+        self._events: list[Event] = []
+        self._inbox: deque[Envelope] = deque()
+        self._disk = ReplayDisk(run_config.disk_kind(name))
+        self._transport = run_config.replay_transport(name, self._publish)
+        self.node = Node(
+            self._make_role,
+            self._disk,
+            self._transport,
+            self._publish,
+            self._disk.delay,
+            run_config.allow_empty,
+            run_config.tells_messages,
+        )
+
+    @classmethod
+    def from_node(
+        cls, node: Node, run_config: RunConfig, next_id: int, inbox: Iterable[Envelope] = ()
+    ) -> ReplayNode:
+        """Return a replay node with a copy of the state of `node`, between two turns.
+
+        Args:
+            node: the node to copy.
+            run_config: the configuration of its run.
+            next_id: the id number of its next message.
+            inbox: the messages that it has received but not yet handled.
+        """
+        copied = cls(node.name, run_config, clone(node.role))
+        copied.node.resume(node)
+        copied._incarnation = node.incarnation
+        copied._disk.resume(node.disk)
+        copied._transport.next_id = next_id
+        copied._inbox.extend(inbox)
+        return copied
+
+    def copy(self) -> ReplayNode:
+        """Return an independent copy."""
+        return ReplayNode.from_node(
+            self.node, self._run_config, self._transport.next_id, self._inbox
+        )
+
+    @property
+    def role(self) -> Role:
+        """The role as it is now."""
+        return self.node.role
+
+    def apply(self, item: Input) -> list[Event]:
+        """Replay one input, and return the events that the node emits.
+
+        Raises:
+            WireError: a payload is malformed.
+            TypeError: the role does not support a recorded call.
+        """
+        self._events = []
+        match item:
+            case Turn():
+                self._turn(item)
+            case RoleCall(now, call):
+                self.node.call(call, now)
+            case Order():
+                self._apply_order(item)
+        return self._events
+
+    def _turn(self, turn: Turn) -> None:
+        for payload in turn.letters:
+            self._inbox.extend(decode_payload(payload, self._name))
+        envelopes = [self._inbox.popleft() for _ in range(min(turn.taken, len(self._inbox)))]
+        self._disk.load_results(turn.answers, turn.failure)
+        actions = [partial(self.node.call, call) for call in turn.calls]
+        try:
+            self.node.turn(envelopes, actions, turn.now)
+        except Exception:  # a bug in the role; the next input is the recorded breakdown
+            return
+
+    def _apply_order(self, order: Order) -> None:
+        node, disk = self.node, self._disk
+        disk.load_results(order.answers, order.failure, order.records)
+        match order.what:
+            case "fail":
+                node.fail()
+            case "pause":
+                node.pause()
+            case "recover":
+                node.recover()
+            case "restore":
+                disk.mark = order.mark
+                node.restore(order.text, is_first=order.is_first)
+            case "break down":
+                node.break_down(order.text)
+            case kind if kind in CRASHES:
+                self._written_off = tuple(order.written_off)
+                node.crash(kind)
+
+    def _make_role(self) -> Role:
+        self._incarnation += 1
+        if self._first_role is not None:
+            role, self._first_role = self._first_role, None
+            return role
+        return self._run_config.shape.make(self._name, self._incarnation, self._written_off)
+
+    def _publish(self, node: str, *events: Event) -> None:
+        self._events += events

@@ -1,0 +1,246 @@
+"""The data of a ladder row: its messages, their fates, and the reason for sending them.
+
+Each part of a row carries the sequence number of its trace entry, so that the row can be shown as
+of any moment.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final, TypeAlias
+
+from msgspec import Struct
+
+from paxos_engine.roles.events import Violation
+from paxos_engine.roles.messages import Message
+from paxos_engine.roles.values import ProposalNumber
+
+NOW: Final = 1 << 62
+"""A moment after every entry."""
+
+Spans: TypeAlias = tuple[tuple[int, int], ...]
+"""Instances, as pairs of first and last."""
+
+
+class RowMessage(Struct, gc=False):  # thousands per second: spare the garbage collector
+    """One message in a row, with its fate.
+
+    Args:
+        seq: the entry by which it left.
+        t: when that was, in seconds.
+        ident: the id of the message.
+        sender: who sent it.
+        to: to whom.
+        body: what it says.
+        end: the entry by which its fate was decided; 0 while it is under way.
+        ended: when that was.
+        fate: delivered, lost or refused; empty while it is under way.
+        why: what took it, or kept it back, or why it was refused.
+        twice: whether the network sent it a second time.
+        late: whether it was overtaken, so that its arrival has a row of its own.
+        delayed: the entry by which the network or a script held it back; 0 if none did.
+    """
+
+    seq: int
+    t: float
+    ident: str
+    sender: str
+    to: str
+    body: Message
+    end: int = 0
+    ended: float = 0.0
+    fate: str = ""
+    why: str = ""
+    twice: bool = False
+    late: bool = False
+    delayed: int = 0
+
+    def fate_at(self, seq: int) -> str:
+        """Return the fate as of entry `seq`; empty if the message was still in flight."""
+        return self.fate if self.end <= seq else ""
+
+    def fate_in_row(self, seq: int = NOW) -> str:
+        """Return the fate that its row shows at entry `seq`; empty if it is in flight there."""
+        return "" if self.late else self.fate_at(seq)
+
+
+@dataclass(frozen=True, slots=True)
+class FaultState:
+    """The failed and partitioned nodes at the start of a row; shared by rows until it changes.
+
+    Args:
+        down: the nodes that are not up.
+        cut_off: the nodes partitioned from the side with the most acceptors.
+    """
+
+    down: frozenset[str] = frozenset()
+    cut_off: frozenset[str] = frozenset()
+
+
+class VoteTally(Struct, frozen=True, gc=False):
+    """Counts the votes for one proposal, or the promises for one number, over time.
+
+    Args:
+        votes: the sequence numbers of their entries, ascending, one per acceptor.
+        promised_by: the acceptors that have promised, to ignore repeated promises.
+    """
+
+    votes: tuple[int, ...] = ()
+    heard: frozenset[str] = frozenset()
+
+    def until(self, seq: int) -> int:
+        """Return the count as of entry `seq`."""
+        return bisect_right(self.votes, seq)
+
+
+@dataclass(slots=True)
+class Row:
+    """A row of the ladder: a round of messages, or another event.
+
+    Args:
+        seq: its first entry.
+        t: when that was, in seconds.
+        what: what happens: a kind of message (accept, accepted, request, ...), or a word for what
+            happens to a node or the network. `arrival` is the late arrival of messages that an
+            earlier row sent; the `seq` of its letters is the entry by which they arrived.
+        setting: how everything stands.
+        node: to whom it happens, where it is no message.
+        letters: the messages, in order.
+        instances: those that it is about, as ascending pairs of first and last.
+        number: the proposal number that it is about.
+        subject: the value, or what else it is about, in the words of whoever submitted it.
+        why: what it was said for, in a few words.
+        wrong: whether `why` tells of a broken rule.
+        again: whether it was said before.
+        count: how many commands, or how many rounds that came faster than anybody reads.
+        seconds: how long somebody waited for it.
+        tallies: the votes for its instances (of many, the first and the last), or the promises.
+        choices: what it first tells to be chosen: the vote that did it, and the instance.
+        second: whether there is a second value for an instance among them.
+        told: the entry of the last message that is in it.
+        violation: the broken invariant that it tells of.
+        active: the nodes that send, receive or act in this row.
+        kind: the kind of its messages, which differs from `what` in an arrival.
+        sent: for an arrival, the entry by which its first message left.
+        quorum: for votes, how many choose a value; 0 if unknown.
+    """
+
+    seq: int
+    t: float
+    what: str
+    setting: FaultState
+    node: str = ""
+    letters: list[RowMessage] = field(default_factory=list)
+    instances: tuple[tuple[int, int], ...] = ()
+    number: ProposalNumber | None = None
+    subject: str | bytes = ""
+    why: str = ""
+    wrong: bool = False
+    again: bool = False
+    count: int = 1
+    seconds: float = 0.0
+    tallies: tuple[VoteTally, ...] = ()
+    choices: list[tuple[int, int]] = field(default_factory=list)
+    second: bool = False
+    told: int = 0
+    violation: Violation | None = None
+    active: set[str] = field(default_factory=set)
+    kind: str = ""
+    sent: int = 0
+    quorum: int = 0
+
+    def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
+        """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""
+        letters = [replaced.get(message.seq, message) for message in self.letters]
+        return replace(self, letters=letters, choices=[*self.choices], active={*self.active})
+
+    @property
+    def goes_down(self) -> bool:
+        """Whether its node stops here."""
+        return self.what.startswith(("fails", "crashes", "is paused", "goes down"))
+
+    @property
+    def is_round(self) -> bool:
+        """Whether the row shows messages rather than another event."""
+        return bool(self.letters)
+
+    @property
+    def end(self) -> int:
+        """The sequence number of the row's last entry."""
+        return max([self.seq, *(it.seq if it.late else it.end or it.seq for it in self.letters)])
+
+    @property
+    def settled(self) -> int:
+        """The entry at which the row's value was chosen or its reply arrived; 0 if neither."""
+        if "reply" in (self.what, self.kind):
+            return min(
+                (message.end for message in self.letters if message.fate_in_row()), default=0
+            )
+        return self.chosen
+
+    @property
+    def chosen(self) -> int:
+        """The entry of the row's first vote that completed a quorum; 0 if there is none."""
+        return self.choices[0][0] if self.choices else 0
+
+    @property
+    def state(self) -> tuple[object, ...]:
+        """The mutable parts of the row, as a cache key for rendering."""
+        fates = tuple([(message.end, message.why, message.twice) for message in self.letters])
+        return self.told, self.count, self.instances, len(self.choices), self.second, fates
+
+    def tell_chosen(self, vote: int, instance: int) -> None:
+        """Record that the vote at entry `vote` made `instance` chosen; idempotent."""
+        index = bisect_left(self.choices, (vote, instance))
+        if self.choices[index : index + 1] != [(vote, instance)]:
+            self.choices.insert(index, (vote, instance))
+
+    def chosen_until(self, seq: int) -> int:
+        """Return how many instances the row shows as chosen, as of entry `seq`."""
+        return bisect_left(self.choices, (seq + 1, 0))
+
+    def add(self, instances: Iterable[tuple[int, int]]) -> None:
+        """Merge further (first, last) intervals into the row's instances."""
+        self.instances = merged((*self.instances, *instances))
+
+    def links(self, seq: int = NOW) -> list[RowMessage]:
+        """Return the messages to draw at entry `seq`: one for each sender and receiver.
+
+        One that arrived is preferred, then one in flight. Those that never reach a node that is
+        down are left out.
+        """
+        links: dict[tuple[str, str], RowMessage] = {}
+        for message in self.until(seq):
+            if message.to in self.setting.down and message.fate_at(seq) in ("", "lost"):
+                continue
+            known = links.setdefault((message.sender, message.to), message)
+            if _PROGRESS[message.fate_in_row(seq)] > _PROGRESS[known.fate_in_row(seq)]:
+                links[message.sender, message.to] = message
+        return [*links.values()]
+
+    def until(self, seq: int) -> Iterator[RowMessage]:
+        """Yield the messages sent up to entry `seq`."""
+        return (message for message in self.letters if message.seq <= seq)
+
+    def takes_part(self) -> Sequence[str]:
+        """Return the nodes involved in the row."""
+        if not self.letters:
+            return [self.node] if self.node else []
+        ends = [name for message in self.letters for name in (message.sender, message.to)]
+        return [*dict.fromkeys(ends)]
+
+
+_PROGRESS: Final = {"lost": 0, "": 1, "refused": 2, "delivered": 3}
+
+
+def merged(spans: Iterable[tuple[int, int]]) -> Spans:
+    """Return spans in ascending order, with those that touch or overlap joined."""
+    merged: list[tuple[int, int]] = []
+    for low, high in sorted(spans):
+        if merged and low <= merged[-1][1] + 1:
+            merged[-1] = (merged[-1][0], max(high, merged[-1][1]))
+        else:
+            merged.append((low, high))
+    return tuple(merged)

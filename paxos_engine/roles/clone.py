@@ -1,0 +1,121 @@
+"""Fast deep copies of roles, from which a run can be continued later.
+
+Immutable objects are shared, so that a long log costs no more than a list of pointers.
+"""
+
+from __future__ import annotations
+
+import random
+from array import array
+from collections import deque
+from collections.abc import Iterable
+from copy import copy
+from enum import Enum
+from itertools import islice
+from types import BuiltinFunctionType, FunctionType, MethodType, NoneType
+from typing import Any, Final, TypeVar
+
+from msgspec import Struct
+
+from paxos_engine.roles.attributes import MISSING, attributes_of
+from paxos_engine.roles.log import Chosen
+from paxos_engine.roles.values import ProposalNumber
+
+T = TypeVar("T")
+
+SAMPLE_SIZE: Final = 16
+
+_IMMUTABLE_BASES: Final = (
+    *(int, float, str, bytes, NoneType, frozenset, Enum, type, FunctionType, BuiltinFunctionType),
+    *(ProposalNumber, Chosen, BaseException),
+)
+
+
+# The cached classification of each type seen so far.
+_immutable_types: Final[set[type[Any]]] = set()
+_mutable_types: Final[set[type[Any]]] = set()
+_object_types: Final[set[type[Any]]] = set()
+
+
+def clone(obj: T, shared: Iterable[object] = ()) -> T:
+    """Return a deep copy of a role, or of any component of a role.
+
+    Args:
+        obj: the object to copy.
+        shared: mutable objects to share with the copy instead of copying them.
+    """
+    copied: T = _Copier({id(each): each for each in shared}).copy(obj)
+    return copied
+
+
+class _Copier:
+    """Copies each object once, however many others refer to it."""
+
+    def __init__(self, memo: dict[int, Any]) -> None:
+        self._memo = memo
+
+    def copy(self, obj: Any) -> Any:
+        if is_immutable(type(obj)):
+            return obj
+        found = self._memo.get(id(obj))
+        if found is None:
+            found = self._copy_new(obj)
+            self._memo[id(obj)] = found
+        return found
+
+    def _copy_new(self, obj: Any) -> Any:
+        if type(obj) in _object_types:
+            return self._copy_object(obj)
+        match obj:
+            case tuple():
+                parts = [*map(self.copy, obj)]
+                if all(new is old for new, old in zip(parts, obj, strict=True)):
+                    return obj
+                return tuple(parts) if type(obj) is tuple else type(obj)(*parts)
+            case list():
+                return obj.copy() if _all_immutable(obj) else [*map(self.copy, obj)]
+            case deque():
+                return deque(map(self.copy, obj), obj.maxlen)
+            case set() | array():  # their items are hashable or numeric
+                return copy(obj)
+            case dict():
+                new = copy(obj)
+                if not _all_immutable(obj.values()):
+                    new.update((key, self.copy(value)) for key, value in obj.items())
+                return new
+            case MethodType():
+                return MethodType(obj.__func__, self.copy(obj.__self__))
+            case random.Random():
+                generator = random.Random(0)  # without a seed it asks the system for one
+                generator.setstate(obj.getstate())
+                return generator
+        _object_types.add(type(obj))
+        return self._copy_object(obj)
+
+    def _copy_object(self, obj: Any) -> Any:
+        new = copy(obj) if isinstance(obj, Struct) else object.__new__(type(obj))
+        self._memo[id(obj)] = new  # before its parts, which may refer to it
+        for name in attributes_of(obj):
+            value = getattr(obj, name, MISSING)
+            if value is not MISSING:
+                setattr(new, name, value if type(value) in _immutable_types else self.copy(value))
+        return new
+
+
+def _all_immutable(items: Iterable[Any]) -> bool:
+    """Return whether the items of a homogeneous collection are immutable, from a sample."""
+    return all(is_immutable(type(obj)) for obj in islice(items, SAMPLE_SIZE))
+
+
+def is_immutable(kind: type[Any]) -> bool:
+    """Return whether instances of `kind` are immutable."""
+    if kind not in _immutable_types and kind not in _mutable_types:
+        (_immutable_types if _check_immutable(kind) else _mutable_types).add(kind)
+    return kind in _immutable_types
+
+
+def _check_immutable(kind: type[Any]) -> bool:
+    if issubclass(kind, Struct):
+        return bool(kind.__struct_config__.frozen)
+    parameters = getattr(kind, "__dataclass_params__", None)
+    return issubclass(kind, _IMMUTABLE_BASES) or (parameters is not None and parameters.frozen)

@@ -1,0 +1,258 @@
+"""The commands for which a leader owes a reply.
+
+Client requests that a follower holds in case it becomes primary.
+
+Forwarding of requests by a follower, for clients that cannot reach the primary.
+
+A leader's handling of client requests: deduplication, replies, redirects and forwarding.
+
+A primary proposes each command once and replies once. A follower redirects the client to the
+primary, or forwards the request if that did not help. It also holds the request in case it soon
+becomes primary.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from typing import Final
+
+from paxos_engine.roles.effects import Effects
+from paxos_engine.roles.events import Applied
+from paxos_engine.roles.log import ReplicatedLog
+from paxos_engine.roles.messages import Redirect, Reply, Request
+from paxos_engine.roles.proposer import Proposals
+from paxos_engine.roles.sessions import EXPIRED
+from paxos_engine.roles.values import ZERO, Command, ProposalNumber
+
+
+class PendingReplies:
+    """Maps each pending command to the client node that waits for its reply."""
+
+    def __init__(self) -> None:
+        self._waiting: dict[tuple[str, int], str] = {}
+
+    def __len__(self) -> int:
+        return len(self._waiting)
+
+    def add(self, node: str, command: Command) -> bool:
+        """Register that `node` waits for `command`; return False if it was already pending.
+
+        Args:
+            node: the node to reply to; empty if a forwarding follower sends the reply.
+            command: the requested command.
+        """
+        key = (command.client, command.sequence)
+        is_new = key not in self._waiting
+        if node or is_new:
+            self._waiting[key] = node
+        return is_new
+
+    def clear(self) -> None:
+        """Drop all pending commands without replying."""
+        self._waiting.clear()
+
+    def send_replies(self, applied: Iterable[Applied], effects: Effects) -> None:
+        """Reply, once, to each client that waits for one of the `applied` commands."""
+        if not self._waiting:
+            return  # the usual case on a follower
+        for event in applied:
+            command = event.command
+            if command is None:
+                continue
+            key = (command.client, command.sequence)
+            node = self._waiting.pop(key, None)
+            if not node:
+                continue
+            if event.expired:
+                effects.send(node, Reply(*key, event.instance, EXPIRED, "unknown"))
+            else:
+                instance = event.duplicate_of or event.instance
+                effects.send(node, Reply(*key, instance, event.result or ""))
+
+    def redirect_all(self, primary: str | None, effects: Effects) -> None:
+        """Redirect every waiting client to `primary`, or make it retry if that is None."""
+        for key, node in self._waiting.items():
+            if node:
+                effects.send(node, Redirect(*key, primary))
+        self._waiting.clear()
+
+
+MAX_DEFERRED: Final = 4096
+"""The maximum number of deferred commands; clients retry the others as usual."""
+
+
+class DeferredRequests:
+    """Client requests that a follower holds in case it soon becomes primary.
+
+    A client that contacts a follower has probably had no reply from the primary, and a redirect is
+    useless until the follower has detected the failure. So the follower holds the requests until
+    there is a live primary. If that is a new one, it redirects the clients there. If it becomes
+    primary itself, it serves them; the log deduplicates commands that other leaders received too.
+    """
+
+    def __init__(self) -> None:
+        self.primary_number = ZERO  # of the primary that clients were last redirected to
+        self._requests: dict[tuple[str, int], tuple[str, Command]] = {}
+
+    def add(self, node: str, command: Command) -> None:
+        """Defer a command from `node`, unless the limit is reached."""
+        if len(self._requests) < MAX_DEFERRED:
+            self._requests[command.client, command.sequence] = (node, command)
+
+    def on_primary(self, primary: str, number: ProposalNumber, effects: Effects) -> None:
+        """Drop all requests because `primary` is alive; redirect them if `number` is new."""
+        if number != self.primary_number:
+            for key, (node, _) in self._requests.items():
+                effects.send(node, Redirect(*key, primary))
+        self.primary_number = number
+        self._requests.clear()
+
+    def clear(self) -> None:
+        """Drop all requests after a failure: their clients have retried elsewhere."""
+        self._requests.clear()
+
+    def drain(self) -> Collection[tuple[str, Command]]:
+        """Remove and return all (node, command) pairs, in arrival order."""
+        if not self._requests:
+            return ()
+        requests, self._requests = self._requests, {}
+        return requests.values()
+
+
+MAX_FORWARDED: Final = 4096
+"""The limit on remembered redirects, and on forwarded commands; beyond it, clients retry more."""
+
+FORWARDING_PERIOD: Final = 5.0
+"""Seconds for which a cut-off client's commands are forwarded without a redirect first.
+
+After that the client is redirected again, because its link may have healed.
+"""
+
+
+class Forwarder:
+    """Tracks the requests that a follower forwards for clients cut off from the primary.
+
+    A follower first redirects a client. If the client repeats the request although the primary is
+    alive, the link between the two must be cut. The follower then forwards the request, and
+    replies.
+    """
+
+    def __init__(self) -> None:
+        self._pending = PendingReplies()
+        self._redirected: dict[tuple[str, int], None] = {}
+        self._forward_until: dict[str, float] = {}  # client node -> end of its forwarding period
+
+    def check_repeat(self, node: str, command: Command, now: float) -> bool:
+        """Return whether `command` was redirected before; if so, start forwarding for `node`."""
+        is_repeat = (command.client, command.sequence) in self._redirected
+        if is_repeat:
+            self._forward_until[node] = now + FORWARDING_PERIOD
+        return is_repeat
+
+    def try_forward(self, node: str, command: Command, now: float) -> bool:
+        """Return whether to forward `command`, and register it as forwarded or redirected."""
+        if not self.check_repeat(node, command, now) and now >= self._forward_until.get(node, 0.0):
+            if len(self._redirected) >= MAX_FORWARDED:
+                self._redirected.clear()
+            self._redirected[command.client, command.sequence] = None
+            return False
+        if len(self._pending) >= MAX_FORWARDED:
+            return False
+        self._pending.add(node, command)
+        return True
+
+    def send_replies(self, applied: Iterable[Applied], effects: Effects) -> None:
+        """Reply to the clients whose forwarded commands are among `applied`."""
+        self._pending.send_replies(applied, effects)
+
+    def clear(self) -> None:
+        """Reset all state, so that clients are first redirected to a new primary."""
+        self._pending.clear()
+        self._redirected.clear()
+        self._forward_until.clear()
+
+
+class RequestHandler:
+    """Handles the client requests that one leader receives.
+
+    Args:
+        peers: the other leaders.
+        log: the replicated log, which caches replies.
+        proposals: the queue for new commands.
+        retain: the number of uncompacted instances above which new commands are refused.
+    """
+
+    def __init__(
+        self, peers: tuple[str, ...], log: ReplicatedLog, proposals: Proposals, retain: int
+    ) -> None:
+        self._peers = peers
+        self._history = log
+        self._proposer = proposals
+        self._retain = retain
+        self._pending = PendingReplies()
+        self._deferred = DeferredRequests()
+        self._forwarder = Forwarder()
+
+    def restart(self) -> None:
+        """Drop deferred and forwarded requests after a failure: clients have retried elsewhere."""
+        self._deferred.clear()
+        self._forwarder.clear()
+
+    def handle_as_primary(self, node: str, command: Command, effects: Effects) -> bool:
+        """Queue a command or resend its cached reply; return whether it was already pending."""
+        cached = self._history.reply(command)
+        if node in self._peers:  # forwarded by a follower, which also replies to the client
+            if cached is None and not self._is_full and self._pending.add("", command):
+                self._proposer.enqueue(command)
+        elif cached is not None:
+            effects.send(node, Reply(command.client, command.sequence, *cached))
+        elif self._is_full:
+            effects.send(node, Redirect(command.client, command.sequence, None))
+        elif self._pending.add(node, command):
+            self._proposer.enqueue(command)
+        else:
+            return True
+        return False
+
+    def handle_as_follower(
+        self, node: str, command: Command, primary: str | None, now: float, effects: Effects
+    ) -> None:
+        """Reply from the cache, or else defer the command and forward or redirect it."""
+        key = (command.client, command.sequence)
+        if node in self._peers:
+            return  # the peer mistakes us for the primary; a heartbeat will correct it
+        if (cached := self._history.reply(command)) is not None:
+            self._forwarder.check_repeat(node, command, now)  # only the primary's reply was lost
+            effects.send(node, Reply(*key, *cached))
+            return
+        self._deferred.add(node, command)
+        if primary in self._peers and self._forwarder.try_forward(node, command, now):
+            effects.send(primary, Request(command))
+        else:
+            effects.send(node, Redirect(*key, None if self._is_full else primary))
+
+    @property
+    def _is_full(self) -> bool:
+        """Whether the log exceeds `retain`, so that new commands must wait for compaction."""
+        return self._history.kept > self._retain
+
+    def send_replies(self, applied: Iterable[Applied], effects: Effects) -> None:
+        """Reply to the clients that wait for the `applied` commands."""
+        self._pending.send_replies(applied, effects)
+        self._forwarder.send_replies(applied, effects)
+
+    def redirect_all(self, primary: str | None, effects: Effects) -> None:
+        """Redirect every waiting client to `primary`, or make it retry if that is None."""
+        self._pending.redirect_all(primary, effects)
+
+    def on_primary(self, primary: str, number: ProposalNumber, effects: Effects) -> None:
+        """Record that `primary` leads under `number`; if it is new, redirect deferred requests."""
+        if number != self._deferred.primary_number:
+            self._forwarder.clear()
+        self._deferred.on_primary(primary, number, effects)
+
+    def drain_deferred(self) -> Collection[tuple[str, Command]]:
+        """Remove and return the (node, command) pairs deferred while this leader followed."""
+        if deferred := self._deferred.drain():
+            self._forwarder.clear()
+        return deferred

@@ -1,0 +1,93 @@
+"""The primary's retransmission timer for each acceptor, with RTT samples taken from votes."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Sequence
+from typing import Final, TypeAlias
+
+from paxos_engine.roles.election import Timing
+from paxos_engine.roles.rtt import NEARLY_DUE_FRACTION, RttEstimator, jittered
+
+Intervals: TypeAlias = Sequence[tuple[int, int]]
+
+MIN_TIMEOUT_FRACTION: Final = 1 / 3
+"""The minimum timeout, as a fraction of the initial one; it allows for thread scheduling."""
+
+
+class RetransmitTimer:
+    """The retransmission timer for one acceptor, since each has its own link and disk.
+
+    The RTT of a retransmitted accept is ambiguous (Karn's rule). But if the acceptor votes twice,
+    it received both copies and was merely slow, so its first vote is a valid sample for the first
+    transmission. Otherwise one message was lost, and no sample is taken.
+
+    Args:
+        timing: supplies the initial timeout and the cap on the backoff.
+        rng: the source of jitter.
+    """
+
+    def __init__(self, timing: Timing, rng: random.Random) -> None:
+        initial, max_backoff = timing.retransmit_after, timing.retransmit_at_most
+        self._rtt = RttEstimator(initial, MIN_TIMEOUT_FRACTION * initial, max_backoff)
+        self._rng = rng
+        self._retransmitted_at = float("-inf")
+        self._retransmitted_up_to = float("-inf")  # proposals first sent by then were resent
+        self._probe = (0, 0.0)  # a retransmitted instance, and when it was first sent
+        self._first_vote: tuple[str, float] | None = None  # the probe's first vote: id and RTT
+        self.timeout = jittered(self._rtt.timeout, rng)
+
+    def due(self, sent: float) -> float:
+        """Return when to retransmit an unanswered proposal that was first sent at `sent`."""
+        return self._last_sent(sent) + self.timeout
+
+    def nearly_due(self, sent: float, now: float) -> bool:
+        """Return whether a proposal first sent at `sent` should join a retransmission now."""
+        return now >= self._last_sent(sent) + NEARLY_DUE_FRACTION * self.timeout
+
+    def _last_sent(self, sent: float) -> float:
+        return self._retransmitted_at if sent <= self._retransmitted_up_to else sent
+
+    def on_retransmit(self, instance: int, sent: float, now: float) -> None:
+        """Record a retransmission of the unanswered proposals, and back off.
+
+        Args:
+            instance: the newest retransmitted instance.
+            sent: the time at which that instance was first sent.
+            now: the current time, in seconds.
+        """
+        self._rtt.back_off()
+        if sent > self._retransmitted_up_to:
+            self._probe, self._first_vote = (instance, sent), None
+            self._retransmitted_up_to = sent
+        self._retransmitted_at = now
+        self.timeout = jittered(self._rtt.timeout, self._rng)
+
+    def on_vote(self, message: str, intervals: Intervals, sent: float | None, now: float) -> None:
+        """Take an RTT sample from a vote, if it is unambiguous.
+
+        Args:
+            message: the vote's message id, to detect network duplicates.
+            intervals: the instances voted for.
+            sent: when the last of them was first sent; None if it is already chosen.
+            now: the current time, in seconds.
+        """
+        instance, first_sent = self._probe
+        if any(low <= instance <= high for low, high in intervals):
+            if self._first_vote is None:
+                self._first_vote = (message, now - first_sent)
+            elif self._first_vote[0] != message:
+                self._rtt.add_sample(self._first_vote[1])
+                self._probe = (0, 0.0)
+        elif sent is not None and sent > self._retransmitted_up_to:
+            self._rtt.add_sample(now - sent)
+
+    def reset_backoff(self) -> bool:
+        """Reset the backoff: the acceptor is alive, so its missing responses were lost.
+
+        Return whether a backoff was in effect, in which case a retransmission may now be due
+        sooner.
+        """
+        was_backing_off = self._rtt.reset_backoff()
+        self.timeout = jittered(self._rtt.timeout, self._rng)
+        return was_backing_off

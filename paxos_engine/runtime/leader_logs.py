@@ -1,0 +1,86 @@
+"""Read access to the leaders' logs in a running cluster, and the subscriptions to them."""
+
+# ruff: noqa: SLF001 - `Subscription` is public, but only this module may finish one
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from paxos_engine.roles.effects import Role
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.log import ReplicatedLog
+from paxos_engine.roles.values import commands_of
+from paxos_engine.runtime.failures import ClusterFailed
+from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
+
+
+class LeaderLogs:
+    """Looks up each leader's log and manages the subscriptions.
+
+    Args:
+        leaders: the names of the leaders.
+        role_of: returns a node's current role object, which a crash replaces.
+    """
+
+    def __init__(self, leaders: Iterable[str], role_of: Callable[[str], Role]) -> None:
+        self._leaders = tuple(leaders)
+        self._role_of = role_of
+        self._subscriptions: list[Subscription] = []
+        self._closed = False
+        self._make_error: Callable[[], ClusterFailed] | None = None
+
+    def log(self, leader: str) -> ReplicatedLog:
+        """Return the log of a leader. KeyError if there is none of that name."""
+        role = self._role_of(leader) if leader in self._leaders else None
+        if not isinstance(role, PaxosLeader):
+            raise KeyError(f"{leader} is not a leader")
+        return role.log
+
+    def values(self, leader: str) -> list[tuple[int, str | bytes | None]]:
+        """Return (instance, value) for a leader's uncompacted commands; None is the no-op."""
+        base, rows, _ = self.log(leader).tail
+        return [
+            (instance, command.value if command else None)
+            for instance, row in enumerate(rows[:], base + 1)
+            for command in commands_of(row.value) or (None,)
+            if command is None or not command.opens_session
+        ]
+
+    def subscribe(
+        self, from_instance: int, callback: Callable[[ChosenCommand | StateReached], None] | None
+    ) -> Subscription:
+        """Create a subscription that follows the longest log; see `Subscription`."""
+        subscription = Subscription(self._logs, from_instance, callback)
+        self._subscriptions.append(subscription)
+        if self._closed:
+            subscription.close()
+        elif self._make_error is not None:
+            subscription._finish(self._make_error)
+        return subscription
+
+    @property
+    def in_callback(self) -> bool:
+        """Whether the current thread is the callback thread of a subscription."""
+        return any(subscription.is_calling for subscription in self._subscriptions)
+
+    def notify(self) -> None:
+        """Wake all subscriptions, because a log may have grown."""
+        for subscription in self._subscriptions:
+            subscription.notify()
+
+    def fail(self, make_error: Callable[[], ClusterFailed]) -> None:
+        """Make every subscription, later ones too, raise after its last command."""
+        self._make_error = make_error
+        for subscription in self._subscriptions:
+            subscription._finish(make_error)
+
+    def close(self) -> None:
+        """End every subscription after its last command, and wait for the callbacks."""
+        self._closed = True
+        for subscription in self._subscriptions:
+            subscription._finish(self._make_error)
+        for subscription in self._subscriptions:
+            subscription._join()
+
+    def _logs(self) -> list[ReplicatedLog]:
+        return [self.log(name) for name in self._leaders]

@@ -1,0 +1,126 @@
+"""Cluster startup and shutdown: each happens once, and only in the creating process."""
+
+from __future__ import annotations
+
+import atexit
+import logging
+import os
+import sys
+import threading
+from collections.abc import Callable, Sequence
+from typing import Final
+
+from paxos_engine.runtime.leader_logs import LeaderLogs
+from paxos_engine.runtime.loop import NodeLoop
+
+SLOW_STOP_SECONDS: Final = 10.0
+"""How long `stop` waits before it logs a warning."""
+
+_log = logging.getLogger(__name__)
+
+
+class Lifecycle:
+    """Starts and stops a cluster.
+
+    Args:
+        begin: starts everything.
+        end: stops everything, and waits for all threads; also without a start. Must not raise.
+        loops: have the threads on which answers are told.
+        histories: has those on which subscribers are.
+    """
+
+    def __init__(
+        self,
+        begin: Callable[[], None],
+        end: Callable[[], None],
+        loops: Sequence[NodeLoop],
+        histories: LeaderLogs,
+    ) -> None:
+        self._begin = begin
+        self._end = end
+        self._loops = loops
+        self._histories = histories
+        self._pid = os.getpid()
+        self._lock = threading.RLock()
+        self._started = False
+        self._stopping = False
+        self._stopped = threading.Event()
+        self._owner: int | None = None  # the thread that is running `begin` or `end`
+
+    def start(self) -> None:
+        """Start the cluster, unless it is already running.
+
+        Raises:
+            RuntimeError: it was stopped, or this process is a fork of the one that made it.
+        """
+        self.refuse_fork()
+        self._refuse_restart()  # without the lock, which is held while `end` waits for callbacks
+        with self._lock:
+            self._refuse_restart()
+            if self._started:
+                return
+            self._started = True
+            atexit.register(self.stop)
+            self._owner = threading.get_ident()
+            try:
+                self._begin()
+            except BaseException:
+                self._shut_down()
+                raise
+            finally:
+                self._owner = None
+
+    def stop(self) -> None:
+        """Stop the cluster and wait for it; from a callback, stop it in the background.
+
+        Another thread does the work, so Ctrl-C interrupts only the waiting.
+        """
+        if os.getpid() != self._pid:
+            return  # a fork must not close the parent's files and sockets
+        in_callback = (
+            self._owner == threading.get_ident()
+            or self._histories.in_callback
+            or any(loop.is_current for loop in self._loops)
+        )
+        if self._stopped.is_set() or (self._stopping and (in_callback or sys.is_finalizing())):
+            return
+        if not self._started:
+            self._shut_down()
+            return
+        thread = threading.Thread(target=self._shut_down, name="paxos-stop", daemon=True)
+        try:
+            thread.start()
+        except RuntimeError:  # the interpreter is exiting, or out of threads
+            if in_callback:
+                raise
+            self._shut_down()
+            return
+        if in_callback:
+            return  # stopping waits for this very thread
+        if not self._stopped.wait(SLOW_STOP_SECONDS):
+            _log.warning("stop() is still waiting for a callback, a state machine or a disk")
+        thread.join()
+
+    def _shut_down(self) -> None:
+        with self._lock:
+            if self._stopped.is_set():
+                return
+            self._stopping, self._owner = True, threading.get_ident()
+            try:
+                self._end()
+            finally:
+                self._owner = None
+            atexit.unregister(self.stop)
+            self._stopped.set()
+
+    def _refuse_restart(self) -> None:
+        if self._stopping:
+            raise RuntimeError("a stopped cluster cannot be started again: make a new one")
+
+    def refuse_fork(self) -> None:
+        """Raise RuntimeError in a forked process, which has none of the cluster's threads."""
+        if os.getpid() != self._pid:
+            raise RuntimeError(
+                f"this cluster runs in process {self._pid}, from which this one was forked:"
+                " make a new cluster here"
+            )

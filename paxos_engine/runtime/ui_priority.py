@@ -1,0 +1,60 @@
+"""Gives the UI thread priority by pausing the nodes while it handles a key or paints."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from typing import Final
+
+MAX_PAUSE: Final = 0.1
+"""The longest single pause, in seconds: shorter than any protocol timer."""
+
+MIN_WORK_RATIO: Final = 1 / 3
+"""The minimum running time after a pause, as a fraction of that pause."""
+
+
+class UiPriority:
+    """Lets the UI thread have the GIL to itself, for up to three quarters of the time.
+
+    A thread that shares the GIL with ten others gets about a tenth of the time, so the user would
+    wait ten times as long for a response.
+
+    Args:
+        clock: a monotonic clock in seconds.
+    """
+
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
+        self._since = self._until = 0.0  # the start of the pause, and its expiry
+        self._not_before = 0.0
+        self._released = threading.Event()
+
+    def take(self) -> None:
+        """Pause the nodes until `release` is called, or for at most `MAX_PAUSE`.
+
+        This has no effect during a pause, or during the minimum running time after one.
+        """
+        now = self._clock()
+        if now >= max(self._until, self._not_before):
+            self._released.clear()
+            self._since, self._until = now, now + MAX_PAUSE
+            self._not_before = self._until + MAX_PAUSE * MIN_WORK_RATIO
+
+    def leave(self) -> None:
+        """End the pause."""
+        now = self._clock()
+        if now < self._until:
+            self._not_before = now + (now - self._since) * MIN_WORK_RATIO
+            self._until = 0.0
+        self._released.set()
+
+    @property
+    def remaining(self) -> float:
+        """The seconds left in the current pause; 0 if there is none."""
+        return max(0.0, self._until - self._clock()) if self._until else 0.0
+
+    def wait(self) -> None:
+        """Block the calling thread until the current pause, if any, ends."""
+        if remaining := self.remaining:
+            self._released.wait(remaining)

@@ -1,0 +1,260 @@
+"""The actions of scenario steps, and their parser."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Final
+
+from paxos_engine.roles.client import check_value
+from paxos_engine.roles.typed import parse_value
+from paxos_engine.scenarios.durations import split_duration
+from paxos_engine.scenarios.patterns import (
+    NODE,
+    MessagePattern,
+    PatternError,
+    message_pattern,
+    parse_nodes,
+    split,
+    suggestion,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Submit:
+    """Submit `value` through `client`, which tries `leader` first."""
+
+    value: str
+    leader: str
+    client: str
+
+
+@dataclass(frozen=True, slots=True)
+class NodeAction:
+    """Inject a fault into nodes, or control them; for `kind` see `SimulatedNodes.inject`."""
+
+    kind: str
+    nodes: tuple[str, ...]
+    amount: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class Partition:
+    """Partition the network into `groups`; all unlisted nodes form one more group."""
+
+    groups: tuple[tuple[str, ...], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Heal:
+    """Remove all partitions and link cuts."""
+
+
+@dataclass(frozen=True, slots=True)
+class Cut:
+    """Cut one direction of a link."""
+
+    sender: str
+    to: str
+
+
+@dataclass(frozen=True, slots=True)
+class SlowDisks:
+    """Delay every later fsync by `seconds`, on `nodes` or, if empty, on all nodes."""
+
+    seconds: float
+    nodes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class GiveUp:
+    """Make a client stop retrying; its pending commands get an unknown outcome."""
+
+    client: str
+
+
+@dataclass(frozen=True, slots=True)
+class MessageAction:
+    """Apply one of `MESSAGE_VERBS`, or a delay of `seconds`, to matching messages."""
+
+    verb: str
+    pattern: MessagePattern
+    seconds: float = 0.0
+
+
+Action = Submit | NodeAction | Partition | Heal | Cut | SlowDisks | GiveUp | MessageAction
+
+NODE_VERBS: Final = {
+    "fail": "fail",
+    "recover": "recover",
+    "crash": "crash",
+    "power-cut": "power cut",
+    "tear": "torn write",
+    "put-back": "old copy",
+    "wipe": "wipe",
+    "restart": "recover",
+    "pause": "pause",
+    "resume": "recover",
+    "claim": "suspect",
+    "fill-gaps": "fill gaps",
+    "clock": "clock",
+}
+"""Maps each verb that acts on nodes to the simulator's action kind."""
+
+MAX_DELAY: Final = 60
+"""Seconds by which a message or a sync can be delayed."""
+
+MESSAGE_VERBS: Final = ("hold", "release", "deliver", "drop", "duplicate", "redeliver")
+"""Verbs about messages."""
+
+
+def parse_action(text: str) -> Action:
+    """Parse one action of a step.
+
+    Raises:
+        PatternError: the action is invalid; the message shows the expected syntax.
+    """
+    verb, rest = _split_verb(text)
+    if verb in ("wait", "sleep"):
+        raise PatternError(f'{verb} is not an action: begin a new step with when = "5 s pass"')
+    usage = USAGES.get(verb)
+    if usage is None:
+        raise PatternError(f"there is no action {verb!r}{suggestion(verb, USAGES)}")
+    found = _parse_arguments(verb, rest.strip())
+    if found is None:
+        limit = _MAX_AMOUNTS.get(verb)
+        amount = f" with a number above 0 and up to {limit:g}" if limit else ""
+        raise PatternError(f'{text!r:.200}: write "{usage}"{amount}')
+    return found
+
+
+def _split_verb(text: str) -> tuple[str, str]:
+    """Return the verb and the rest. `Power cut` and `power_cut` both give `power-cut`."""
+    for length in (2, 1):
+        words = text.split(maxsplit=length)
+        verb = "-".join(words[:length]).lower().replace("_", "-")
+        if verb in USAGES:
+            break
+    return verb, "".join(words[length:])
+
+
+def _parse_arguments(verb: str, rest: str) -> Action | None:
+    if verb in MESSAGE_VERBS:
+        return MessageAction(verb, message_pattern(rest))
+    if verb in _MAX_AMOUNTS:
+        words = rest.rsplit(maxsplit=1)
+        amount = _number(words[-1]) if len(words) == 2 else None
+        if amount is None or not 0 < amount <= _MAX_AMOUNTS[verb]:
+            return None
+        return NodeAction(NODE_VERBS[verb], tuple(parse_nodes(words[0])), amount)
+    if verb in NODE_VERBS:
+        return NodeAction(NODE_VERBS[verb], tuple(parse_nodes(rest))) if rest else None
+    return _PARSERS[verb](rest)
+
+
+def _submit(rest: str) -> Action | None:
+    nodes: dict[str, str] = {}
+    while len(words := rest.rsplit(maxsplit=2)) == 3:
+        keyword, node = words[1].lower(), re.sub(r"^(['\"])(.*)\1$", r"\2", words[2]).upper()
+        role = {"at": "L", "to": "L", "by": "C"}.get(keyword)
+        if role is None or role in nodes or not (NODE.fullmatch(node) and node[0] == role):
+            break
+        rest, nodes[role] = words[0], node
+    if "L" not in nodes:
+        return None
+    try:
+        return Submit(_value(rest), nodes["L"], nodes.get("C", "C1"))
+    except ValueError as error:
+        raise PatternError(str(error)) from error
+
+
+def _value(text: str) -> str:
+    """Return one word or quotation verbatim, and read several words as the console does."""
+    try:
+        words = split(text)
+    except PatternError:
+        if text[0] in "'\"":
+            raise
+        words = []  # an apostrophe, as in: pay Ann's bill
+    if len(words) != 1:
+        return parse_value(text)
+    check_value(words[0])
+    return words[0]
+
+
+def _partition(rest: str) -> Action | None:
+    if "|" not in rest and re.search(r"\w\s+\w", rest):
+        return None  # "A1 and A2" could be one group or two
+    groups = tuple(tuple(parse_nodes(group.strip())) for group in rest.split("|"))
+    named = [node for group in groups for node in group]
+    return Partition(groups) if len(set(named)) == len(named) else None
+
+
+def _heal(rest: str) -> Action | None:
+    return None if rest else Heal()
+
+
+def _cut(rest: str) -> Action | None:
+    ends = re.fullmatch(r"(\w+)\s*(?:->|→)\s*(\w+)", rest)
+    return Cut(*(parse_nodes(end)[0] for end in ends.groups())) if ends else None
+
+
+def _slow_disks(rest: str) -> Action | None:
+    seconds, nodes = split_duration(rest)
+    if seconds is None:
+        return None
+    _check_delay(seconds)
+    return SlowDisks(seconds, tuple(parse_nodes(nodes)) if nodes else ())
+
+
+def _give_up(rest: str) -> Action | None:
+    clients = parse_nodes(rest) if rest.upper().startswith("C") else []
+    return GiveUp(clients[0]) if len(clients) == 1 else None
+
+
+def _delay(rest: str) -> Action | None:
+    seconds, pattern = split_duration(rest)
+    if seconds is None:
+        return None
+    _check_delay(seconds)
+    return MessageAction("delay", message_pattern(pattern), seconds)
+
+
+def _check_delay(seconds: float) -> None:
+    if seconds > MAX_DELAY:
+        raise PatternError(f"{seconds:g} s is too long: the limit is {MAX_DELAY} s")
+
+
+def _number(text: str) -> float | None:
+    return float(text) if re.fullmatch(r"\d+(\.\d+)?|\.\d+", text) else None
+
+
+_MAX_AMOUNTS: Final = {"tear": 1.0, "put-back": 1.0, "clock": 1000.0}
+"""The verbs that take a positive number, and its maximum."""
+
+_PARSERS: Final[dict[str, Callable[[str], Action | None]]] = {
+    "submit": _submit,
+    "partition": _partition,
+    "heal": _heal,
+    "cut": _cut,
+    "slow-disks": _slow_disks,
+    "give-up": _give_up,
+    "delay": _delay,
+}
+
+USAGES: Final = {
+    "submit": "submit VALUE at LEADER [by CLIENT]",
+    **{verb: f"{verb} NODE,..." for verb in NODE_VERBS if verb not in _MAX_AMOUNTS},
+    "tear": "tear NODE PART",
+    "put-back": "put-back NODE PART",
+    "clock": "clock NODE RATE",
+    "partition": "partition NODE,... | NODE,...",
+    "heal": "heal",
+    "cut": "cut NODE->NODE",
+    "slow-disks": "slow-disks SECONDS [NODE,...]",
+    "give-up": "give-up CLIENT",
+    "delay": "delay SECONDS KIND NODE->NODE [FIELD VALUE]...",
+    **{verb: f"{verb} KIND NODE->NODE [FIELD VALUE]..." for verb in MESSAGE_VERBS},
+}
+"""The syntax of each verb, for error messages."""

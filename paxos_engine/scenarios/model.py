@@ -1,0 +1,165 @@
+"""The data model of a scenario: setup, steps, narration and expectations."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Final, Literal, TypeAlias
+
+from paxos_engine.scenarios.actions import Action
+from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
+
+RuleScope: TypeAlias = Literal["both", "right", "wrong"]
+"""Whether a step or aside applies under the right rules, the wrong rule, or both."""
+
+DEFAULT_STEP_TIMEOUT: Final = 30.0
+"""Default time that a step waits for its trigger, in virtual seconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class Quiet:
+    """A trigger that fires when no message is in flight, not counting held messages."""
+
+
+@dataclass(frozen=True, slots=True)
+class Elapsed:
+    """A trigger that fires after `seconds` of virtual time."""
+
+    seconds: float
+
+
+Trigger: TypeAlias = EventPattern | Quiet | Elapsed
+"""The condition that a step waits for."""
+
+
+@dataclass(frozen=True, slots=True)
+class Setup:
+    """The cluster's configuration before the first step: the `[start]` table.
+
+    Args:
+        acceptors: the number of acceptors.
+        leaders: the number of leaders.
+        clients: the number of clients.
+        mode: "multi" or "classic".
+        election: "number" or "port".
+        seed: the seed for the roles' timer jitter.
+        phase1: the phase 1 quorum size; 0 for a majority.
+        phase2: the phase 2 quorum size; 0 for a majority.
+        primary: the leader that is elected, and opens all client sessions, before the first
+            step; empty for none.
+        timers: whether timers fire. Without them, elections, heartbeats, retransmissions,
+            retries, gap filling and catch-up happen only if a step triggers them.
+        pipeline: the maximum number of instances that a primary has in flight.
+        batch: the maximum number of commands per instance.
+        thrifty: send an accept to a quorum first, and to the others only after a timeout.
+        distinguished: acceptors send votes only to the proposer, which announces decisions.
+        snapshot_every: the number of instances between snapshots.
+        latency: the one-way message latency in seconds.
+        hold: the messages to hold from the first step on.
+    """
+
+    acceptors: int = 3
+    leaders: int = 2
+    clients: int = 1
+    mode: str = "multi"
+    election: str = "number"
+    seed: int = 0
+    phase1: int = 0
+    phase2: int = 0
+    primary: str = ""
+    timers: bool = False
+    pipeline: int = 64
+    batch: int = 1
+    thrifty: bool = False
+    distinguished: bool = False
+    snapshot_every: int = 10_000
+    latency: float = 0.001
+    hold: tuple[MessagePattern, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioStep:
+    """One step: wait for a trigger, show the narration, and run the actions.
+
+    Args:
+        line: the line number in the file.
+        when: the trigger; None to run immediately.
+        say: the narration; may be empty.
+        do: the actions, in order.
+        within: the timeout for the trigger, in virtual seconds.
+        under: the rules under which the step applies.
+    """
+
+    line: int
+    when: Trigger | None
+    say: str
+    do: tuple[Action, ...]
+    within: float = DEFAULT_STEP_TIMEOUT
+    under: RuleScope = "both"
+
+
+@dataclass(frozen=True, slots=True)
+class Aside:
+    """Narration that is shown at the first matching event, without blocking any step."""
+
+    line: int
+    when: EventPattern
+    say: str
+    under: RuleScope = "both"
+
+
+@dataclass(frozen=True, slots=True)
+class Expectations:
+    """The assertions that are checked at the end of a scenario.
+
+    Args:
+        line: the line number in the file.
+        history: the commands that every live leader has applied, in order, excluding session
+            openings; None to skip this check.
+        chosen: the chosen values, by instance.
+        answered: values that must have a reply.
+        unanswered: values that must have no reply.
+        violates: the invariant that must be violated; empty if the run must be safe.
+        see: events that must occur.
+        never: events that must not occur.
+    """
+
+    line: int
+    history: tuple[str, ...] | None = None
+    chosen: Mapping[int, str] = field(default_factory=dict)
+    answered: tuple[str, ...] = ()
+    unanswered: tuple[str, ...] = ()
+    violates: str = ""
+    see: tuple[EventPattern, ...] = ()
+    never: tuple[EventPattern, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Scenario:
+    """A parsed scenario file.
+
+    Args:
+        file: the argument for `paxos-tui play`: a path, or the id of a built-in scenario.
+        id: the short identifier, such as S04.
+        title: a short title.
+        question: the question that the scenario answers.
+        answer: the answer, in one or two sentences.
+        wrong_rule: the name of the wrong rule that causes the bad outcome; empty for none.
+        start: the cluster's configuration before the first step.
+        steps: the steps, in order.
+        asides: narration that is triggered by events, independently of the steps.
+        right: the expectations under the right rules.
+        wrong: the expectations under the wrong rule, if there is one.
+    """
+
+    file: str
+    id: str
+    title: str
+    question: str
+    answer: str
+    wrong_rule: str
+    start: Setup
+    steps: tuple[ScenarioStep, ...]
+    asides: tuple[Aside, ...]
+    right: Expectations
+    wrong: Expectations | None

@@ -1,0 +1,323 @@
+"""A strict parser for scenario files; errors name the file, the line and the fix."""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final, TypeVar, cast
+
+from paxos_engine.checks.invariants import INVARIANTS
+from paxos_engine.checks.linearizability import LINEARIZABLE
+from paxos_engine.roles.config import node_names
+from paxos_engine.roles.values import MAX_BATCH
+from paxos_engine.scenarios.actions import (
+    Cut,
+    GiveUp,
+    MessageAction,
+    NodeAction,
+    Partition,
+    SlowDisks,
+    Submit,
+    parse_action,
+)
+from paxos_engine.scenarios.durations import split_duration
+from paxos_engine.scenarios.lines import LineIndex
+from paxos_engine.scenarios.model import (
+    DEFAULT_STEP_TIMEOUT,
+    Aside,
+    Elapsed,
+    Expectations,
+    Quiet,
+    RuleScope,
+    Scenario,
+    ScenarioStep,
+    Setup,
+    Trigger,
+)
+from paxos_engine.scenarios.patterns import (
+    NODE,
+    NODE_FIELDS,
+    EventPattern,
+    MessagePattern,
+    PatternError,
+    event_pattern,
+    message_pattern,
+    suggestion,
+)
+from paxos_engine.scenarios.tables import TomlTable
+from paxos_engine.scenarios.textfile import read_text_file
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.trace.json_codec import describe_utf8_error
+
+MAX_NODES: Final = {"acceptors": 9, "leaders": 9, "clients": 9}
+"""How many nodes of a kind a scenario may have."""
+
+INVARIANT_NAMES: Final = tuple(rule.name for rule in (*INVARIANTS, LINEARIZABLE))
+"""The names of all safety rules."""
+
+MAX_LINE_CHARACTERS: Final = 100_000
+"""The longest action or pattern. It leaves room for the largest value and its quotes."""
+
+T = TypeVar("T")
+
+
+class ScenarioError(ValueError):
+    """A scenario file that cannot be played; the text names file and line, and what is expected."""
+
+
+def read_scenario(path: Path) -> Scenario:
+    """Read and parse a scenario file.
+
+    Raises:
+        ScenarioError: the file cannot be read, or is no scenario.
+    """
+    try:
+        text = read_text_file(path)
+    except UnicodeDecodeError as error:
+        raise ScenarioError(f"{path}: {describe_utf8_error(error)}") from error
+    except OSError as error:
+        raise ScenarioError(f"{path}: cannot be read: {error.strerror or error}") from error
+    return parse_scenario(text, str(path))
+
+
+def parse_scenario(text: str, file: str) -> Scenario:
+    """Parse a scenario from TOML text.
+
+    Args:
+        text: the TOML source.
+        file: the file name, for error messages.
+
+    Raises:
+        ScenarioError: the text is not a valid scenario.
+    """
+    try:
+        raw = tomllib.loads(text)
+    except tomllib.TOMLDecodeError as error:
+        raise ScenarioError(_syntax_error_text(file, text, error)) from error
+    except (ValueError, RecursionError) as error:  # errors that tomllib does not wrap
+        raise ScenarioError(f"{file}: not valid TOML: too long a number, or too deep") from error
+    return _parse_top(TomlTable(raw, (), LineIndex(text), file, ScenarioError))
+
+
+def _syntax_error_text(file: str, text: str, error: tomllib.TOMLDecodeError) -> str:
+    found = re.search(r"^(.*) \(at (?:line (\d+), column (\d+)|end of document)\)$", str(error))
+    if found is None:
+        return f"{file}: not valid TOML: {error}"
+    line = found[2] or str(len(text.splitlines()) or 1)
+    where = f", column {found[3]}" if found[3] else ""
+    return f"{file}:{line}: not valid TOML: {found[1]}{where}"
+
+
+def _parse_top(top: TomlTable) -> Scenario:
+    top.allow_only(
+        "id", "title", "question", "answer", "wrong_rule", "start", "step", "aside", "expect"
+    )
+    texts = {key: top.text(key, required=True) for key in ("id", "title", "question", "answer")}
+    wrong_rule = top.text("wrong_rule")
+    if wrong_rule and wrong_rule not in WRONG_RULES:
+        raise top.error(
+            "wrong_rule",
+            f"there is no wrong rule {wrong_rule!r}{suggestion(wrong_rule, WRONG_RULES)}",
+        )
+    start_table = top.table("start")
+    parser = _TableParser(_parse_setup(start_table))
+    parser.check_start(start_table)
+    steps = tuple(parser.step(table) for table in top.tables("step"))
+    if not steps:
+        raise top.error("", "a scenario needs at least one [[step]]")
+    asides = tuple(parser.aside(table) for table in top.tables("aside"))
+    expect = top.table("expect")
+    expect.allow_only("right", "wrong")
+    right = parser.expected(expect.table("right"))
+    wrong = parser.expected(expect.table("wrong")) if "wrong" in expect else None
+    if right.violates:
+        raise expect.table("right").error("violates", "only a wrong rule may violate an invariant")
+    if wrong_rule and wrong is None:
+        raise top.error("wrong_rule", "a wrong rule needs an [expect.wrong]")
+    if wrong is not None and not wrong_rule:
+        raise expect.error("wrong", 'an [expect.wrong] needs a wrong_rule = "..." at the top')
+    return Scenario(
+        file=top.file,
+        wrong_rule=wrong_rule,
+        start=parser.start,
+        steps=steps,
+        asides=asides,
+        right=right,
+        wrong=wrong,
+        **texts,
+    )
+
+
+def _parse_setup(table: TomlTable) -> Setup:
+    default = Setup()
+    table.allow_only(*Setup.__slots__)
+    counts = {
+        key: table.number(key, getattr(default, key), 1, maximum)
+        for key, maximum in MAX_NODES.items()
+    }
+    quorums = {key: table.number(key, 0, 1, counts["acceptors"]) for key in ("phase1", "phase2")}
+    majority = counts["acceptors"] // 2 + 1
+    if sum(size or majority for size in quorums.values()) <= counts["acceptors"]:
+        key = "phase2" if quorums["phase2"] else "phase1"
+        raise table.error(
+            key, f"quorums must overlap: phase1 + phase2 must exceed {counts['acceptors']}"
+        )
+    primary = table.text("primary").upper()
+    leaders = node_names("L", counts["leaders"])
+    if primary and primary not in leaders:
+        raise table.error(
+            "primary", f"there is no leader {primary!r}{suggestion(primary, leaders)}"
+        )
+    return Setup(
+        **counts,
+        **quorums,
+        mode=table.choice("mode", default.mode, ("multi", "classic")),
+        election=table.choice("election", default.election, ("number", "port")),
+        seed=table.number("seed", 0, 0, 2**31),
+        primary=primary,
+        timers=table.flag("timers"),
+        pipeline=table.number("pipeline", default.pipeline, 1, 1000),
+        batch=table.number("batch", default.batch, 1, MAX_BATCH),
+        thrifty=table.flag("thrifty"),
+        distinguished=table.flag("distinguished"),
+        snapshot_every=table.number("snapshot_every", default.snapshot_every, 1, 1_000_000),
+        latency=table.seconds("latency", default.latency, 1.0),
+        hold=tuple(
+            _parse_line(table, "hold", line, message_pattern) for line in table.texts("hold")
+        ),
+    )
+
+
+def _parse_line(table: TomlTable, key: str, text: str, parser: Callable[[str], T]) -> T:
+    """Parse a pattern or action, adding the file and line to any error."""
+    if len(text) > MAX_LINE_CHARACTERS:
+        raise table.error(
+            key, f"this has {len(text):,} characters; the limit is {MAX_LINE_CHARACTERS:,}", text
+        )
+    try:
+        return parser(text)
+    except PatternError as error:
+        raise table.error(key, str(error), text) from error
+
+
+class _TableParser:
+    """Parses steps, asides and expectations, checking that the nodes they name exist.
+
+    Args:
+        start: the cluster's configuration.
+    """
+
+    def __init__(self, start: Setup) -> None:
+        self.start = start
+        self._nodes = {
+            *node_names("A", start.acceptors),
+            *node_names("L", start.leaders),
+            *node_names("C", start.clients),
+        }
+
+    def check_start(self, table: TomlTable) -> None:
+        """Reject `hold` patterns that name unknown nodes."""
+        for pattern in self.start.hold:
+            self._check_nodes(table, "hold", pattern.text, pattern)
+
+    def step(self, table: TomlTable) -> ScenarioStep:
+        """Parse a `[[step]]` table."""
+        table.allow_only("when", "say", "do", "within", "under")
+        do = tuple(
+            self._parse_checked(table, "do", line, parse_action) for line in table.texts("do")
+        )
+        when = table.text("when")
+        found = ScenarioStep(
+            table.line(),
+            self._parse_checked(table, "when", when, _trigger) if when else None,
+            table.text("say"),
+            do,
+            table.seconds("within", DEFAULT_STEP_TIMEOUT, 3600.0),
+            _under(table),
+        )
+        if not (found.do or found.say or found.when):
+            raise table.error("", 'this step is empty: it needs "do", "say" or "when"')
+        return found
+
+    def aside(self, table: TomlTable) -> Aside:
+        """Parse an `[[aside]]` table."""
+        table.allow_only("when", "say", "under")
+        when = self._parse_checked(table, "when", table.text("when", required=True), event_pattern)
+        return Aside(table.line(), when, table.text("say", required=True), _under(table))
+
+    def expected(self, table: TomlTable) -> Expectations:
+        """Parse an `[expect.right]` or `[expect.wrong]` table."""
+        keys = [key for key in Expectations.__slots__ if key != "line"]
+        table.allow_only(*keys)
+        violates = table.text("violates")
+        if violates and violates not in INVARIANT_NAMES:
+            raise table.error(
+                "violates",
+                f"there is no invariant {violates!r}{suggestion(violates, INVARIANT_NAMES)}",
+            )
+        return Expectations(
+            table.line(),
+            tuple(table.texts("history")) if "history" in table else None,
+            table.by_instance("chosen"),
+            tuple(table.texts("answered")),
+            tuple(table.texts("unanswered")),
+            violates,
+            self._events(table, "see"),
+            self._events(table, "never"),
+        )
+
+    def _events(self, table: TomlTable, key: str) -> tuple[EventPattern, ...]:
+        return tuple(self._parse_checked(table, key, t, event_pattern) for t in table.texts(key))
+
+    def _parse_checked(
+        self, table: TomlTable, key: str, text: str, parser: Callable[[str], T]
+    ) -> T:
+        found = _parse_line(table, key, text, parser)
+        self._check_nodes(table, key, text, found)
+        return found
+
+    def _check_nodes(self, table: TomlTable, key: str, text: str, parsed: object) -> None:
+        for word in sorted(_nodes_in(parsed)):
+            if NODE.fullmatch(word) and word not in self._nodes:
+                raise table.error(
+                    key, f"there is no node {word!r}{suggestion(word, self._nodes)}", text
+                )
+
+
+def _nodes_in(parsed: object) -> set[str]:
+    """Return the nodes that an action or a pattern names; a value that looks like one is none."""
+    nodes: set[str] = set()
+    match parsed:
+        case Submit(leader=first, client=second) | Cut(sender=first, to=second):
+            nodes = {first, second}
+        case NodeAction() | SlowDisks() | EventPattern():
+            nodes = {*parsed.nodes}
+        case Partition(groups):
+            nodes.update(*groups)
+        case GiveUp(client):
+            nodes = {client}
+        case MessageAction(pattern=messages):
+            nodes = _nodes_in(messages)
+        case MessagePattern():
+            nodes = {*parsed.senders, *parsed.receivers}
+    if isinstance(parsed, EventPattern | MessagePattern):
+        nodes.update(*(text.split(",") for field, text in parsed.filters if field in NODE_FIELDS))
+    return nodes
+
+
+def _trigger(text: str) -> Trigger:
+    if text.lower() == "quiet":
+        return Quiet()
+    wait = re.sub(r"^(after|wait( for)?) ", "", text.lower())
+    seconds, rest = split_duration(wait)
+    if seconds is not None and rest in ("", "pass", "passes", "passed", "have passed", "later"):
+        return Elapsed(seconds)
+    if wait[0].isdigit():
+        raise PatternError(f'{text!r} is not a time to wait: write for example "5 s pass"')
+    return event_pattern(text)
+
+
+def _under(table: TomlTable) -> RuleScope:
+    return cast("RuleScope", table.choice("under", "both", ("both", "right", "wrong")))

@@ -1,0 +1,354 @@
+"""Runs a scenario, and collects its trace, its narration and its verdict.
+
+The roles are the real ones, on the simulator's virtual clock, so one scenario always gives the same
+trace, byte for byte.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Final
+
+from paxos_engine.checks.explain import explain_with_causes
+from paxos_engine.checks.linearizability import check_linearizable
+from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.roles.config import RIGHT
+from paxos_engine.roles.events import Entry, Header, Sent, Violation
+from paxos_engine.roles.messages import Message
+from paxos_engine.scenarios.expectations import Check, check_expectations
+from paxos_engine.scenarios.model import Aside, Elapsed, Expectations, Quiet, Scenario, ScenarioStep
+from paxos_engine.scenarios.patterns import EventPattern
+from paxos_engine.scenarios.scripted_world import ScriptedWorld
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.simulation.input_log import InputLog
+from paxos_engine.simulation.trial import describe_defects
+from paxos_engine.simulation.world import Sink
+
+SETTLE_SECONDS: Final = 10.0
+"""Virtual seconds allowed after the last step for in-flight messages to arrive."""
+
+MAX_ENTRIES: Final = 100_000
+"""Trace length at which a scenario is aborted as too long to follow."""
+
+
+@dataclass(frozen=True, slots=True)
+class Told:
+    """One line of narration, and its position in the trace.
+
+    Args:
+        seq: the entry after which the line is shown.
+        text: the line.
+        step: the step's number, from 1; 0 for an aside.
+        done: the `seq` of the last entry of the step's actions; equals `seq` without actions.
+    """
+
+    seq: int
+    text: str
+    step: int
+    done: int
+
+
+@dataclass(frozen=True, slots=True)
+class Performance:
+    """The result of playing a scenario.
+
+    Args:
+        scenario: the scenario.
+        wrong: whether it ran under its wrong rule.
+        entries: the complete trace, starting with the header.
+        begins: the `seq` of the last setup entry; the steps start after it.
+        narration: the lines of narration, in trace order.
+        violations: all safety violations, in order.
+        explanation: the lines that explain `violation`; empty if there is none.
+        stopped: why the scenario was aborted; empty if it ran to the end.
+        checks: the result of each expectation.
+        turns: the entry with all inputs of the nodes, which comes last in a recording.
+    """
+
+    scenario: Scenario
+    wrong: bool
+    entries: tuple[Entry, ...]
+    begins: int
+    narration: tuple[Told, ...]
+    violations: tuple[Violation, ...]
+    explanation: tuple[str, ...]
+    stopped: str
+    checks: tuple[Check, ...]
+    turns: Entry | None = None
+
+    @property
+    def recording(self) -> tuple[Entry, ...]:
+        """The entries plus the node inputs, which allow replaying and resuming at any point."""
+        return self.entries if self.turns is None else (*self.entries, self.turns)
+
+    @property
+    def good(self) -> bool:
+        """Whether everything went as expected."""
+        return not self.stopped and all(check.met for check in self.checks)
+
+    @property
+    def violation(self) -> Violation | None:
+        """The expected violation if it occurred, otherwise the first one, if any."""
+        return _main_violation(self.violations, _expected(self.scenario, self.wrong))
+
+    @property
+    def verdict(self) -> str:
+        """The result in one line."""
+        if self.stopped:
+            return self.stopped
+        unmet = [check for check in self.checks if not check.met]
+        if unmet:
+            return f"not as expected: {unmet[0]}"
+        found = self.violation
+        if found is None:
+            rules = len(SafetyChecker.INVARIANTS)
+            safe = f"safe: {rules} invariants and linearizability over {len(self.entries):,} events"
+            stuck = f"stuck ({self.stuck}), but " if self.stuck else ""
+            return f"as expected, {stuck}{safe}"
+        return f'as expected, broken: "{found.rule}": {found.text}'
+
+    @property
+    def stuck(self) -> str:
+        """Text naming the commands that the wrong rule leaves unanswered; empty if none."""
+        waiting = _expected(self.scenario, self.wrong).unanswered if self.wrong else ()
+        if not waiting:
+            return ""
+        *others, last = waiting
+        subject = f"{', '.join(others)} and {last} are" if others else f"{last} is"
+        return f"{subject} not answered"
+
+
+def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ()) -> Performance:
+    """Play a scenario in the simulator.
+
+    Args:
+        scenario: the scenario.
+        wrong: whether to use the scenario's wrong rule.
+        sinks: callbacks for each trace entry as it happens, starting with the header.
+
+    Raises:
+        ValueError: `wrong` is set, but the scenario has no wrong rule.
+    """
+    if wrong and not scenario.wrong_rule:
+        raise ValueError(f"{scenario.id} has no wrong rule")
+    return _ScenarioRunner(scenario, wrong, tuple(sinks)).play()
+
+
+def _expected(scenario: Scenario, wrong: bool) -> Expectations:
+    return scenario.wrong if wrong and scenario.wrong is not None else scenario.right
+
+
+def _main_violation(violations: Iterable[Violation], expected: Expectations) -> Violation | None:
+    """Return the expected violation if it occurred, otherwise the first one, if any."""
+    found = list(violations)
+    named = [violation for violation in found if violation.rule == expected.violates]
+    return next(iter([*named, *found]), None)
+
+
+class _ScenarioRunner:
+    def __init__(self, scenario: Scenario, wrong: bool, sinks: tuple[Sink, ...]) -> None:
+        self._scenario = scenario
+        self._wrong = wrong
+        self._under = "wrong" if wrong else "right"
+        self._expected = _expected(scenario, wrong)
+        self._checker: SafetyChecker | None = None
+        self._entries: list[Entry] = []
+        self._messages: dict[str, Message] = {}
+        self._narration: list[Told] = []
+        self._asides: list[Aside] = []
+        self._explanation: tuple[str, ...] = ()
+        self._cursor = 0  # index of the first entry that the next trigger may match
+        rules = WRONG_RULES[scenario.wrong_rule].rules if wrong else RIGHT
+        name = shlex.quote(scenario.file)
+        command = f"paxos-tui play {name} --headless{' --wrong' * wrong}"
+        all_sinks = (self._observe, *sinks)
+        self._input_log = InputLog()
+        self._world = ScriptedWorld(
+            scenario.start, rules, all_sinks, command, self._input_log.write
+        )
+
+    def play(self) -> Performance:
+        """Run the setup and all steps, then check the expectations."""
+        stopped = self._world.set_up(self._scenario.start)
+        begins = self._entries[-1].seq
+        self._cursor = len(self._entries)
+        self._asides = [a for a in self._scenario.asides if a.under in ("both", self._under)]
+        stopped = stopped or self._play_steps()
+        if self._is_too_long:
+            stopped = f"the scenario was ended after {MAX_ENTRIES:,} events"
+        if not self._wrong:
+            stopped = describe_defects(self._world) or stopped
+        assert self._checker is not None, "a trace begins with its header"
+        violations, undecided = self._violations(self._checker)
+        stopped = stopped or undecided
+        entries = tuple(self._entries)
+        played = [entry for entry in entries if entry.seq > begins]
+        agreement = self._checker.agreement
+        found = check_expectations(
+            self._expected, entries, played, self._messages, agreement, violations
+        )
+        self._narration.sort(key=lambda line: line.seq)
+        return Performance(
+            self._scenario,
+            self._wrong,
+            entries,
+            begins,
+            tuple(self._narration),
+            violations,
+            self._explanation or self._explain_at_end(violations),
+            stopped,
+            () if stopped else tuple(found),
+            self._input_log.entry(entries[-1].seq + 1, entries[-1].t, self._world.plan.shape),
+        )
+
+    def _play_steps(self) -> str:
+        """Run all steps and let the network settle; return an error message, or ""."""
+        steps = enumerate(self._scenario.steps, 1)
+        applicable = [(n, step) for n, step in steps if step.under in ("both", self._under)]
+        for number, step in applicable:
+            if self._is_over:
+                return ""
+            stopped = self._play_step(number, step)
+            if stopped:
+                return stopped
+        is_settled = (
+            bool(applicable)
+            and isinstance(applicable[-1][1].when, Elapsed)
+            and not applicable[-1][1].do
+        )
+        if not is_settled and not self._is_over:
+            self._run_until(SETTLE_SECONDS, Quiet())
+        return ""
+
+    @property
+    def _is_over(self) -> bool:
+        """Whether to stop: the expected violation (or any, if none is expected) occurred.
+
+        A trace that is too long also stops the run.
+        """
+        assert self._checker is not None, "a trace begins with its header"
+        broken = [violation.rule for violation in self._checker.violations]
+        expected = self._expected.violates
+        return (expected in broken if expected else bool(broken)) or self._is_too_long
+
+    @property
+    def _is_too_long(self) -> bool:
+        return len(self._entries) > MAX_ENTRIES
+
+    def _play_step(self, number: int, step: ScenarioStep) -> str:
+        """Wait for a step's trigger and run its actions; return an error message, or ""."""
+        seq = self._await(step)
+        if seq is None:
+            if self._is_over:
+                return ""
+            return f"step {number} (line {step.line}) never happened: {_timeout_text(step)}"
+        if step.do and step.when is None:
+            self._cursor = len(self._entries)
+        error = next(filter(None, map(self._world.execute, step.do)), "")
+        if step.say:
+            done = self._entries[-1].seq if step.do else seq
+            self._narration.append(Told(seq, step.say, number, done))
+        return f"step {number} (line {step.line}) cannot be played: {error}" if error else ""
+
+    def _await(self, step: ScenarioStep) -> int | None:
+        """Run until the step's trigger fires; return its entry's `seq`, or None on timeout."""
+        match step.when:
+            case None:
+                pass
+            case EventPattern() as pattern:
+                found = self._find(pattern)
+                if found is None:
+                    self._run_until(step.within, pattern)
+                    found = self._find(pattern)
+                if found is None:
+                    return None
+                self._cursor = found + 1
+                return self._entries[found].seq
+            case Quiet() | Elapsed() as trigger:
+                if not self._run_until(step.within, trigger):
+                    return None
+                self._cursor = len(self._entries)
+        return self._entries[-1].seq
+
+    def _run_until(self, within: float, trigger: EventPattern | Quiet | Elapsed) -> bool:
+        """Run until the trigger, the timeout or `_is_over`; return whether it fired."""
+        world = self._world
+        match trigger:
+            case Elapsed(seconds=seconds):
+                world.run(world.now + seconds, lambda: self._is_over)
+                return not self._is_over
+            case Quiet():
+                if not world.is_quiet:
+                    world.run(world.now + within, lambda: world.is_quiet or self._is_over)
+                return world.is_quiet
+            case EventPattern() as pattern:
+                seen = len(self._entries)
+
+                def fired() -> bool:
+                    nonlocal seen
+                    new, seen = self._entries[seen:], len(self._entries)
+                    return self._is_over or any(pattern.matches(e, self._messages) for e in new)
+
+                return world.run(world.now + within, fired)
+
+    def _find(self, pattern: EventPattern) -> int | None:
+        for position in range(self._cursor, len(self._entries)):
+            if pattern.matches(self._entries[position], self._messages):
+                return position
+        return None
+
+    def _observe(self, entry: Entry) -> None:
+        self._entries.append(entry)
+        if isinstance(entry.event, Header):
+            self._checker = SafetyChecker.of(entry.event)
+        if isinstance(entry.event, Sent):
+            self._messages[entry.event.message] = entry.event.body
+        assert self._checker is not None, "a trace begins with its header"
+        if self._checker.observe(entry) is not None and not self._explanation:
+            self._explain(self._checker, entry)
+        for aside in self._asides:
+            if aside.when.matches(entry, self._messages):
+                self._narration.append(Told(entry.seq, aside.say, 0, entry.seq))
+                self._asides = [other for other in self._asides if other is not aside]
+
+    def _violations(self, checker: SafetyChecker) -> tuple[tuple[Violation, ...], str]:
+        """Return all violations, including linearizability, and an error message or "".
+
+        The error is set if the linearizability search gives up, as it may with many unanswered
+        commands.
+        """
+        found = tuple(checker.violations)
+        try:
+            violation = check_linearizable(self._entries)
+        except NotDecided as error:
+            return found, f"whether what clients saw is linearizable is {error}"
+        return (found if violation is None else (*found, violation)), ""
+
+    def _explain_at_end(self, violations: tuple[Violation, ...]) -> tuple[str, ...]:
+        """Explain a violation that was unexpected, or found only in the complete trace."""
+        found = _main_violation(violations, self._expected)
+        if found is None:
+            return ()
+        return tuple(explain_with_causes(found, self._entries))
+
+    def _explain(self, checker: SafetyChecker, entry: Entry) -> None:
+        """Explain the main violation as soon as it is found, while its evidence is buffered."""
+        wanted = self._expected.violates
+        found = next((v for v in checker.violations if not wanted or v.rule == wanted), None)
+        if found is not None:
+            extended = checker.recent.with_related(found, entry)
+            self._explanation = tuple(explain_with_causes(extended, self._entries))
+
+
+def _timeout_text(step: ScenarioStep) -> str:
+    match step.when:
+        case EventPattern(text=text):
+            reason = f'no "{text}"'
+        case Quiet():
+            reason = "messages are still on their way"
+        case _:
+            reason = "its time did not come"
+    return f"{reason} within {step.within:g} s of virtual time"

@@ -1,0 +1,416 @@
+"""The transition relation of the exhaustive search, with its state-space reductions.
+
+The network is a set that only grows. A sent message may arrive at any later time, any number of
+times, or never, which models loss, duplication and reordering. All reductions follow from this and
+from the roles being deterministic.
+
+*Silent steps are deferred.* No other node can observe a step that sends nothing new, and its input
+stays available. So one *turn* of a node is any number of silent steps, followed by one step that
+sends a new message.
+
+*Echoes are eager.* An echo sends a new message without changing its node (a nack, or a repeated
+promise). It disables no other step, so it is taken as early as possible.
+
+*Obsolete messages are dropped.* A response for a number that its leader has abandoned, or a promise
+for a number that the leader has already proposed under, has no effect.
+
+*Votes are counted, not delivered.* A leader that learns the value stops proposing, so delivering
+votes only removes turns. Instead, `learnable` asks the leaders' own protocol in every state which
+values they would learn.
+
+*Subsumed outcomes are dropped.* If one outcome of a turn reaches another by silent steps, only the
+first is kept.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from functools import cache
+from typing import NamedTuple, TypeAlias
+
+from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leader_protocol import AcceptSeen, ProposalState, VoteReceived
+from paxos_engine.roles.messages import Accept, Accepted, Heartbeat, Nack, Prepare, Promise
+from paxos_engine.roles.values import ProposalNumber, Value
+from paxos_engine.simulation.exhaustive.rolestate import (
+    awaits_promises,
+    has_proposed,
+    needs_command,
+)
+from paxos_engine.simulation.exhaustive.steps import (
+    ACCEPTORS,
+    LEADERS,
+    Deliver,
+    Interner,
+    LocalEvent,
+    Packet,
+    PacketTable,
+    RoleSteps,
+    SearchInput,
+    request_of,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Bounds:
+    """The limits of an exhaustive search, which covers a single instance.
+
+    Args:
+        acceptors: the number of acceptors.
+        leaders: the number of leaders; each proposes the command of its own client.
+        rounds: the number of proposal numbers that each leader may use.
+        mode: "multi" or "classic".
+        rules: the classes that implement the roles.
+        crashes: whether any node may crash at any time and recover from its disk.
+    """
+
+    acceptors: int = 3
+    leaders: int = 2
+    rounds: int = 2
+    mode: str = "multi"
+    rules: Rules = RIGHT
+    crashes: bool = False
+
+    @property
+    def shape(self) -> ProtocolConfig:
+        """The protocol configuration for these bounds."""
+        return ProtocolConfig(
+            leaders=self.leaders,
+            acceptors=self.acceptors,
+            clients=self.leaders,
+            mode=self.mode,
+            rules=self.rules,
+        )
+
+
+class NodeState(NamedTuple):
+    """A node in the search: its role's state id, and a bitset of all messages it has sent."""
+
+    state: int
+    sent: int
+
+
+State: TypeAlias = tuple[int, ...]
+"""A cluster state: one id for all leaders together, then one id per acceptor."""
+
+Outcomes: TypeAlias = dict[NodeState, tuple[SearchInput, ...]]
+"""Maps each possible result of a turn to the inputs that produce it."""
+
+
+class Moves:
+    """Computes and memoises the turns that the nodes of a cluster can take.
+
+    A cluster state is a tuple of interned ids. With `symmetric`, the acceptor ids are sorted. This
+    is sound because acceptors differ only in name, no leader state between turns names an acceptor
+    (asserted with `RoleSteps.is_symmetric`), and an acceptor's messages are part of its state.
+    Permuting acceptors thus preserves turns and verdicts, and one state per orbit suffices (Clarke,
+    Enders, Filkorn, Jha: "Exploiting Symmetry in Temporal Logic Model Checking").
+
+    Args:
+        bounds: the cluster size and other limits.
+        symmetric: whether to merge states that differ only by a permutation of acceptors.
+    """
+
+    def __init__(self, bounds: Bounds, symmetric: bool = True) -> None:
+        config = bounds.shape
+        self.bounds = bounds
+        self.shape = config
+        self.symmetric = symmetric
+        self.messages = PacketTable()
+        self.leader_steps = [self._steps(name) for name in config.leader_names]
+        self.acceptor_steps = self._steps(config.acceptor_names[0])
+        # Use the leaders' quorums, which a wrong rule may have changed.
+        self._quorums = _leader(self.leader_steps[0], self.leader_steps[0].start).quorums
+        self._may_forget_rounds = bounds.rules.leader is not PaxosLeader  # old replies may matter
+        self._node_states = Interner[NodeState]()
+        self._leaders = Interner[tuple[int, ...]]()
+        self._acceptor_turns: dict[tuple[int, int], list[int]] = {}
+        self._leader_turns: dict[tuple[int, ...], list[int]] = {}
+        self._settled: dict[tuple[int, int], int] = {}
+        self._verdicts: dict[tuple[int, ...], bool] = {}
+        self.to_leader = [cache(self._filter_for(name)) for name in config.leader_names]
+        self.votes = cache(self._filter_for(LEADERS))
+        self.numbers_used = cache(self._count_numbers)
+
+    def _steps(self, name: str) -> RoleSteps:
+        crashes = self.bounds.crashes
+        return RoleSteps(self.shape, name, self.messages, crashes=crashes, counts_votes=False)
+
+    @property
+    def start(self) -> State:
+        """The initial state, in which no message has been sent."""
+        leaders = [
+            self._node_states.intern(NodeState(steps.start, 0)) for steps in self.leader_steps
+        ]
+        acceptor = self._node_states.intern(NodeState(self.acceptor_steps.start, 0))
+        return (self._leaders.intern(tuple(leaders)), *[acceptor] * len(self.shape.acceptor_names))
+
+    def canonical(self, state: State) -> State:
+        """Return the representative of `state` under permutations of the acceptors."""
+        return (state[0], *sorted(state[1:])) if self.symmetric else state
+
+    def successors(self, state: State) -> Iterator[State]:
+        """Yield every state that one turn leads to, some of them more than once."""
+        leaders, *acceptors = state
+        for position, acceptor in enumerate(acceptors):
+            if self.symmetric and position and acceptors[position - 1] == acceptor:
+                continue
+            for successor in self._acceptor_turn(acceptor, leaders):
+                yield self._with_acceptor(state, position, successor)
+        for leader_index in range(len(self.leader_steps)):
+            for others in self._leader_turn(leader_index, leaders, acceptors):
+                yield self.canonical((others, *[self.settle(a, others) for a in acceptors]))
+
+    def _with_acceptor(self, state: State, position: int, acceptor: int) -> State:
+        new = (*state[: position + 1], acceptor, *state[position + 2 :])
+        return self.canonical(new)
+
+    def agrees(self, state: State) -> bool:
+        """Return whether at most one value can be learned from the votes in `state`."""
+        key = (state[0], *sorted(self.votes(acceptor) for acceptor in state[1:]))
+        cached = self._verdicts.get(key)
+        if cached is None:
+            cached = self._verdicts[key] = len({value for _, value in self.learnable(state)}) < 2
+        return cached
+
+    def learnable(self, state: State) -> list[tuple[ProposalNumber, Value]]:
+        """Return every (number, value) that a leader could learn from the votes in `state`."""
+        votes = self.votes_by_number(state)
+        found = []
+        for number, value in self.proposed(state[0]):
+            if self.votes_to_learn(number, value, votes[number]):
+                found.append((number, value))
+        return found
+
+    def votes_to_learn(
+        self, number: ProposalNumber, value: Value, voters: Iterable[str]
+    ) -> list[str]:
+        """Return a sequence of `voters` whose votes make a leader learn `value`, or []."""
+        proposal = self.bounds.rules.leader_protocol(1, number, self._quorums)
+        proposal.transition(AcceptSeen(value))
+        received: list[str] = []
+        for voter in [*voters] * self._quorums.phase2:  # votes may be duplicated
+            received.append(voter)
+            if proposal.transition(VoteReceived(voter)) is ProposalState.CHOSEN:
+                return received
+        return []
+
+    def proposed(self, leaders: int) -> list[tuple[ProposalNumber, Value]]:
+        """Return every (number, value) that the leaders have proposed."""
+        sent = [m for node in self.leaders(leaders) for _, m in self.messages.decode(node.sent)]
+        return list(dict.fromkeys((m.number, m.value) for m in sent if isinstance(m, Accept)))
+
+    def votes_by_number(self, state: State) -> dict[ProposalNumber, list[str]]:
+        """Return the acceptors that have voted for each number."""
+        found: dict[ProposalNumber, list[str]] = defaultdict(list)
+        for name, acceptor in zip(self.shape.acceptor_names, state[1:], strict=True):
+            for _, message in self.messages.decode(self.votes(acceptor)):
+                assert isinstance(message, Accepted)
+                found[message.number].append(name)
+        return found
+
+    # --- looking up ids -------------------------------------------------------------------
+
+    def leaders(self, number: int) -> list[NodeState]:
+        """Return the state of each leader, given their combined id."""
+        return [self._node_states[each] for each in self._leaders[number]]
+
+    def acceptor(self, number: int) -> NodeState:
+        """Return the state of an acceptor, given its id."""
+        return self._node_states[number]
+
+    # --- the turns of acceptors --------------------------------------------------------------
+
+    def acceptor_outcomes(self, acceptor: int, leaders: int) -> dict[int, tuple[SearchInput, ...]]:
+        """Map each state id that an acceptor can reach in one turn to that turn's inputs."""
+        inputs: list[SearchInput] = [*self.acceptor_inputs(leaders)]
+        if self.bounds.crashes:
+            inputs.append(LocalEvent.CRASH)
+        node = self._node_states[acceptor]
+        outcomes, _ = self._turns(self.acceptor_steps, node, inputs)
+        found: dict[int, tuple[SearchInput, ...]] = {}
+        for successor, consumed in outcomes.items():
+            settled = self.settle(self._node_states.intern(successor), leaders)
+            if settled != acceptor:
+                found.setdefault(settled, consumed)
+        return found
+
+    def _acceptor_turn(self, acceptor: int, leaders: int) -> list[int]:
+        key = (acceptor, leaders)
+        cached = self._acceptor_turns.get(key)
+        if cached is None:
+            cached = self._acceptor_turns[key] = [*self.acceptor_outcomes(acceptor, leaders)]
+        return cached
+
+    def acceptor_inputs(self, leaders: int) -> list[Deliver]:
+        """Return the prepares and accepts that can be delivered to an acceptor."""
+        return [
+            Deliver(name, packet.message)
+            for name, node in zip(self.shape.leader_names, self.leaders(leaders), strict=True)
+            for packet in self.messages.decode(node.sent)
+            if packet.to == ACCEPTORS
+        ]
+
+    def settle(self, acceptor: int, leaders: int) -> int:
+        """Return an acceptor's id after sending all echoes and dropping obsolete messages."""
+        key = (acceptor, leaders)
+        cached = self._settled.get(key)
+        if cached is None:
+            state, sent = self._node_states[acceptor]
+            for item in self.acceptor_inputs(leaders):
+                successor, out = self.acceptor_steps.step(state, item)
+                if successor == state:
+                    sent |= out
+            cached = self._node_states.intern(
+                NodeState(state, self._without_obsolete(sent, leaders))
+            )
+            self._settled[key] = cached
+        return cached
+
+    def _without_obsolete(self, sent: int, leaders: int) -> int:
+        if self._may_forget_rounds:
+            return sent
+        kept = 0
+        roles = dict(zip(self.shape.leader_names, self._roles(leaders), strict=True))
+        for packet in self.messages.decode(sent):
+            if packet.to == LEADERS or _can_affect(roles[packet.to], packet):
+                kept |= self.messages.bit(packet)
+        return kept
+
+    def _roles(self, leaders: int) -> list[PaxosLeader]:
+        nodes = zip(self.leader_steps, self.leaders(leaders), strict=True)
+        return [_leader(steps, node.state) for steps, node in nodes]
+
+    # --- the turns of leaders ----------------------------------------------------------------
+
+    def leader_outcomes(
+        self, leader_index: int, leaders: int, answers: Iterable[int]
+    ) -> dict[int, tuple[SearchInput, ...]]:
+        """Map each combined leader id reachable by one leader's turn to that turn's inputs.
+
+        Args:
+            leader_index: the leader that takes the turn, from 0.
+            leaders: the combined id of the leaders' states.
+            answers: per acceptor, in name order, the bitset of its messages to this leader.
+        """
+        steps, node = self.leader_steps[leader_index], self.leaders(leaders)[leader_index]
+        inputs = self._inputs(leader_index, leaders, answers)
+        outcomes, _ = self._turns(steps, node, inputs)
+        found: dict[int, tuple[SearchInput, ...]] = {}
+        for successor in self._without_subsumed(steps, outcomes, inputs):
+            assert steps.is_symmetric(successor.state), (
+                "a leader between turns knows acceptors by name"
+            )
+            new = list(self._leaders[leaders])
+            new[leader_index] = self._node_states.intern(successor)
+            found[self._leaders.intern(tuple(new))] = outcomes[successor]
+        return found
+
+    def _leader_turn(self, leader_index: int, leaders: int, acceptors: Iterable[int]) -> list[int]:
+        answers = sorted(map(self.to_leader[leader_index], acceptors))
+        key = (leader_index, leaders, *answers)
+        cached = self._leader_turns.get(key)
+        if cached is None:
+            outcomes = self.leader_outcomes(leader_index, leaders, answers)
+            cached = self._leader_turns[key] = [*outcomes]
+        return cached
+
+    def _inputs(self, leader_index: int, leaders: int, answers: Iterable[int]) -> list[SearchInput]:
+        me = self.shape.leader_names[leader_index]
+        inputs: list[SearchInput] = [
+            Deliver(name, packet.message)
+            for name, sent in zip(self.shape.acceptor_names, answers, strict=True)
+            for packet in self.messages.decode(sent)
+        ]
+        for name, node in zip(self.shape.leader_names, self.leaders(leaders), strict=True):
+            packets = self.messages.decode(node.sent)
+            inputs += [Deliver(name, packet.message) for packet in packets if packet.to == me]
+        inputs += [request_of(me), LocalEvent.SUSPECT]
+        return [*inputs, LocalEvent.CRASH] if self.bounds.crashes else inputs
+
+    def _without_subsumed(
+        self, steps: RoleSteps, outcomes: Outcomes, inputs: list[SearchInput]
+    ) -> list[NodeState]:
+        """Drop each outcome that another outcome reaches by silent steps."""
+        remaining = dict.fromkeys(outcomes)
+        for one in outcomes:
+            if one in remaining:
+                _, silent = self._turns(steps, one, inputs)
+                for other in [o for o in remaining if o != one and o.sent == one.sent]:
+                    if other.state in silent:
+                        del remaining[other]
+        return [*remaining]
+
+    # --- the turn of a node ----------------------------------------------------------------
+
+    def _turns(
+        self, steps: RoleSteps, node: NodeState, inputs: Iterable[SearchInput]
+    ) -> tuple[Outcomes, set[int]]:
+        """Return the outcomes of one turn, and the states reachable by silent steps alone."""
+        inputs = [*inputs]
+        silent = {node.state}
+        todo: list[tuple[int, tuple[SearchInput, ...]]] = [(node.state, ())]
+        outcomes: Outcomes = {}
+        for state, consumed in todo:
+            for item in inputs:
+                if not self._within_bounds(steps, NodeState(state, node.sent), item):
+                    continue
+                successor, sent = steps.step(state, item)
+                if sent & ~node.sent:
+                    outcomes.setdefault(NodeState(successor, node.sent | sent), (*consumed, item))
+                elif successor not in silent:
+                    silent.add(successor)
+                    todo.append((successor, (*consumed, item)))
+        return outcomes, silent
+
+    def _within_bounds(self, steps: RoleSteps, node: NodeState, item: SearchInput) -> bool:
+        """Return whether an input respects the limits on rounds and instances."""
+        role = steps.role(node.state)
+        if not isinstance(role, PaxosLeader):
+            return True
+        if item is LocalEvent.SUSPECT:
+            used = self.numbers_used(node.sent)
+            return role.state is LeaderState.FOLLOWING and used < self.bounds.rounds
+        if isinstance(item, Deliver) and item.sender not in self.shape.leader_names:
+            return item.sender in self.shape.acceptor_names or needs_command(role)
+        return True
+
+    def _count_numbers(self, sent: int) -> int:
+        """Count the distinct proposal numbers of the prepares in the bitset `sent`."""
+        messages = [packet.message for packet in self.messages.decode(sent)]
+        return len({m.number for m in messages if isinstance(m, Prepare)})
+
+    def _filter_for(self, receiver: str) -> Callable[[int], int]:
+        """Return a function from a node's id to the bitset of its messages to `receiver`."""
+
+        def part(node: int) -> int:
+            packets = [
+                x for x in self.messages.decode(self._node_states[node].sent) if x.to == receiver
+            ]
+            return sum(self.messages.bit(packet) for packet in packets)
+
+        return part
+
+
+def _leader(steps: RoleSteps, state: int) -> PaxosLeader:
+    role = steps.role(state)
+    assert isinstance(role, PaxosLeader)
+    return role
+
+
+def _can_affect(leader: PaxosLeader, packet: Packet) -> bool:
+    """Return whether a message can still change the state of `leader`.
+
+    A leader persists its round, so it never returns to a number that it has abandoned.
+    """
+    match packet.message:
+        case Promise(number=number, last=last) if number == leader.number:
+            return awaits_promises(leader) if last is None else not has_proposed(leader)
+        case Promise(number=number) | Nack(number=number) | Heartbeat(number=number):
+            return number >= leader.number
+        case _:
+            return True

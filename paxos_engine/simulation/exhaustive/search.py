@@ -1,0 +1,132 @@
+"""Model checking: a breadth-first search of all reachable states of a small cluster.
+
+Because the search is breadth-first, the first state in which two values can be learned gives a
+shortest counterexample. `moves.py` defines the transitions and justifies the state-space
+reductions.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Final, TypeAlias
+
+from paxos_engine.simulation.exhaustive.counterexample import Counterexample, build_counterexample
+from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
+
+MAX_STATES: Final = 3_000_000
+"""About a gigabyte of memory."""
+
+PROGRESS_EVERY: Final = 256
+"""Number of states expanded between progress callbacks."""
+
+ProgressCallback: TypeAlias = Callable[[int, int], None]
+"""Called with the number of states found so far and the current depth in turns."""
+
+
+@dataclass(frozen=True, slots=True)
+class Searched:
+    """The result of an exhaustive search.
+
+    Args:
+        bounds: the bounds of the search.
+        states: the number of distinct states found.
+        transitions: the number of turns explored.
+        depth: the distance of the farthest state, in turns.
+        role_steps: the number of distinct steps of single roles.
+        seconds: the wall-clock duration.
+        unfinished: why the search stopped early; empty if it completed or found a violation.
+        path: the counterexample, if there is one.
+    """
+
+    bounds: Bounds
+    states: int
+    transitions: int
+    depth: int
+    role_steps: int
+    seconds: float
+    unfinished: str = ""
+    path: Counterexample | None = None
+
+    @property
+    def verdict(self) -> str:
+        """One of "safe", "violated" and "not whole" (the search is incomplete)."""
+        if self.path is not None:
+            return "violated"
+        return "not whole" if self.unfinished else "safe"
+
+
+class Search:
+    """An exhaustive search for a violation of agreement.
+
+    Args:
+        bounds: the cluster size and other limits.
+        symmetric: whether to merge states that differ only by a permutation of acceptors.
+        max_states: the number of states at which to give up.
+    """
+
+    def __init__(
+        self, bounds: Bounds, *, symmetric: bool = True, max_states: int = MAX_STATES
+    ) -> None:
+        self.bounds = bounds
+        self.moves = Moves(bounds, symmetric)
+        self.max_states = max_states
+        self.came_from: dict[State, State | None] = {}
+        self.transitions = 0
+        self.depth = 0
+
+    def run(self, told: ProgressCallback = lambda states, depth: None) -> Searched:
+        """Search until all states are visited, a violation is found, or `max_states` is hit.
+
+        A KeyboardInterrupt ends the search with a partial result.
+
+        Args:
+            told: the progress callback.
+        """
+        began = time.monotonic()
+        bad, unfinished = None, ""
+        try:
+            bad, unfinished = self._search(told)
+        except KeyboardInterrupt:
+            unfinished = "it was interrupted"
+        steps = [*self.moves.leader_steps, self.moves.acceptor_steps]
+        return Searched(
+            self.bounds,
+            len(self.came_from),
+            self.transitions,
+            self.depth,
+            sum(each.step_count for each in steps),
+            time.monotonic() - began,
+            unfinished,
+            None if bad is None else build_counterexample(self.moves, self._path_to(bad)),
+        )
+
+    def _search(self, on_progress: ProgressCallback) -> tuple[State | None, str]:
+        came_from, moves = self.came_from, self.moves
+        came_from[moves.start] = None
+        level = [moves.start]
+        while level:
+            next_level: list[State] = []
+            for count, state in enumerate(level):
+                if count % PROGRESS_EVERY == 0:
+                    on_progress(len(came_from), self.depth)
+                if len(came_from) >= self.max_states:
+                    return None, f"it gave up at {self.max_states:,} states"
+                for successor in moves.successors(state):
+                    self.transitions += 1
+                    if successor not in came_from:
+                        came_from[successor] = state
+                        if not moves.agrees(successor):
+                            self.depth += 1
+                            return successor, ""
+                        next_level.append(successor)
+            level = next_level
+            self.depth += bool(level)
+        return None, ""
+
+    def _path_to(self, state: State) -> list[State]:
+        states = [state]
+        while (parent := self.came_from[states[-1]]) is not None:
+            states.append(parent)
+        return states[::-1]

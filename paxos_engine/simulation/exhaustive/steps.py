@@ -1,0 +1,266 @@
+"""Memoised steps of single roles, for the exhaustive search.
+
+Roles are pure: the same state and input always give the same new state and messages. Each step is
+therefore computed once, and the search works on integers: state ids, and message sets as bitsets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from enum import Enum
+from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
+
+from paxos_engine.roles.clone import clone
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.effects import Effects, Record, Role
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.messages import (
+    Accept,
+    Accepted,
+    Envelope,
+    Heartbeat,
+    Message,
+    Nack,
+    Prepare,
+    Promise,
+    Request,
+)
+from paxos_engine.roles.values import Command
+from paxos_engine.simulation.exhaustive.rolestate import (
+    frozen,
+    normalize,
+    renamed,
+    without_empty_promises,
+)
+
+NOW: Final = 0.0
+"""The time of every step: only order matters, and the search fires timers explicitly."""
+
+ACCEPTORS: Final = "acceptors"
+LEADERS: Final = "leaders"
+
+
+T = TypeVar("T")
+
+
+class Packet(NamedTuple):
+    """A sent message, addressed to all acceptors, all leaders, or one leader."""
+
+    to: str
+    message: Message
+
+
+class Deliver(NamedTuple):
+    """An input that delivers `message` from `sender`."""
+
+    sender: str
+    message: Message
+
+
+class LocalEvent(Enum):
+    """An input other than a message: an election timeout or a crash."""
+
+    SUSPECT = "a leader hears nothing for too long, and claims the primacy"
+    CRASH = "a node crashes, and comes back with what its disk holds"
+
+
+SearchInput: TypeAlias = Deliver | LocalEvent
+
+
+def command_of(leader: str) -> Command:
+    """Return the first command of a leader's client, which opens a session."""
+    return Command(f"C{leader[1:]}", 0, "open session")
+
+
+def instance_about(message: Message) -> int | None:
+    """Return the first instance of a phase 1 or phase 2 message, or None for others."""
+    match message:
+        case Prepare(first=first) | Promise(first=first):
+            return first
+        case Accept(instance=instance) | Nack(instance=instance):
+            return instance
+        case Accepted(intervals=((first, _), *_)):
+            return first
+        case _:
+            return None
+
+
+class Interner(Generic[T]):
+    """Assigns consecutive integer ids to objects; equal objects share an id."""
+
+    def __init__(self) -> None:
+        self._items: list[T] = []
+        self._ids: dict[Hashable, int] = {}
+
+    def __len__(self) -> int:
+        return len(self._items)
+
+    def __getitem__(self, number: int) -> T:
+        return self._items[number]
+
+    def intern(self, item: T, key: Hashable = None) -> int:
+        """Return the id of `item`, comparing by `key` if one is given."""
+        number = self._ids.setdefault(item if key is None else key, len(self._items))
+        if number == len(self._items):
+            self._items.append(item)
+        return number
+
+
+class PacketTable:
+    """Interns sent messages, so that a set of them can be an integer bitset."""
+
+    def __init__(self) -> None:
+        self._ids = Interner[Packet]()
+        self._sets: dict[int, tuple[Packet, ...]] = {}
+
+    def bit(self, packet: Packet) -> int:
+        """Return the bitset that contains only `packet`."""
+        return 1 << self._ids.intern(packet)
+
+    def decode(self, bits: int) -> tuple[Packet, ...]:
+        """Return the messages in the bitset `bits`."""
+        cached = self._sets.get(bits)
+        if cached is None:
+            ids = [number for number in range(bits.bit_length()) if bits >> number & 1]
+            cached = self._sets[bits] = tuple(self._ids[number] for number in ids)
+        return cached
+
+
+class _RoleState(NamedTuple):
+    """A role object, and the records on its disk."""
+
+    role: Role
+    disk: tuple[Record, ...]
+
+
+class RoleSteps:
+    """The interned states of one role, and the memoised steps between them.
+
+    Args:
+        config: the protocol configuration.
+        name: the node's name; one acceptor represents all of them.
+        packets: the shared table of messages.
+        crashes: whether the node may crash, which makes its disk part of its state.
+        counts_votes: whether votes are delivered to leaders, which disables normalisation.
+    """
+
+    def __init__(
+        self,
+        config: ProtocolConfig,
+        name: str,
+        packets: PacketTable,
+        *,
+        crashes: bool,
+        counts_votes: bool,
+    ) -> None:
+        self.name = name
+        self.crashes = crashes
+        self._config = config
+        self._packets = packets
+        self._normalizes = not counts_votes
+        self._states = Interner[_RoleState]()
+        self._symmetric_cache: dict[int, bool] = {}
+        self._steps: dict[tuple[int, SearchInput], tuple[int, int]] = {}
+        role = config.make(name, 1)
+        effects = role.start(NOW)
+        self.start = self._intern(role, tuple(effects.records))
+
+    def __len__(self) -> int:
+        return len(self._states)
+
+    @property
+    def step_count(self) -> int:
+        """The number of distinct steps computed."""
+        return len(self._steps)
+
+    def role(self, state: int) -> Role:
+        """Return the role object for a state id; the caller must not modify it."""
+        return self._states[state].role
+
+    def step(self, state: int, item: SearchInput) -> tuple[int, int]:
+        """Return the state id after an input, and the bitset of the messages sent."""
+        cached = self._steps.get((state, item))
+        if cached is None:
+            cached = self._steps[state, item] = self._compute_step(state, item)
+        return cached
+
+    def is_symmetric(self, state: int) -> bool:
+        """Return whether `state` is unchanged by every permutation of the acceptors."""
+        cached = self._symmetric_cache.get(state)
+        if cached is None:
+            cached = self._symmetric_cache[state] = self._check_symmetric(state)
+        return cached
+
+    def _check_symmetric(self, state: int) -> bool:
+        names = self._config.acceptor_names
+        key = without_empty_promises(self.role(state))
+        rotated = (*names[1:], names[0])
+        swapped = (*names[1::-1], *names[2:])
+        return all(
+            renamed(key, dict(zip(names, others, strict=True))) == key
+            for others in (rotated, swapped)
+        )
+
+    def _compute_step(self, state: int, item: SearchInput) -> tuple[int, int]:
+        before = self._states[state]
+        if item is LocalEvent.CRASH:
+            return self._intern(self._restored(before.disk), before.disk), 0
+        role = _copied(before.role)
+        effects = self._apply_input(role, item)
+        sent = 0
+        for outgoing in effects.messages:
+            packet = self._to_packet(outgoing.to, outgoing.message)
+            if packet is not None:
+                sent |= self._packets.bit(packet)
+        return self._intern(role, (*before.disk, *effects.records)), sent
+
+    def _apply_input(self, role: Role, item: SearchInput) -> Effects:
+        match item:
+            case Deliver(sender=sender, message=message):
+                return role.receive(Envelope("", sender, role.name, message), NOW)
+            case _:
+                assert isinstance(role, PaxosLeader), "only leaders have timers"
+                role.election.suspect_at = NOW
+                return role.tick(NOW)
+
+    def _to_packet(self, to: str, message: Message) -> Packet | None:
+        """Convert an outgoing message to a `Packet`, or None if the search ignores it."""
+        to_acceptor = to in self._config.acceptor_names
+        match message:
+            case Heartbeat():
+                return None if to_acceptor else Packet(to, message)
+            case Accepted() if instance_about(message) == 1:
+                return Packet(LEADERS, message)
+            case _ if instance_about(message) == 1:
+                return Packet(ACCEPTORS if to_acceptor else to, message)
+            case _:
+                return None
+
+    def _restored(self, disk: tuple[Record, ...]) -> Role:
+        role = self._config.make(self.name, 2)
+        role.restore(disk, len(disk))
+        role.start(NOW)
+        return role
+
+    def _intern(self, role: Role, disk: tuple[Record, ...]) -> int:
+        key = self._state_key(role)
+        if self.crashes:
+            key = (key, self._state_key(self._restored(disk)))
+        return self._states.intern(_RoleState(role, disk if self.crashes else ()), key)
+
+    def _state_key(self, role: Role) -> Hashable:
+        if self._normalizes:
+            normalize(role)
+        return frozen(role)
+
+
+def _copied(role: Role) -> Role:
+    """Clone a role, sharing its constants and its random generator, which is irrelevant here."""
+    shared = [getattr(role, name) for name in ("_rng", "quorums", "timing") if hasattr(role, name)]
+    return clone(role, shared)
+
+
+def request_of(leader: str) -> Deliver:
+    """Return the input that delivers the request of a leader's client."""
+    command = command_of(leader)
+    return Deliver(command.client, Request(command))

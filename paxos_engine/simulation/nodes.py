@@ -1,0 +1,254 @@
+"""The nodes of a simulated cluster, and fault injection; the caller decides the timing."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, Final
+
+from paxos_engine.cycle import Publish
+from paxos_engine.inputs import FILL_GAPS, SUSPECT, Call, Input
+from paxos_engine.journal.codec import encode_payloads
+from paxos_engine.node import Action, Node
+from paxos_engine.roles.client import check_value
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.effects import Role, SnapshotRecord
+from paxos_engine.roles.events import Entry, Header, WrittenOff
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.quorum import covered_by_majority
+from paxos_engine.simulation.disk import SimulatedDisk
+from paxos_engine.simulation.plan import PlannedFault
+from paxos_engine.trace.decisions import DecisionDetector
+from paxos_engine.wire.sim_transport import DeliverDatagram, SimTransport
+
+PERMANENT_FAULTS: Final = ("wipe", "bit flip", "old copy", "disk failure", "deafen")
+"""The fault kinds from which a node may never recover."""
+
+
+@dataclass(slots=True)
+class SkewedClock:
+    """A node's own clock: it may run fast or slow, and jump."""
+
+    rate: float = 1.0
+    offset: float = 0.0
+
+    def local(self, t: float) -> float:
+        """Convert the true time `t` to this clock's time."""
+        return self.offset + self.rate * t
+
+    def true_time(self, local: float) -> float:
+        """Convert this clock's time `local` to true time."""
+        return (local - self.offset) / self.rate
+
+    def set_rate(self, rate: float, t: float) -> None:
+        """Change the rate at the true time `t`, without a jump."""
+        self.offset, self.rate = self.local(t) - rate * t, rate
+
+    def jump(self, seconds: float) -> None:
+        """Step the clock by `seconds`, which may be negative."""
+        self.offset += seconds
+
+
+class SimulatedNodes:
+    """All nodes of a simulated cluster, with their disks and clocks.
+
+    Args:
+        config: the protocol configuration.
+        publish: the trace's publish function.
+        carry: passes outgoing messages to the network.
+        write: an optional callback for each input to a node.
+    """
+
+    def __init__(
+        self,
+        config: ProtocolConfig,
+        publish: Publish,
+        carry: DeliverDatagram,
+        write: Callable[[str, Input], None] | None = None,
+    ) -> None:
+        self.shape = config
+        self.disk_delay = 0.0
+        self.slow_disks: dict[str, float] = {}  # per-node overrides of `disk_delay`
+        self._publish = publish
+        self._write = write
+        self._written_off: tuple[str, ...] = ()
+        self.servers = [*config.leader_names, *config.acceptor_names]
+        self.disks = {
+            name: SimulatedDisk(name, config.rules.recall())
+            for name in (*self.servers, *config.client_names)
+        }
+        self.clocks = {name: SkewedClock() for name in self.disks}
+        self._snapshots: dict[str, int] = {}  # leader -> highest instance ever in its snapshot
+        self._dropped = 0  # the highest instance that acceptors may have compacted
+        self.deaf: list[str] = []  # leaders whose inbound links are cut permanently
+        self.defects: dict[str, str] = {}  # node -> the exception that stopped its role
+        self.nodes: dict[str, Node] = {}
+        votes = DecisionDetector(config.quorums.phase2, publish)
+        for name, disk in self.disks.items():
+            self.nodes[name] = Node(
+                self._factory(name),
+                disk,
+                SimTransport(name, publish, carry),
+                votes.publish if name in config.acceptor_names else publish,
+                partial(self._disk_delay_of, name),
+            )
+            if write is not None:
+                self.nodes[name].on_input = partial(write, name)
+
+    def header(self, seed: int, faults: dict[str, Any], command: str) -> Entry:
+        """Return the first entry of a trace."""
+        config = self.shape
+        header = Header(
+            acceptors=config.acceptor_names,
+            leaders=config.leader_names,
+            quorum=(config.quorums.phase1, config.quorums.phase2),
+            mode=config.mode,
+            seed=seed,
+            faults=faults,
+            command=command,
+            ports=dict.fromkeys(self.nodes, 0),
+            retain=config.retain,
+        )
+        return Entry(0, 0.0, "cluster", header)
+
+    def submit(self, client: str, value: str, local: float) -> None:
+        """Submit `value` through `client`, at the client's time `local`."""
+        check_value(value)
+        self.call(client, Call("submit", (value,)), local)
+
+    def call(self, name: str, call: Call, local: float) -> None:
+        """Run `call` on the role of node `name`, in a turn of its own."""
+        self.turn(name, [], [partial(self.nodes[name].call, call)], local)
+
+    def turn(
+        self, name: str, envelopes: list[Envelope], actions: Sequence[Action], local: float
+    ) -> None:
+        """Run one turn of a node, at the time `local` on its own clock.
+
+        As in the runtime, an exception stops only the node. It is recorded in `defects`.
+        """
+        if self._write is not None:
+            self.nodes[name].payloads += encode_payloads(envelopes)
+        try:
+            self.nodes[name].turn(envelopes, actions, local)
+        except Exception as error:
+            self.defects[name] = f"{type(error).__name__}: {error}"
+            self.nodes[name].break_down(self.defects[name])
+
+    def permanently_lost(self) -> list[str]:
+        """Return the leaders and acceptors that can never recover."""
+        return [name for name in self.servers if self._is_lost(name)]
+
+    def inject(self, fault: PlannedFault, t: float) -> bool:
+        """Inject `fault` into its first node; return False if impossible or not allowed.
+
+        A permanent fault must leave a quorum of acceptors, and one leader that can receive messages
+        and serve the complete log, including compacted instances. Otherwise liveness could not be
+        required of the run.
+        """
+        name = fault.nodes[0]
+        node, disk = self.nodes[name], self.disks[name]
+        if node.status == "broken" or (fault.kind in PERMANENT_FAULTS and not self._may_lose(name)):
+            return False
+        up, down = node.status == "up", node.status in ("failed", "paused", "crashed")
+        match fault.kind:
+            case "fail" if up:
+                node.fail()
+            case "pause" if up:
+                node.pause()
+            case "crash" | "power cut" | "wipe" as kind if node.status != "crashed":
+                self._crash(node, kind)
+            case "torn write" if node.status != "crashed":
+                disk.tear(fault.amount)
+                node.crash("power cut")
+            case "bit flip" if node.status != "crashed":
+                disk.flip_bit(fault.amount, int(fault.amount * 1e6) % 8)
+                node.crash("power cut")
+            case "old copy" if node.status != "crashed":
+                disk.roll_back(fault.amount)
+                node.crash("power cut")
+            case "disk failure" if up:
+                disk.fail()
+            case "recover" if down and not disk.refusal:
+                node.recover()
+            case "clock":
+                self.clocks[name].set_rate(fault.amount, t)
+            case "clock jump":
+                self.clocks[name].jump(fault.amount)
+            case _:
+                return self._inject_on_leader(fault, t)
+        return True
+
+    def _inject_on_leader(self, fault: PlannedFault, t: float) -> bool:
+        """Inject a fault that applies only to leaders; return whether it applied."""
+        name = fault.nodes[0]
+        role, up = self.nodes[name].role, self.nodes[name].status == "up"
+        if not isinstance(role, PaxosLeader):
+            return False
+        match fault.kind:
+            case "suspect" if up:
+                self.nodes[name].call(SUSPECT, self.clocks[name].local(t))
+            case "fill gaps" if up:
+                self.call(name, FILL_GAPS, self.clocks[name].local(t))
+            case "deafen" if name not in self.deaf:
+                self.deaf.append(name)
+            case _:
+                return False
+        return True
+
+    def _disk_delay_of(self, name: str) -> float:
+        return self.slow_disks.get(name, self.disk_delay)
+
+    def _factory(self, name: str) -> Callable[[], Role]:
+        incarnations = itertools.count(1)
+        return lambda: self.shape.make(name, next(incarnations), self._written_off)
+
+    def _crash(self, node: Node, kind: str) -> None:
+        """Crash a node; if it is a leader and its disk is wiped, also write it off."""
+        node.crash(kind)
+        if kind != "wipe" or node.name not in self.shape.leader_names:
+            return
+        self._written_off = (*self._written_off, node.name)
+        self._publish("cluster", WrittenOff(self._written_off, f"{node.name} was wiped"))
+        for name in self.shape.leader_names:
+            self.nodes[name].call(Call("write off", self._written_off), 0.0)
+
+    def _is_lost(self, name: str) -> bool:
+        node, disk = self.nodes[name], self.disks[name]
+        return node.status == "broken" or bool(disk.refusal) or disk.is_damaged
+
+    def _may_lose(self, name: str) -> bool:
+        lost = {*self.permanently_lost(), *self.deaf, name}
+        survivors = [a for a in self.shape.acceptor_names if a not in lost]
+        leaders = [leader for leader in self.shape.leader_names if leader not in lost]
+        quorums = self.shape.quorums
+        if len(survivors) < max(quorums.phase1, quorums.phase2) or not leaders:
+            return False
+        dropped = self._dropped_without(name)
+        return any(self._snapshot_of(leader) >= dropped for leader in leaders)
+
+    def _dropped_without(self, lost: str) -> int:
+        """Return the highest instance that acceptors may compact, now or after losing `lost`.
+
+        Acceptors compact the instances in the snapshots of a majority of leaders, and that
+        notification may still be in flight. Written-off leaders do not count, so a loss can turn
+        the remaining leaders into a majority.
+        """
+        for name in self.shape.leader_names:
+            held = self._snapshot_of(name)
+            self._snapshots[name] = max(held, self._snapshots.get(name, 0))
+        counted = {*self.shape.leader_names} - {*self._written_off}
+        self._dropped = max(self._dropped, self._covered_by(counted))
+        return max(self._dropped, self._covered_by(counted - {lost}))
+
+    def _covered_by(self, leaders: Iterable[str]) -> int:
+        return covered_by_majority(self._snapshots[name] for name in leaders)
+
+    def _snapshot_of(self, leader: str) -> int:
+        """Return the last instance in a leader's durable snapshot, or 0."""
+        records = self.disks[leader].durable
+        held = (r.snapshot.applied for r in records if isinstance(r, SnapshotRecord))
+        return max(held, default=0)

@@ -1,0 +1,220 @@
+"""Records failing runs, complete or shrunk, with the violation as the last entry.
+
+A trace depends only on its seed, the rules and the command line in its header, so any process
+reproduces it byte for byte.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+from types import TracebackType
+from typing import Final, Self
+
+from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.events import Answered, Applied, Entry, Submitted, Violation
+from paxos_engine.simulation.campaign import BREAKS_OFF, LIVENESS, Tally, format_error
+from paxos_engine.simulation.input_log import InputLog
+from paxos_engine.simulation.shrink.liveness import Stuck, shrink_stuck
+from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import RunResult, run_plan
+from paxos_engine.trace.recorder import CHUNK, TraceWriter
+
+CHECKER_NODE: Final = "checker"
+"""The node name of a `Violation` entry."""
+
+SMALL_DELIVERIES: Final = 15
+"""Number of deliveries up to which a run is small enough for the user to follow."""
+
+
+def record_run(seed: int, path: Path, rules: Rules = RIGHT, command: str = "") -> Tally:
+    """Simulate one seed, write its trace, and return its tally.
+
+    Args:
+        seed: the run's seed.
+        path: the file, which is replaced. A suffix of `.gz` or `.zst` compresses it.
+        rules: the classes that implement the roles.
+        command: the command line that reproduces the run, for the header.
+
+    Raises:
+        OSError: the file cannot be written.
+    """
+    tally, plan = Tally(), generate_plan(seed, rules)
+    with RunWriter(path, plan.shape) as writer:
+        try:
+            outcome = run_plan(plan, (writer.observe,), command, writer.input_log.write)
+        except OSError:
+            raise
+        except Exception as error:
+            tally.broke(seed, error)
+            writer.end(Violation(BREAKS_OFF, writer.last, format_error(error)))
+        else:
+            tally.take(outcome)
+            writer.end_with_result(outcome)
+    return tally
+
+
+def record_small(run: Shrunk, path: Path, command: str = "") -> Shrunk:
+    """Replay a shrunk safety failure, write its trace, and return the replayed run.
+
+    Args:
+        run: a shrunk run from `shrink_seed` or `smallest_of`.
+        path: see `record_run`.
+        command: the command line that reproduces the run, for the header.
+
+    Raises:
+        OSError: the file cannot be written.
+    """
+    with RunWriter(path, run.plan.shape) as writer:
+        small = replay_steps(
+            run.plan, run.steps, (writer.observe,), command, writer.input_log.write
+        )
+        assert small is not None, "what was made small breaks its rule again"
+        writer.end(small.violation)
+    return small
+
+
+def shrink_seed(seed: int, rules: Rules = RIGHT) -> Shrunk | None:
+    """Simulate one seed and shrink its safety violation.
+
+    Returns:
+        The shrunk run, or None if no violation can be reproduced step by step.
+    """
+    plan = generate_plan(seed, rules)
+    outcome = run_plan(plan)
+    if outcome.violation is None:
+        return None
+    return shrink(plan, outcome.steps, outcome.violation.rule)
+
+
+def smallest_of(
+    seeds: Iterable[int], rules: Rules = RIGHT, enough: int = SMALL_DELIVERIES
+) -> tuple[int, Shrunk] | None:
+    """Shrink the runs of several seeds, and return the smallest.
+
+    Stops at the first result that is small enough. Most are, but a few get stuck in a local
+    minimum.
+
+    Args:
+        seeds: seeds whose runs fail in the same way.
+        rules: the classes that implement the roles.
+        enough: the number of deliveries that is small enough.
+
+    Returns:
+        The seed and its shrunk run, or None if no run violates an invariant.
+    """
+    best: tuple[int, Shrunk] | None = None
+    for seed in seeds:
+        small = shrink_seed(seed, rules)
+        if small is not None and (best is None or small.deliveries < best[1].deliveries):
+            best = (seed, small)
+        if best is not None and best[1].deliveries <= enough:
+            break
+    return best
+
+
+def record_stuck(run: Stuck, path: Path, command: str = "") -> Stuck:
+    """Rerun a shrunk liveness failure, write its trace, and return `run`.
+
+    Args:
+        run: the result of `shrunken_plan`.
+        path: see `record_run`.
+        command: the command line that reproduces the run, for the header.
+
+    Raises:
+        OSError: the file cannot be written.
+    """
+    with RunWriter(path, run.plan.shape) as writer:
+        outcome = run_plan(run.plan, (writer.observe,), command, writer.input_log.write)
+        assert outcome.stuck == run.stuck, "the same plan has the same end"
+        writer.end_with_result(outcome)
+    return run
+
+
+def shrunken_plan(seed: int, rules: Rules = RIGHT) -> Stuck | None:
+    """Shrink the plan of a seed whose run fails liveness.
+
+    Returns:
+        The shrunk plan; None if the run is unsafe or completes, or if the simulator raises.
+    """
+    try:
+        return shrink_stuck(generate_plan(seed, rules))
+    except Exception:  # the original run has already reported the error
+        return None
+
+
+class RunWriter:
+    """Writes the trace of one run, with deterministic block boundaries.
+
+    Args:
+        path: the file, which is replaced.
+        config: the protocol configuration.
+
+    Raises:
+        OSError: the file cannot be opened.
+    """
+
+    def __init__(self, path: Path, config: ProtocolConfig) -> None:
+        self.input_log = InputLog()
+        self._config = config
+        self._writer = TraceWriter(path)
+        self._block: list[Entry] = []
+        self._seq, self._t = 0, 0.0
+        self._pending: dict[tuple[str, int], int] = {}  # unanswered command -> its `seq`
+        self._applied: dict[str, int] = {}  # leader -> `seq` of its last `Applied`
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, _: BaseException | None, __: TracebackType | None
+    ) -> None:
+        try:
+            if kind is None:
+                self._flush()
+        finally:
+            self._writer.close()
+
+    @property
+    def last(self) -> tuple[int, ...]:
+        """The entry that was written last, as evidence."""
+        return (self._seq,)
+
+    @property
+    def unfinished(self) -> tuple[int, ...]:
+        """Evidence of a stall: the unanswered commands, or else each leader's last apply."""
+        return tuple(sorted((self._pending or self._applied).values()))
+
+    def observe(self, entry: Entry) -> None:
+        """Write an entry."""
+        self._seq, self._t = entry.seq, entry.t
+        match entry.event:
+            case Submitted(client=client, sequence=sequence):
+                self._pending[client, sequence] = entry.seq
+            case Answered(client=client, sequence=sequence):
+                self._pending.pop((client, sequence), None)
+            case Applied():
+                self._applied[entry.node] = entry.seq
+        self._block.append(entry)
+        if len(self._block) >= CHUNK:
+            self._flush()
+
+    def end(self, violation: Violation | None) -> None:
+        """Write the node inputs, then `violation`, if any, as the last entry."""
+        self.observe(self.input_log.entry(self._seq + 1, self._t, self._config))
+        if violation is not None:
+            self.observe(Entry(self._seq + 1, self._t, CHECKER_NODE, violation))
+
+    def end_with_result(self, outcome: RunResult) -> None:
+        """End the trace, converting a stall or an exception in `outcome` to a violation."""
+        violation = outcome.violation
+        if violation is None and outcome.broke:
+            violation = Violation(BREAKS_OFF, self.last, outcome.stuck)
+        elif violation is None and outcome.stuck:
+            violation = Violation(LIVENESS, self.unfinished, outcome.stuck)
+        self.end(violation)
+
+    def _flush(self) -> None:
+        self._writer.write(self._block)
+        self._block = []

@@ -1,0 +1,68 @@
+"""A file that is held open, so that it stays readable when its path is replaced."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import stat
+import tempfile
+import weakref
+from collections.abc import Callable
+from pathlib import Path
+from typing import BinaryIO
+
+
+def _spool(pipe: BinaryIO) -> int:
+    """Copy a pipe to a nameless temporary file, and return its descriptor."""
+    try:
+        with tempfile.TemporaryFile() as copy:
+            shutil.copyfileobj(pipe, copy)
+            copy.flush()
+            return os.dup(copy.fileno())
+    except OSError as error:
+        cause = f"copying it to a temporary file failed ({error.strerror or error})"
+        raise OSError(error.errno, cause) from error
+
+
+class PinnedFile:
+    """Random read access to a file, through a descriptor that lives as long as this object.
+
+    A pipe can be read only once, so it is first copied to an anonymous temporary file.
+
+    Args:
+        path: the file.
+
+    Raises:
+        OSError: the file cannot be read.
+    """
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        with path.open("rb") as file:
+            if stat.S_ISREG(os.fstat(file.fileno()).st_mode):
+                self._descriptor = os.dup(file.fileno())
+            else:
+                self._descriptor = _spool(file)
+        weakref.finalize(self, os.close, self._descriptor)
+
+    @property
+    def size(self) -> int:
+        """The current file size in bytes."""
+        return os.fstat(self._descriptor).st_size
+
+    @property
+    def mtime(self) -> float:
+        """The last modification time, in seconds since the epoch."""
+        return os.fstat(self._descriptor).st_mtime
+
+    def reader(self, start: int) -> Callable[[int], bytes]:
+        """Return a `read(size)` function that starts at the byte offset `start`."""
+        offset = start
+
+        def read(size: int) -> bytes:
+            nonlocal offset
+            data = os.pread(self._descriptor, size, offset)
+            offset += len(data)
+            return data
+
+        return read

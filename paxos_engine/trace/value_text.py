@@ -1,0 +1,43 @@
+"""Short display text for values and instance ranges."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from paxos_engine.roles.values import Command, Value, commands_of
+
+
+def words(value: Value) -> str | bytes:
+    """Return the commands of a value as text, as clients submitted them.
+
+    A single command gives its content; a batch gives its size and all contents.
+    """
+    if isinstance(value, Command):
+        return value.value
+    commands = commands_of(value)
+    if not commands:
+        return "no-op"
+    return format_values(commands)
+
+
+def format_values(values: Sequence[Value]) -> str:
+    """Format several values as their count followed by their contents."""
+    return f"{len(values)}: {', '.join(map(_text, values))}"
+
+
+def _text(value: Value) -> str:
+    text = words(value)
+    return text.decode("utf-8", "backslashreplace") if isinstance(text, bytes) else text
+
+
+def brief(value: Value) -> str:
+    """Format a value with its client, truncated to 60 characters."""
+    text = str(value)
+    return text if len(text) <= 60 else f"{text[:57]}..."
+
+
+def format_instance_range(first: int, last: int | None) -> str:
+    """Format the instances `first` to `last`; the range is open-ended if `last` is None."""
+    if last is None:
+        return f"#{first} and later"
+    return f"#{first}" if first == last else f"#{first} to #{last}"

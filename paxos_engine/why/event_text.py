@@ -1,0 +1,179 @@
+"""Formats an event as the rest of a sentence whose subject is the event's node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.values import ZERO
+from paxos_engine.trace.value_text import brief
+from paxos_engine.why.reason import listed
+
+MAX_REPORTS: Final = 3
+
+MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
+    msg.Accept: "an accept",
+    msg.Accepts: "accepts",
+    msg.Accepted: "a vote",
+    msg.Nack: "a refusal",
+    msg.Compacted: "a notice of dropped instances",
+    msg.HeartbeatReply: "a heartbeat reply",
+    msg.PreVoteReply: "a pre-vote reply",
+    msg.CatchUpRequest: "a request for chosen values",
+    msg.CatchUpReply: "a list of chosen values",
+    msg.SnapshotRequest: "a snapshot request",
+    msg.SnapshotChunk: "part of a snapshot",
+    msg.Requests: "requests",
+    msg.Replies: "replies",
+}
+"""How a sentence names a message, where "a" and its kind would not read well."""
+
+CRASH_CAUSES: Final = {"crash": "a crash", "power cut": "a power cut", "wipe": "a disk wipe"}
+
+
+def tell(event: ev.Event, about: int | None = None) -> str:
+    """Describe `event` in one line, to follow the name of its node.
+
+    Args:
+        event: the event.
+        about: the instance of interest; a long list of reported votes is reduced to it.
+    """
+    text = (
+        _protocol_text(event, about)
+        or _log_text(event)
+        or _environment_text(event)
+        or ev.describe(event)
+    )
+    return " ".join(text.splitlines())
+
+
+def message_name(body: msg.Message) -> str:
+    """Return the kind of a message as a noun phrase: "an accept"."""
+    return MESSAGE_NAMES.get(type(body), f"a {msg.KINDS[type(body)]}")
+
+
+def _message_details(body: msg.Message, about: int | None) -> str:
+    match body:
+        case msg.Prepare(number, first, last):
+            return f" under {number} for {instance_range(first, last)}"
+        case msg.Promise(number, first, last):
+            reports = _reports(body.reported, about)
+            return f" of {number} for {instance_range(first, last)}, and reports {reports}"
+        case msg.Accept(number, instance, value):
+            return f" for instance {instance} under {number}: {brief(value)}"
+        case msg.Accepts(number, first):
+            return f" for {instance_range(first, body.last)} under {number}"
+        case msg.Accepted(number, intervals) | msg.Decision(number, intervals):
+            return f" for {listed(instance_range(*each) for each in intervals)} under {number}"
+        case msg.Nack(number, _, promised):
+            return f" of {number}, because it has promised {promised}"
+        case msg.Request(command):
+            return f": {brief(command)}"
+        case msg.Reply(_, sequence, _, result):
+            return f" to command {sequence}: {result!r:.60}"
+        case msg.Redirect(primary=str(primary)):
+            return f" to {primary}"
+    return ""
+
+
+def _protocol_text(event: ev.Event, about: int | None) -> str:
+    match event:
+        case ev.Sent(_, to, body):
+            return f"sends {to} {message_name(body)}{_message_details(body, about)}"
+        case ev.Prepared(number, first, last, reason):
+            return f"begins phase 1 under {number} for {instance_range(first, last)} ({reason})"
+        case ev.Promised(number, first, last, reported):
+            has = _reports(reported, about)
+            return f"promises {number} for {instance_range(first, last)}, and reports {has}"
+        case ev.Proposed(instance, number, value, promises):
+            acceptors = listed(dict.fromkeys(each.partition(".")[0] for each in promises))
+            what = f"{brief(value)} for instance {instance} under {number}"
+            return f"proposes {what}, with promises from {acceptors:.80}"
+        case ev.AcceptedValue(instance, number, value):
+            return f"accepts {brief(value)} for instance {instance} under {number}"
+        case ev.Rejected(instance, number, promised):
+            return f"refuses {number} for instance {instance}, because it has promised {promised}"
+        case ev.BecamePrimary(number, reason):
+            return f"leads under {number} ({reason})"
+        case ev.Yielded(number, reason):
+            return f"gives way to {number} ({reason})"
+    return ""
+
+
+def _log_text(event: ev.Event) -> str:
+    match event:
+        case ev.Learned(instance, number, value, source, voters, peer):
+            how = f"votes from {listed(voters)}" if source == "votes" else f"told by {peer}"
+            what = f"{brief(value)} is chosen for instance {instance} under {number}"
+            return f"learns that {what} ({how})"
+        case ev.Applied(instance, command, result, state, duplicate_of):
+            what = brief(command) if command else "the no-op"
+            if duplicate_of is not None or event.expired:
+                why = "its session has expired" if event.expired else "it counts as a duplicate"
+                return f"skips {what} in instance {instance}, because {why}"
+            came = f" with result {result!r}" if result is not None else ""
+            return f"applies {what} in instance {instance}{came} (state hash {state})"
+        case ev.SnapshotMade(kind, applied, state):
+            verb = "installs" if kind == "installed" else "takes"
+            return f"{verb} a snapshot after instance {applied} (state hash {state})"
+        case ev.Dropped(up_to):
+            return f"drops everything up to instance {up_to}"
+        case ev.Submitted(_, sequence, command):
+            return f"submits command {sequence}, {command.value!r:.60}"
+        case ev.Answered(_, sequence, instance, result, outcome):
+            if outcome != "chosen":
+                return (
+                    f"stops waiting for command {sequence}: its outcome is unknown ({result:.60})"
+                )
+            return f"gets the answer {result!r:.60} to command {sequence}, from instance {instance}"
+    return ""
+
+
+def _environment_text(event: ev.Event) -> str:
+    match event:
+        case ev.Header(acceptors, _, quorum):
+            return (
+                f"starts with {counted(len(acceptors), 'acceptor')}: phase 1 needs {quorum[0]},"
+                f" and phase 2 needs {quorum[1]}"
+            )
+        case ev.Delivered(_, from_):
+            return f"receives a message from {from_}"
+        case ev.Synced(mark):
+            return f"has synced {counted(mark, 'record')} to disk so far"
+        case ev.Crashed(kind, forgotten) if kind in CRASH_CAUSES:
+            return f"goes down in {CRASH_CAUSES[kind]}, and loses {forgotten}"
+        case ev.Crashed(kind):
+            return f"stops because of an error ({kind})"
+        case ev.Restarted(promised, accepted, applied, _, note):
+            promise = "no promise" if promised == ZERO else f"a promise of {promised}"
+            held = f"{promise} and votes in {counted(accepted, 'instance')}"
+            held = held if promised is not None else f"{counted(applied, 'instance')} applied"
+            return f"restarts with {held}{f' ({note})' if note else ''}"
+    return ""
+
+
+def counted(number: int, noun: str) -> str:
+    """Return `number` and `noun`, pluralised unless the number is 1."""
+    return f"{number} {noun}{'' if number == 1 else 's'}"
+
+
+def instance_range(first: int, last: int | None) -> str:
+    """Return a range of instances in words; None leaves it open."""
+    if last is None:
+        return f"every instance from {first} on"
+    return f"instance {first}" if first == last else f"instances {first} to {last}"
+
+
+def _reports(reported: Iterable[msg.AcceptedReport], about: int | None) -> str:
+    reports = list(reported)
+    if about is not None and len(reports) > MAX_REPORTS:
+        reports = [report for report in reports if report.instance == about]
+        if not reports:
+            return f"nothing for #{about}"
+    if not reports:
+        return "nothing"
+    shown = [f"{brief(r.value)} for #{r.instance} under {r.number}" for r in reports[:MAX_REPORTS]]
+    more = f" and {len(reports) - MAX_REPORTS} more" if len(reports) > MAX_REPORTS else ""
+    return ", ".join(shown) + more

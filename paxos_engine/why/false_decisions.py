@@ -1,0 +1,130 @@
+"""Detects values that were wrongly learned, applied or reported to a client as chosen."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.values import NOOP, Command, commands_of
+from paxos_engine.why.evidence import Evidence
+from paxos_engine.why.reason import Reason, because
+
+
+def false_decisions(evidence: Evidence, instance: int) -> Iterator[list[Reason]]:
+    """Yield the first invalid learn, apply and reply in `instance`, if any."""
+    if evidence.view.skipped:
+        return  # the justification may be among the skipped events
+    for found in (_learned, _applied, _answered):
+        reason = next(found(evidence, instance), None)
+        if reason is not None:
+            yield [reason]
+
+
+def _learned(evidence: Evidence, instance: int) -> Iterator[Reason]:
+    """Find leaders that learned a value without a quorum of synced votes."""
+    for entry, learned in evidence.about(instance, ev.Learned):
+        if reason := learned_wrongly(evidence, entry, learned):
+            yield reason
+
+
+def learned_wrongly(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> Reason | None:
+    """Explain why the votes that a leader counted were no durable quorum; else None."""
+    if learned.source != "votes" or evidence.view.skipped:
+        return None
+    needed, voters = evidence.quorum[1], tuple(sorted({*learned.voters}))
+    which = {"instance": learned.instance, "number": learned.number}
+    fields = {"leader": entry.node, "value": learned.value, **which}
+    if not voters:
+        return because("learned of itself", [entry], **fields)
+    if len(voters) < needed:
+        sizes = {"count": len(voters), "needed": needed}
+        return because("learned too early", [entry], acceptors=voters, **sizes, **fields)
+    if early := _unsynced(evidence, entry, learned):
+        names = tuple(sorted(early))
+        return because("answered too early", [*early.values(), entry], acceptors=names, **fields)
+    return None
+
+
+def _unsynced(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> dict[str, ev.Entry]:
+    """Return the votes that a leader counted before they were on disk."""
+    votes = evidence.votes_for(learned.instance, learned.number, learned.value)
+    on_disk = {name for name, vote in votes.items() if vote.since.seq < entry.seq}
+    return {
+        found.node: found
+        for found, event in evidence.about(learned.instance, ev.AcceptedValue)
+        if event.number == learned.number
+        and found.seq < entry.seq
+        and found.node in {*learned.voters} - on_disk
+    }
+
+
+def _applied(evidence: Evidence, instance: int) -> Iterator[Reason]:
+    """Find commands that were applied prematurely, twice, or not at all."""
+    chosen = [value for _, value in evidence.view.chosen_values(instance)]
+    learned = {entry.node for entry, _ in evidence.about(instance, ev.Learned)}
+    for entry, applied in evidence.about(instance, ev.Applied):
+        command = applied.command
+        fields = {"leader": entry.node, "instance": instance, "value": command or NOOP}
+        done = [command] if command is not None else []
+        if entry.node not in learned and not any(
+            [*commands_of(value)] == done or command in commands_of(value) for value in chosen
+        ):
+            yield because("applied too early", [entry], **fields)
+        if reason := applied_wrongly(evidence, entry, applied):
+            yield reason
+
+
+def applied_wrongly(evidence: Evidence, entry: ev.Entry, applied: ev.Applied) -> Reason | None:
+    """Report a command that was applied twice or wrongly deduplicated; else None."""
+    command = applied.command
+    if command is None or command.opens_session or applied.expired or evidence.view.skipped:
+        return None  # a client may open one session after the other
+    fields = {"leader": entry.node, "instance": applied.instance, "value": command}
+    earlier = _earlier_application(evidence, entry, command)
+    if applied.duplicate_of is None and earlier is not None:
+        event = earlier.event
+        assert isinstance(event, ev.Applied), "that is what was looked for"
+        return because("applied twice", [earlier, entry], earlier=event.instance, **fields)
+    if applied.duplicate_of is not None and evidence.is_whole and not _was_applied(evidence, entry):
+        return because("never applied", [entry], **fields)
+    return None
+
+
+def _earlier_application(evidence: Evidence, entry: ev.Entry, command: Command) -> ev.Entry | None:
+    """Return the entry in which this leader applied `command` in another instance, if any."""
+    for found, event in evidence.of_command(command.client, command.sequence, ev.Applied):
+        is_earlier = found.node == entry.node and found.seq < entry.seq
+        took_effect = event.duplicate_of is None and not event.expired
+        if is_earlier and took_effect and event.instance != getattr(entry.event, "instance", 0):
+            return found
+    return None
+
+
+def _was_applied(evidence: Evidence, entry: ev.Entry) -> bool:
+    """Return whether any leader applied the command of `entry` earlier."""
+    command = getattr(entry.event, "command", None)
+    assert isinstance(command, Command), "only commands are applied twice"
+    applied = evidence.of_command(command.client, command.sequence, ev.Applied)
+    return any(found.seq < entry.seq and event.duplicate_of is None for found, event in applied)
+
+
+def _answered(evidence: Evidence, instance: int) -> Iterator[Reason]:
+    """Find replies that cite `instance` although it does not contain their command."""
+    for entry, answered in evidence.about(instance, ev.Answered):
+        if reason := answered_wrongly(evidence, entry, answered):
+            yield reason
+
+
+def answered_wrongly(evidence: Evidence, entry: ev.Entry, answered: ev.Answered) -> Reason | None:
+    """Report a reply that cites an instance which lacks its command; else None."""
+    instance, key = answered.instance, (answered.client, answered.sequence)
+    values = [value for _, value in evidence.view.chosen_values(instance)]
+    if not values or answered.outcome != "chosen" or evidence.view.skipped:
+        return None
+    values += [event.value for _, event in evidence.about(instance, ev.Learned)]
+    held = {(command.client, command.sequence) for v in values for command in commands_of(v)}
+    asked = [event.command for _, event in evidence.of_command(*key, ev.Submitted)]
+    if key in held or not asked:
+        return None
+    fields = {"client": answered.client, "value": asked[0], "instance": instance}
+    return because("answered from here", [entry], **fields)

@@ -1,0 +1,98 @@
+"""Computes which nodes can reach each other under the current network faults."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+from paxos_engine.trace.nodeview import NodeView
+from paxos_engine.trace.view import ClusterView
+
+LOSSY: Final = 0.05
+"""The loss rate from which a link counts as bad."""
+
+SLOW: Final = 0.1
+"""The delay, in seconds, from which a link counts as bad."""
+
+
+class Reachability:
+    """The connectivity of a cluster at one moment.
+
+    Args:
+        view: the cluster.
+        only_good: whether to treat lossy or slow links as cut.
+    """
+
+    def __init__(self, view: ClusterView, *, only_good: bool = False) -> None:
+        self._view = view
+        plan = view.faults
+        servers = dict.fromkeys((node.name for node in (*view.leaders, *view.acceptors)), -1)
+        groups = enumerate(plan.get("groups") or ())
+        # Clients that no group names are in none of them: they reach every side.
+        self._sides = {**servers, **{name: at for at, group in groups for name in group}}
+        self._blocked = {(sender, to) for sender, to in plan.get("cuts") or ()}
+        self._links = plan.get("links") or {}
+        self._default_is_bad = only_good and _is_bad(plan.get("everywhere") or {})
+        self._only_good = only_good
+
+    def reaches(self, sender: str, to: str) -> bool:
+        """Return whether messages from `sender` can reach `to`."""
+        if (sender, to) in self._blocked:
+            return False
+        sides = self._sides.get(sender), self._sides.get(to)
+        if None not in sides and sides[0] != sides[1]:
+            return False
+        own = self._links.get(f"{sender}->{to}")
+        return not (self._default_is_bad if own is None else self._only_good and _is_bad(own))
+
+    def connected(self, one: str, other: str) -> bool:
+        """Return whether two nodes can reach each other in both directions."""
+        return one == other or (self.reaches(one, other) and self.reaches(other, one))
+
+    def acceptors(self, leader: NodeView) -> list[NodeView]:
+        """Return the acceptors that can answer a leader."""
+        up = [node for node in self._view.acceptors if node.status == "up"]
+        return [node for node in up if self.connected(leader.name, node.name)]
+
+    def can_lead(self, leader: NodeView) -> bool:
+        """Return whether `leader` is connected to a quorum of acceptors."""
+        return len(self.acceptors(leader)) >= required_quorum(self._view, leader)
+
+    def can_serve(self, client: str, leader: str) -> bool:
+        """Return whether `client` can get a reply while `leader` is primary.
+
+        Other leaders forward requests to the primary, and reply once they learn the chosen value.
+        """
+        up = [node.name for node in self._view.leaders if node.status == "up"]
+        asks = any(
+            self.reaches(client, name) and (name == leader or self.reaches(name, leader))
+            for name in up
+        )
+        return asks and any(self.connected(client, name) for name in self._learners(leader, up))
+
+    def _learners(self, leader: str, up: Iterable[str]) -> set[str]:
+        """Return the leaders that learn `leader`'s decisions, from votes or by catch-up."""
+        votes = required_quorum(self._view, self._view.nodes[leader])
+        know = {leader, *(name for name in up if self._votes_received(name, leader) >= votes)}
+        while more := {n for n in up if n not in know and any(self.connected(n, k) for k in know)}:
+            know |= more
+        return know
+
+    def _votes_received(self, name: str, leader: str) -> int:
+        """Return how many votes for `leader`'s proposals can reach the leader `name`."""
+        up = [node.name for node in self._view.acceptors if node.status == "up"]
+        return (
+            sum(self.reaches(acceptor, name) for acceptor in up)
+            if self.reaches(leader, name)
+            else 0
+        )
+
+
+def required_quorum(view: ClusterView, leader: NodeView | None) -> int:
+    """Return the quorum size for `leader`: phase 2 if primary, else the larger of both."""
+    phase1, phase2 = view.header.quorum if view.header is not None else (1, 1)
+    return phase2 if leader is not None and leader.is_primary else max(phase1, phase2)
+
+
+def _is_bad(link: Mapping[str, Any]) -> bool:
+    return bool(link.get("loss", 0.0) >= LOSSY or link.get("delay", 0.0) >= SLOW)

@@ -1,0 +1,93 @@
+"""Status messages, prompts and confirmations."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Final
+
+from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
+from paxos_tui.picture.parts import Part
+
+if TYPE_CHECKING:
+    from paxos_tui.console.app import PaxosApp
+
+MESSAGE_SECONDS: Final = 3.0
+"""How long a message stays in the status line, where it covers no pane."""
+
+WARNING_SECONDS: Final = 5.0
+"""How long a warning stays in the status line."""
+
+
+class Dialogs:
+    """Shows status messages and opens dialogs.
+
+    Args:
+        app: the console.
+        clock: a monotonic clock in seconds.
+    """
+
+    def __init__(self, app: PaxosApp, clock: Callable[[], float] = time.monotonic) -> None:
+        self._app = app
+        self._clock = clock
+        self._message = Part("")
+        self._expires_at = 0.0
+
+    def show_status(self, text: str, *, warning: bool = False, background: bool = False) -> None:
+        """Replace the status message.
+
+        Args:
+            text: one line, never parsed as markup.
+            warning: whether the message reports that an action failed.
+            background: the message is no response to a key, so it must not replace a warning.
+        """
+        if background and self.status_message.paint == "fault":
+            return
+        self._message = Part(text, "fault" if warning else "strong")
+        self._expires_at = self._clock() + (WARNING_SECONDS if warning else MESSAGE_SECONDS)
+        self._app.main.redraw()
+
+    @property
+    def status_message(self) -> Part:
+        """The current status message; empty once it has expired."""
+        return self._message if self._clock() < self._expires_at else Part("")
+
+    def ask(
+        self,
+        question: str,
+        callback: Callable[[str], None],
+        *,
+        history: Sequence[str] = (),
+        initial: str = "",
+        validate: Callable[[str], str] | None = None,
+    ) -> None:
+        """Prompt for one line and pass it to `callback`, unless the user cancels.
+
+        Input that `validate` rejects stays in the prompt for correction.
+        """
+
+        def answered(text: str | None) -> None:
+            if text is not None:
+                callback(text)
+            self._app.call_later(self._app.keyboard.drain)
+
+        self.clear_status()
+        self._app.push_screen(PromptScreen(question, list(history), initial, validate), answered)
+
+    def confirm(self, describe: Callable[[], str], callback: Callable[[], None]) -> None:
+        """Show the continually updated text of `describe`; call `callback` if confirmed."""
+
+        def answered(yes: bool | None) -> None:
+            if yes:
+                callback()
+            self._app.call_later(self._app.keyboard.drain)
+
+        self.clear_status()
+        self._app.push_screen(ConfirmScreen(describe), answered)
+
+    def clear_status(self) -> None:
+        """Clear the status message.
+
+        A stale warning could hide the next reply, or refer to another run.
+        """
+        self._expires_at = 0.0

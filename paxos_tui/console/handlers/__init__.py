@@ -1,0 +1,1 @@
+"""The handlers that carry out keys and palette commands."""

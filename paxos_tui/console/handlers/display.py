@@ -1,0 +1,184 @@
+"""Actions that change the display and never affect the cluster."""
+
+from __future__ import annotations
+
+import os
+import re
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from paxos_engine.ladder.rows import Row
+from paxos_tui.console.screens.about import AboutScreen
+from paxos_tui.console.screens.closing import OneCommandPalette
+from paxos_tui.console.screens.help import HelpScreen
+from paxos_tui.console.screens.scenarios import ScenariosScreen
+from paxos_tui.console.screenshot import screenshot
+from paxos_tui.picture.mermaid import diagram, length_warning
+from paxos_tui.picture.plain import lines
+from paxos_tui.picture.selection import parse_span, select_events, select_instances
+from paxos_tui.text import sentence
+
+if TYPE_CHECKING:
+    from paxos_tui.console.app import PaxosApp
+
+
+class DisplayHandler:
+    """Handles the "look" actions.
+
+    Args:
+        app: the console.
+    """
+
+    def __init__(self, app: PaxosApp) -> None:
+        self._app = app
+
+    def messages(self) -> None:
+        """Expand the row at the cursor into its messages, or collapse it."""
+        main, timeline = self._app.main, self._app.timeline
+        rows = [row for row in main.ladder.rows(timeline) if row.seq <= timeline.seq]
+        if rows and rows[-1].is_round:
+            main.ladder.toggle(rows[-1].seq)
+            main.redraw()
+        else:
+            self._app.dialogs.show_status("This row has no messages to expand.", warning=True)
+
+    def filter(self) -> None:
+        """Open the input field that filters the rows."""
+        self._app.main.open_filter()
+
+    def clear(self) -> None:
+        """Hide all rows up to the cursor."""
+        self._app.main.ladder.cleared_seq = self._app.timeline.seq
+        self._app.main.redraw()
+
+    def zoom(self) -> None:
+        """Maximise the active pane, or restore the layout."""
+        self._app.main.zoom()
+
+    def back(self) -> None:
+        """Return from a scenario to the initial timeline."""
+        self._app.return_from_scenario()
+
+    def next_node(self, step: int) -> None:
+        """Select the next or previous node."""
+        view = self._app.timeline.view
+        names = [node.name for node in (*view.leaders, *view.acceptors)]
+        now = self._app.main.selected_node
+        position = names.index(now) if now in names else 0
+        self._app.main.select_node(names[(position + step) % len(names)])
+
+    def scenarios(self) -> None:
+        """List the scenarios, and play the one that is picked."""
+        story = self._app.timeline.story
+        self._app.push_screen(ScenariosScreen(story.scenario.id if story else ""), self._app.play)
+
+    def about(self) -> None:
+        """Open the screen that describes the run or scenario."""
+        self._app.push_screen(AboutScreen(self._app.timeline))
+
+    def export_rows(self) -> None:
+        """Save the rows that are shown as text and as a diagram, and copy the text."""
+        timeline = self._app.timeline
+        rows = [row for row in self._app.main.ladder.rows(timeline) if row.seq <= timeline.seq]
+        if not rows:
+            self._app.dialogs.show_status("There are no rows to save.", warning=True)
+            return
+        self._save_rows(rows, str(timeline.seq))
+
+    def save_range(self) -> None:
+        """Ask for instances or events, and save their rows."""
+        playback = self._app.timeline.cursor
+        ladder = playback.rows()
+        rows = [*ladder.rungs]
+        if not rows:
+            self._app.dialogs.show_status("There are no rows to save.", warning=True)
+            return
+        question = "Save which instances (4, 4-9) or events (events 100-400)?"
+        if ladder.dropped or ladder is not playback.index.ladder or not playback.index.at_end:
+            question += f"\nOnly events {rows[0].seq} to {rows[-1].end} can be saved from here."
+
+        def refuse(text: str) -> str:
+            try:
+                _select(rows, text)
+            except ValueError as error:
+                return sentence(error)
+            return ""
+
+        self._app.dialogs.ask(
+            question, lambda text: self._save_rows(*_select(rows, text)), validate=refuse
+        )
+
+    def _save_rows(self, rows: list[Row], name: str) -> None:
+        header = self._app.timeline.cursor.source.header
+        # Export at least 160 columns, so that a small screen does not truncate the labels.
+        width, signs = max(160, self._app.size.width), self._app.main.glyphs
+        opened = self._app.main.ladder.expanded_rows
+        text = "\n".join(lines(header, rows, width, signs, opened)) + "\n"
+        stem = _folder() / f"paxos-tui-ladder-{name}"
+        try:
+            stem.with_suffix(".txt").write_text(text, encoding="utf-8")
+            drawn = "\n".join(diagram(header, rows)) + "\n"
+            stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
+        except OSError as error:
+            self._app.dialogs.show_status(
+                f"The rows cannot be saved: {error.strerror}.", warning=True
+            )
+            return
+        self._app.copy_to_clipboard(text)
+        saved = f"Saved {stem.resolve()}.txt and .mmd, and copied the text."
+        if length_warning(drawn):
+            self._app.dialogs.show_status(
+                f"Too long for Mermaid: Y saves a range. {saved}", warning=True
+            )
+        else:
+            self._app.dialogs.show_status(saved)
+
+    def screenshot(self) -> None:
+        """Save the screen as an SVG file, by default in the working directory."""
+        path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
+        try:
+            path.write_text(screenshot(self._app), encoding="utf-8")
+        except OSError as error:
+            self._app.dialogs.show_status(
+                f"The screenshot cannot be saved: {error.strerror}.", warning=True
+            )
+            return
+        self._app.dialogs.show_status(f"Saved {path.resolve()}")
+
+    def next_theme(self) -> None:
+        """Change to the next theme."""
+        names = self._app.theme_names
+        position = names.index(self._app.theme) if self._app.theme in names else -1
+        self._app.theme = names[(position + 1) % len(names)]
+        self._app.dialogs.show_status(f"Theme {self._app.theme}.")
+
+    def help(self) -> None:
+        """Open the help screen."""
+        self._app.push_screen(HelpScreen(self._app.main.glyphs))
+
+    def palette(self) -> None:
+        """Open the command palette."""
+        if not isinstance(self._app.screen, OneCommandPalette):
+            self._app.push_screen(OneCommandPalette(id="--command-palette"))
+
+    def quit(self) -> None:
+        """Quit the console."""
+        self._app.exit()
+
+
+def _select(rows: list[Row], text: str) -> tuple[list[Row], str]:
+    """Return the rows that `text` asks for and a name for their file, or raise ValueError."""
+    text = text.strip().lower()
+    span = parse_span(re.sub(r"^(event|instance)s?", "", text))
+    if text.startswith("event"):
+        kind, selected = "events", [*select_events(rows, span)]
+    else:
+        kind, selected = "instance", select_instances(rows, span)
+    if not selected:
+        raise ValueError(f"there are no rows for {kind} {span}")
+    return selected, f"{kind}-{span}"
+
+
+def _folder() -> Path:
+    return Path(os.path.expanduser(os.environ.get("PAXOS_TUI_SCREENSHOTS", ".")))

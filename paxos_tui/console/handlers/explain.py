@@ -1,0 +1,168 @@
+"""Actions that explain the item at the cursor, the selected node or a pending command."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
+
+from textual.widgets import Static
+
+from paxos_engine import (
+    Entry,
+    Evidence,
+    Explanation,
+    explain_cell,
+    explain_command,
+    explain_event,
+    explain_instance,
+    explain_node,
+)
+from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.widgets.client_pane import ClientPane
+from paxos_tui.console.widgets.disk_pane import DiskPane
+from paxos_tui.console.widgets.gap_pane import GapPane
+from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
+from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
+from paxos_tui.console.widgets.instances import InstanceTable, NodeTable
+from paxos_tui.console.widgets.message_log import MessageLogPane
+from paxos_tui.console.widgets.state_pane import StatePane
+from paxos_tui.picture.legend import HEADINGS
+from paxos_tui.timeline.cursor import gather_evidence
+
+if TYPE_CHECKING:
+    from paxos_tui.console.app import PaxosApp
+
+MAX_LINES: Final = 12
+"""Maximum number of sentences in the explanation of a violation."""
+
+
+class ExplainHandler:
+    """Handles the "why" actions.
+
+    Args:
+        app: the console.
+    """
+
+    def __init__(self, app: PaxosApp) -> None:
+        self._app = app
+
+    def here(self) -> None:
+        """Explain what is under the cursor, or go to the event of a sentence."""
+        main = self._app.main
+        if main.why.has_focus:
+            if main.why.event:
+                self._app.time.event(main.why.event)
+            return
+        table, in_focus = main.table(), main.selected_node
+        if table is None:
+            self._row()
+        elif isinstance(table, InstanceTable) and table.instance_at_cursor:
+            of_node = isinstance(table, NodeTable)
+            self._instance(table.instance_at_cursor, in_focus if of_node else "")
+        elif isinstance(table, GapPane) and table.gap_at_cursor is not None:
+            self._instance(table.gap_at_cursor.instance)
+        elif isinstance(table, MessageLogPane) and table.message_at_cursor is not None:
+            self._event(table.message_at_cursor.seq)
+        elif isinstance(table, ClientPane) and self._app.timeline.view.pending:
+            self.wait()
+        elif isinstance(table, DiskPane | HeartbeatPane | StatePane):
+            view = self._app.timeline.view
+            rows = (
+                view.leaders if isinstance(table, StatePane) else [*view.leaders, *view.acceptors]
+            )
+            name = rows[table.cursor].name if table.cursor < len(rows) else in_focus
+            self._show(explain_node(self._evidence(), name))
+        elif main.active in HEADINGS:
+            main.explain(None, headings=main.active)
+        else:
+            self._app.dialogs.show_status("There is nothing to explain here.", warning=True)
+
+    def node(self) -> None:
+        """Explain the selected node's status and its column header."""
+        explanation = explain_node(self._evidence(), self._app.main.selected_node)
+        self._show(explanation, headings="heads")
+
+    def wait(self) -> None:
+        """Explain why the oldest pending command is waiting."""
+        view = self._app.timeline.view
+        if not view.pending:
+            self._app.dialogs.show_status("No command is waiting.")
+            return
+        oldest = next(iter(view.pending.values()))
+        self._show(explain_command(self._evidence(), oldest.client, oldest.sequence))
+
+    # --- internals -----------------------------------------------------------------------
+
+    def _row(self) -> None:
+        """Explain the row at the cursor."""
+        timeline = self._app.timeline
+        rows = self._app.main.ladder.rows(timeline)
+        here = timeline.selected_row(rows)
+        if instance := self._app.time.sought_instance:  # a row may cover many instances
+            self._instance(instance)
+        elif here < 0:
+            self._app.dialogs.show_status("There is no row to explain.", warning=True)
+        elif (row := rows[here]).violation is not None:
+            self._violation(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
+        else:
+            self._event(row.sent or row.seq)
+
+    def _violation(self, found: Entry, proof: Sequence[int]) -> None:
+        """Name the invariant, and explain the step that broke it."""
+        evidence, entries = gather_evidence(self._app.timeline.cursor)
+        title, *reasons = explain_event(evidence, found).lines
+        if steps := [entry for entry in entries if entry.seq in proof]:
+            reasons += explain_event(evidence, steps[-1]).lines
+        self._show(Explanation(title, tuple(reasons[: MAX_LINES - 1])))
+
+    def _event(self, seq: int) -> None:
+        evidence, entries = gather_evidence(self._app.timeline.cursor)
+        entry = next((entry for entry in entries if entry.seq == seq), None)
+        if entry is None:
+            self._app.dialogs.show_status(
+                "This happened too long ago to be explained.", warning=True
+            )
+        else:
+            self._show(explain_event(evidence, entry))
+
+    def _instance(self, instance: int, node: str = "") -> None:
+        """Explain an instance, or its state on `node` if one is given."""
+        evidence, _ = gather_evidence(self._app.timeline.cursor, instance)
+        if node:
+            self._show(explain_cell(evidence, node, instance))
+            return
+        facts = InstanceText(facts_of(evidence.view, instance, self._app.main.glyphs))
+        self._show(explain_instance(evidence, instance), facts)
+
+    def _evidence(self) -> Evidence:
+        return gather_evidence(self._app.timeline.cursor)[0]
+
+    def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
+        """Show an explanation with the legend of pane `headings` (default: the active pane)."""
+        main = self._app.main
+        keys = keys_for(explanation.remedy) if self._app.timeline.is_live else ""
+        remedy = f"Press {keys}." if keys else ""
+        main.explain(explanation, more, remedy, headings or main.active)
+
+
+def keys_for(remedy: Sequence[str]) -> str:
+    """Return the keys that apply `remedy`, such as "1 and 2"; empty if there are none."""
+    if not remedy:
+        return ""
+    verb, *nodes = remedy
+    node_keys = [a.key_label for a in ACTIONS if a.name == "nodes.toggle" and a.args[0] in nodes]
+    if verb in ("recover", "fail") and len(node_keys) == len(nodes):
+        return " and ".join(node_keys)
+    return next((action.key_label for action in ACTIONS if action.name == REMEDIES.get(verb)), "")
+
+
+REMEDIES: Final = {
+    "recover": "nodes.recover_all",
+    "resume": "nodes.recover_all",
+    "heal": "network.heal",
+    "calm": "network.adversary",
+    "write off": "nodes.write_off",
+    "fast disks": "nodes.slow_disks",
+    "fill gaps": "network.fill_gaps",
+}
+"""The action that applies each remedy."""

@@ -1,0 +1,91 @@
+"""Actions that inject and heal network faults, and fill gaps in the log."""
+
+from __future__ import annotations
+
+from paxos_engine import PROFILES
+from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.text import counted, visible
+
+
+class NetworkHandler(ClusterHandler):
+    """Handles the "network" actions."""
+
+    def adversary(self) -> None:
+        """Switch between a calm and a hostile network."""
+        calm = self.cluster.faults.profile == "calm"
+        self._set_profile("hostile" if calm else "calm")
+
+    def next_profile(self) -> None:
+        """Step to the next fault profile."""
+        names = list(PROFILES)
+        now = self.cluster.faults.profile
+        position = names.index(now) if now in names else -1
+        self._set_profile(names[(position + 1) % len(names)])
+
+    def _set_profile(self, name: str) -> None:
+        self.cluster.faults.set_profile(name)
+        self.dialogs.show_status(f"The network is now {name}.")
+
+    def isolate(self) -> None:
+        """Cut the primary off with a minority of the acceptors."""
+        cluster = self.cluster
+        primary = (self.view.primaries or cluster.leaders)[-1]
+        minority = cluster.acceptors[: len(cluster.acceptors) - cluster.quorums.phase2]
+        inside = {primary, *minority}
+        self._apply_partition([inside, {node for node in cluster.nodes if node not in inside}])
+
+    def partition(self) -> None:
+        """Prompt for the groups of a partition; unnamed nodes form one more group."""
+        self.dialogs.ask(
+            "Groups, such as L1,A1,A2 | L2,A3,A4,A5",
+            self._partition,
+            validate=self._validate_groups,
+        )
+
+    def _validate_groups(self, text: str) -> str:
+        """Return an error message if `text` is not a valid partition, else ""."""
+        nodes = self.cluster.nodes
+        named = [node for group in parse_groups(text) for node in group]
+        unknown = sorted(set(named) - set(nodes))
+        if unknown:
+            return f"There is no {visible(unknown[0], 20)} in this cluster."
+        twice = next((node for node in named if named.count(node) > 1), "")
+        if twice:
+            return f"{twice} is in two groups."
+        return "" if all(parse_groups(text)) else "A group is empty."
+
+    def _partition(self, text: str) -> None:
+        groups = parse_groups(text)
+        rest = set(self.cluster.nodes).difference(*groups)
+        self._apply_partition([*groups, rest] if rest else groups)
+
+    def _apply_partition(self, groups: list[set[str]]) -> None:
+        try:
+            self.cluster.faults.partition(groups)
+        except ValueError as error:
+            self.dialogs.show_status(str(error), warning=True)
+            return
+        self.dialogs.show_status(
+            "Partition: " + " | ".join(",".join(sorted(group)) for group in groups)
+        )
+
+    def heal(self) -> None:
+        """End every partition."""
+        if self.cluster.faults.is_partitioned:
+            self.cluster.faults.heal()
+            self.dialogs.show_status("Every partition is healed.")
+        else:
+            self.dialogs.show_status("There is no partition.", warning=True)
+
+    def fill_gaps(self) -> None:
+        """Fill gaps now."""
+        self.cluster.fill_gaps()
+        count = len(self.view.open_gaps)
+        self.dialogs.show_status(
+            f"Filling {counted(count, 'gap')}." if count else "There is no gap."
+        )
+
+
+def parse_groups(text: str) -> list[set[str]]:
+    """Parse groups of node names, such as "L1,A1 | L2,A2"."""
+    return [{*group.replace(",", " ").upper().split()} for group in text.split("|")]

@@ -1,0 +1,194 @@
+"""Actions that fail, crash, pause and recover nodes."""
+
+from __future__ import annotations
+
+from paxos_engine import Cluster, ClusterView
+from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.text import sentence
+
+SLOW_SYNC = 0.5
+"""Seconds that a sync takes on a slow disk."""
+
+
+class NodeHandler(ClusterHandler):
+    """Handles the "nodes" actions."""
+
+    def toggle(self, node: str) -> None:
+        """Fail a node, or let it recover."""
+        cluster = self.cluster
+        if node not in cluster.nodes:
+            self.dialogs.show_status(f"There is no {node} in this cluster.", warning=True)
+        elif cluster.is_failed(node):
+            if self._recover(node):
+                self.dialogs.show_status(f"{node} recovers. {availability_text(cluster, node)}")
+        else:
+            cluster.fail(node)
+            self.dialogs.show_status(f"{node} failed. {availability_text(cluster, node)}")
+
+    def _recover(self, node: str) -> bool:
+        """Recover `node` and return True, or show the error and return False."""
+        try:
+            self.cluster.recover(node)
+        except ValueError as error:
+            self.dialogs.show_status(sentence(error), warning=True)
+            return False
+        return True
+
+    def toggle_focus(self) -> None:
+        """Fail or recover the selected node."""
+        self.toggle(self.selected_node)
+
+    def toggle_primary(self) -> None:
+        """Fail the primary, or recover a primary that was failed earlier."""
+        primary = failed_primary(self.view) or next(reversed(self.view.primaries), None)
+        if primary is None:
+            self.dialogs.show_status(
+                "There is no primary. Press r to recover every failed node.", warning=True
+            )
+        elif self.cluster.status(primary) == "failed":
+            self.toggle(primary)
+        else:
+            self.cluster.fail(primary)
+            self.dialogs.show_status(
+                f"{primary}, the primary, failed. Press p again to recover it."
+            )
+
+    def recover_all(self) -> None:
+        """Recover every node that can come back, and name the others."""
+        cluster = self.cluster
+        down = [node for node in cluster.nodes if cluster.is_failed(node)]
+        still_down = []
+        for node in down:
+            try:
+                cluster.recover(node)
+            except ValueError:
+                still_down.append(f"{node} ({self._why_down(node)})")
+        if still_down:
+            self.dialogs.show_status(
+                f"{', '.join(still_down)} cannot recover. Every other node is up.", warning=True
+            )
+        else:
+            self.dialogs.show_status("Every node is up again." if down else "Every node is up.")
+
+    def _why_down(self, node: str) -> str:
+        seen = self.view.nodes.get(node)
+        if seen is not None and seen.status != "up":
+            return seen.standing
+        return self.cluster.status(node)
+
+    def crash(self, kind: str) -> None:
+        """Crash the selected node, after a confirmation that lists the state it will lose."""
+        cluster, node = self.cluster, self.selected_node
+        if cluster.status(node) in ("crashed", "broken"):
+            self.dialogs.show_status(
+                f"{node} is already down: {self._why_down(node)}.", warning=True
+            )
+        elif kind == "wipe":
+            self._ask_to_wipe(cluster, node)
+        else:
+            what = "Crash" if kind == "crash" else "Cut the power of"
+            self.dialogs.confirm(
+                lambda: (
+                    f"{what} {node}? It loses {cluster.forgets(node, kind)}."
+                    " Press f later to restart it from its disk."
+                ),
+                lambda: self._crash(cluster, node, kind),
+            )
+
+    def _crash(self, cluster: Cluster, node: str, kind: str) -> None:
+        cluster.crash(node, kind)
+        words = "crashed" if kind == "crash" else "lost power"
+        self.dialogs.show_status(
+            f"{node} {words}. Press f to restart it. {availability_text(cluster, node)}"
+        )
+
+    def _ask_to_wipe(self, cluster: Cluster, node: str) -> None:
+        does, done = ("lead", "prepared") if node in cluster.leaders else ("vote", "voted")
+
+        def answered(text: str) -> None:
+            if text.strip().lower() != "yes":
+                self.dialogs.show_status(
+                    f"{node} was not wiped, because you did not type yes.", warning=True
+                )
+                return
+            cluster.crash(node, "wipe")
+            self.dialogs.show_status(
+                f"{node} is wiped and stays down. {availability_text(cluster, node)}"
+            )
+
+        self.dialogs.ask(
+            f"Type yes to wipe {node} for good. It loses {cluster.forgets(node, 'wipe')}; since it"
+            f" may have {done}, it will never {does} again.",
+            answered,
+        )
+
+    def write_off(self) -> None:
+        """Stop compaction from waiting for the selected leader, after a confirmation."""
+        cluster, node = self.cluster, self.selected_node
+        if node in cluster.written_off:
+            self.dialogs.show_status(
+                f"{node} is already written off, and {self._why_down(node)}.", warning=True
+            )
+            return
+        try:
+            cluster.may_write_off(node)
+        except ValueError as error:
+            self.dialogs.show_status(sentence(error), warning=True)
+            return
+        left = [n for n in cluster.leaders if n not in {node, *cluster.written_off}]
+        self.dialogs.confirm(
+            lambda: (
+                f"Write off {node}? Nothing will wait for its snapshots any more. Until it comes"
+                f" back, only {' and '.join(left)} will have what the logs drop."
+            ),
+            lambda: self._write_off(cluster, node),
+        )
+
+    def _write_off(self, cluster: Cluster, node: str) -> None:
+        try:
+            cluster.write_off(node)
+        except ValueError as error:  # the leader recovered while the dialog was open
+            self.dialogs.show_status(sentence(error), warning=True)
+            return
+        self.dialogs.show_status(
+            f"{node} is written off. Nothing waits for its snapshots any more."
+        )
+
+    def pause(self) -> None:
+        """Pause or resume the selected node."""
+        cluster, node = self.cluster, self.selected_node
+        match cluster.status(node):
+            case "paused":
+                cluster.recover(node)
+                self.dialogs.show_status(f"{node} is running again.")
+            case "up":
+                cluster.pause(node)
+                self.dialogs.show_status(f"{node} is paused. Press v to resume it.")
+            case _:
+                why = self._why_down(node)
+                self.dialogs.show_status(
+                    f"{node} is down ({why}), so it cannot be paused.", warning=True
+                )
+
+    def slow_disks(self) -> None:
+        """Toggle a delay of half a second on every fsync."""
+        slow = self.cluster.faults.disk_delay > 0
+        self.cluster.faults.set_disk_delay(0.0 if slow else SLOW_SYNC)
+        self.dialogs.show_status(
+            "Disks are fast again." if slow else "Every sync now takes half a second."
+        )
+
+
+def failed_primary(view: ClusterView) -> str | None:
+    """Return the leader that failed while it was primary, and has not come back."""
+    return next((n.name for n in view.leaders if n.is_primary and n.status == "failed"), None)
+
+
+def availability_text(cluster: Cluster, node: str) -> str:
+    """Describe how many nodes of `node`'s role are up, and for acceptors the quorum size."""
+    if node in cluster.leaders:
+        up = sum(not cluster.is_failed(name) for name in cluster.leaders)
+        return f"{up} of {len(cluster.leaders)} leaders are up."
+    up = sum(not cluster.is_failed(name) for name in cluster.acceptors)
+    count, needed = len(cluster.acceptors), cluster.quorums.phase2
+    return f"{up} of {count} acceptors are up, {needed} needed."

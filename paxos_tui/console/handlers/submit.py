@@ -1,0 +1,220 @@
+"""Actions that submit a value, a burst or a steady workload, and show the replies."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections import deque
+from concurrent.futures import Future
+from typing import TYPE_CHECKING
+
+from paxos_engine import Cluster, ClusterFailed, OutcomeUnknown, Reply, check_value
+from paxos_engine.roles.machine import KeyValueStore
+from paxos_engine.roles.typed import is_store_command, parse_value
+from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.text import answer_text, visible
+
+if TYPE_CHECKING:
+    from paxos_tui.console.app import PaxosApp
+
+BURST_CHUNK = 400
+"""Maximum values of a burst submitted per frame, so that keys stay responsive."""
+
+PREVIEW_COMMANDS = 5
+"""Number of pasted commands that the confirmation dialog lists."""
+
+MAX_PENDING = 10_000
+"""Backpressure limit: automatic submission pauses at this many unanswered commands.
+
+Overloading the cluster would only make latency grow without bound.
+"""
+
+
+RATE_PROMPT = "Values per second"
+"""The prompt for the workload rate."""
+
+
+class SubmitHandler(ClusterHandler):
+    """Handles the "submit" actions."""
+
+    def __init__(self, app: PaxosApp, cluster: Cluster) -> None:
+        super().__init__(app, cluster)
+        self._has_store = cluster.config.machine is KeyValueStore
+        self._pending: list[tuple[str, Future[Reply]]] = []
+        self._history: list[str] = []
+        self._pasted: deque[str] = deque()  # pasted commands not submitted yet
+        self._burst_left = 0
+        self._burst_number = 0
+        self._rate = 20.0
+        self._workload_started: float | None = None
+        self._workload_count = 0  # never reset, so that values are unique
+        self._workload_base = 0
+        self._throttled = False  # the workload rate exceeds the cluster's throughput
+
+    def notes(self) -> list[str]:
+        """Return status line notes on the running paste, burst and workload."""
+        notes = []
+        if self._pasted:
+            notes.append(f"pasted: {len(self._pasted)} to go")
+        if self._burst_left:
+            notes.append(f"burst: {self._burst_left} to go")
+        if self._workload_started is not None:
+            held_back = ", held back" if self._throttled else ""
+            events = f"{self.cluster.checked_events:,} events so far"
+            notes.append(f"workload {self._rate:g}/s{held_back}, {events}")
+        return notes
+
+    def submit_due(self) -> None:
+        """Submit the paste, burst and workload commands that are due, with backpressure."""
+        cluster = self.cluster
+        capacity = max(0, MAX_PENDING - cluster.unanswered)
+        for _ in range(min(len(self._pasted), BURST_CHUNK, capacity)):
+            self._submit(self._pasted.popleft())
+        for _ in range(min(self._burst_left, BURST_CHUNK, capacity)):
+            self._burst_number += 1
+            cluster.submit(f"burst-{self._burst_number}")
+            self._burst_left -= 1
+        if self._workload_started is not None:
+            elapsed = time.monotonic() - self._workload_started
+            due = self._workload_base + int(elapsed * self._rate) - self._workload_count
+            for _ in range(min(due, BURST_CHUNK, capacity)):
+                self._workload_count += 1
+                cluster.submit(f"work-{self._workload_count}")
+            self._throttled = due > capacity
+            if self._throttled:
+                self._workload_base -= due - capacity  # skip the excess, to avoid a later burst
+
+    def show_replies(self) -> None:
+        """Show the outcomes of completed commands that the user entered."""
+        done = [pair for pair in self._pending if pair[1].done()]
+        for value, future in done:
+            self._pending.remove((value, future))
+            try:
+                reply = future.result()
+            except ClusterFailed as error:
+                reason = visible(str(error), full=True)
+                self.dialogs.show_status(
+                    f"{visible(value, 30)}: no answer, because {reason}.", warning=True
+                )
+            except OutcomeUnknown:
+                unknown = "the outcome is unknown. It may or may not be chosen."
+                self.dialogs.show_status(f"{visible(value, 30)}: {unknown}", background=True)
+            else:
+                answer = answer_text(value, reply.outcome, reply.result)
+                answer += f", in #{reply.instance}."
+                if self._has_store and not is_store_command(value):
+                    answer += " Only ordered: it is not a store command."
+                self.dialogs.show_status(answer, background=True)
+
+    def one(self) -> None:
+        """Ask for a value and submit it."""
+        self.dialogs.ask(
+            "Submit a value", self._submit_text, history=self._history, validate=self._refusal
+        )
+
+    def _parse(self, line: str) -> str:
+        """Return the value for a typed line. Another state machine gets the line as it is."""
+        if self._has_store:
+            return parse_value(line)
+        check_value(line)
+        return line
+
+    def _refusal(self, text: str) -> str:
+        """Return why `text` cannot be submitted; empty if it can."""
+        lines = numbered_lines(text)
+        for number, line in lines.items():
+            try:
+                self._parse(line)
+            except ValueError as error:
+                where = f"line {number:,}: " if len(lines) > 1 else ""
+                return f"Not submitted: {where}{error}."
+        return ""
+
+    def _submit_text(self, text: str) -> None:
+        """Submit `text`; several lines become one command each, after a confirmation."""
+        commands = list(numbered_lines(text).values())
+        if not commands:
+            self.dialogs.show_status(
+                "Nothing was submitted, because the value is empty.", warning=True
+            )
+        elif len(commands) == 1:
+            self._submit(commands[0])
+        else:
+            first = "".join(
+                f"\n  {visible(self._parse(line), 60)}" for line in commands[:PREVIEW_COMMANDS]
+            )
+            more = (
+                f"\n  and {len(commands) - PREVIEW_COMMANDS:,} more"
+                if len(commands) > PREVIEW_COMMANDS
+                else ""
+            )
+            question = f"Submit {len(commands):,} commands, one for each line?{first}{more}"
+            self.dialogs.confirm(lambda: question, lambda: self._pasted.extend(commands))
+
+    def _submit(self, line: str) -> None:
+        self._history.append(line)  # as typed: parsing it twice would remove further quotes
+        value = self._parse(line)
+        self._pending.append((value, self.cluster.submit(value)))
+
+    def burst(self) -> None:
+        """Ask how many values to submit at once."""
+        self.dialogs.ask("How many values?", self._burst, initial="100", validate=validate_count)
+
+    def _burst(self, text: str) -> None:
+        self._burst_left += int(text)
+
+    def workload(self) -> None:
+        """Start or stop submitting values steadily."""
+        if self._workload_started is None:
+            self._start_workload()
+        else:
+            self._workload_started = None
+
+    def rate(self) -> None:
+        """Ask for the workload's rate."""
+        now = f"{self._rate:g}"
+        self.dialogs.ask(RATE_PROMPT, self._set_rate, initial=now, validate=validate_rate)
+
+    def _set_rate(self, text: str) -> None:
+        self._rate = float(text)
+        self._start_workload()
+
+    def _start_workload(self) -> None:
+        self._workload_started, self._workload_base = time.monotonic(), self._workload_count
+
+    def give_up(self) -> None:
+        """Abandon unanswered commands, and discard the rest of any paste or burst."""
+        to_go = self._pasted or self._burst_left
+        if not self.view.pending and not self._pending and not to_go:
+            self.dialogs.show_status("No command is waiting.", warning=True)
+            return
+        self._pasted.clear()
+        self._burst_left = 0
+        self.cluster.give_up()
+        self.dialogs.show_status(
+            "Stopped waiting. The outcome is unknown: these commands may or may not be chosen."
+        )
+
+
+def numbered_lines(text: str) -> dict[int, str]:
+    """Return the lines of `text` that are not blank, by line number."""
+    lines = re.split(r"\r\n?|\n", text.removeprefix("\ufeff"))
+    return {number: line for number, line in enumerate(lines, 1) if line.strip()}
+
+
+def validate_count(text: str) -> str:
+    """Return an error message if `text` is not a valid burst size, else ""."""
+    if text.strip().isdecimal() and 1 <= int(text) <= 1_000_000:
+        return ""
+    return f"{visible(text, 20)!r} is not a number from 1 to 1,000,000."
+
+
+def validate_rate(text: str) -> str:
+    """Return an error message if `text` is not a valid workload rate, else ""."""
+    try:
+        rate = float(text)
+    except ValueError:
+        rate = 0.0
+    if 0.1 <= rate <= 5_000:
+        return ""
+    return f"{visible(text, 20)!r} is not a rate from 0.1 to 5000 per second."

@@ -1,0 +1,51 @@
+"""Selects the actions that the footer shows in the current state."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_tui.console.actions import ACTIONS, Action
+from paxos_tui.console.handlers.nodes import failed_primary
+from paxos_tui.timeline.timeline import Timeline
+
+CONDITIONAL_ACTIONS: Final = {
+    "network.heal",
+    "network.fill_gaps",
+    "nodes.recover_all",
+    "time.violation",
+    "time.other_rules",
+}
+"""Actions that the footer shows only while they apply."""
+
+
+def footer_actions(timeline: Timeline) -> list[Action]:
+    """Return the footer's actions, most important first."""
+    is_live, hidden = timeline.is_live, CONDITIONAL_ACTIONS - applicable_actions(timeline)
+    ranked = [(action.footer_rank if is_live else action.replay_rank, action) for action in ACTIONS]
+    ranked = [(rank, action) for rank, action in ranked if rank and action.name not in hidden]
+    return [_relabel(action, timeline) for _, action in sorted(ranked, key=lambda each: each[0])]
+
+
+def _relabel(action: Action, timeline: Timeline) -> Action:
+    """Return `action`, with the label of a toggle adjusted to the current state."""
+    view = timeline.latest
+    is_calm = view.faults.get("profile", "calm") == "calm"
+    if action.name == "network.adversary" and not is_calm:
+        return action._replace(short="calm network")
+    if action.name == "nodes.toggle_primary" and (failed := failed_primary(view)):
+        return action._replace(short=f"recover {failed}")
+    return action
+
+
+def applicable_actions(timeline: Timeline) -> frozenset[str]:
+    """Return the names of the conditional actions that currently apply."""
+    view = timeline.latest
+    nodes = (*view.leaders, *view.acceptors)
+    found = {
+        "network.heal": view.faults.get("groups") or view.faults.get("cuts"),
+        "network.fill_gaps": view.open_gaps,
+        "nodes.recover_all": any(n.standing not in ("up", "wiped", "broken") for n in nodes),
+        "time.violation": timeline.violation,
+        "time.other_rules": timeline.story is not None and timeline.story.scenario.wrong_rule,
+    }
+    return frozenset(name for name, holds in found.items() if holds)

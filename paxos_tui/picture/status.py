@@ -1,0 +1,133 @@
+"""Status line text: the primary, pending commands and their cause, gaps and failed nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from paxos_engine import ClusterView, why_kept, why_pending
+from paxos_tui.picture.heads import partition_sides
+from paxos_tui.picture.parts import Part
+from paxos_tui.text import counted, visible
+
+GRACE_SECONDS: Final = 0.3
+"""Age from which a pending command is reported as waiting, and a gap as open."""
+
+MAX_NAMED: Final = 4
+"""Maximum number of nodes listed by name; more are only counted."""
+
+VALUE_WIDTH: Final = 12
+"""Cells for a pending command's value, so that the cause still fits in 80 columns."""
+
+
+def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
+    """Yield the sentences of the status line.
+
+    Args:
+        view: the cluster.
+        is_over: whether the run has ended, so that pending commands will never be answered.
+    """
+    yield _leading(view)
+    yield from _waiting(view, is_over=is_over)
+    yield from _gaps(view)
+    yield from _down(view)
+    if why_kept(view):
+        yield Part(f"{_capitalised(why_kept(view))}.", "fault")
+    if view.written_off:
+        yield Part(f"{names(view.written_off)} {_are(view.written_off)} written off.", "dim")
+    if view.skipped:
+        yield Part(f"This screen has missed {counted(view.skipped, 'event')}.", "fault")
+
+
+def active_faults(view: ClusterView) -> Iterator[str]:
+    """Yield a top line label for each active network or disk fault."""
+    profile = view.faults.get("profile", "calm")
+    if profile != "calm":
+        yield f"NETWORK {str(profile).upper()}"
+    sides = partition_sides(view)
+    if sides:
+        acceptors = {node.name for node in view.acceptors}
+        together = len(acceptors.intersection(sides[0]))
+        yield f"SPLIT: {together} of {len(acceptors)} connected"
+    if cuts := view.faults.get("cuts"):
+        yield f"{counted(len(cuts), 'link')} cut".upper()
+    slow = view.faults.get("disk_delays") or {}
+    if view.faults.get("disk_delay"):
+        yield "DISKS SLOW"
+    elif slow:
+        yield f"DISK OF {names([*slow])} SLOW"
+
+
+def names(nodes: Sequence[str]) -> str:
+    """Format node names as "A1, A2 and L2", or as a count if there are too many."""
+    if len(nodes) > MAX_NAMED:
+        return f"{len(nodes)} nodes"
+    *others, last = nodes
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def _are(nodes: Sequence[str]) -> str:
+    return "is" if len(nodes) == 1 else "are"
+
+
+def _capitalised(text: str) -> str:
+    return text[:1].upper() + text[1:]
+
+
+def _leading(view: ClusterView) -> Part:
+    primaries = view.primaries
+    if len(primaries) == 1:
+        return Part(f"{primaries[0]} is primary.", "primary")
+    if primaries:
+        return Part(f"{names(primaries)} believe that they are primary.", "fault")
+    if view.is_primary_unseen:
+        return Part("The primary was not seen yet.", "plain")
+    return Part("There is no primary.", "fault")
+
+
+def _waiting(view: ClusterView, *, is_over: bool) -> Iterator[Part]:
+    waiting = len(view.pending)
+    if view.unknown:
+        yield Part(f"The outcome of {counted(view.unknown, 'command')} is unknown.", "fault")
+    if not waiting:
+        yield Part(f"No command is {'seen ' if view.skipped else ''}waiting.", "plain")
+        return
+    if is_over:
+        yield Part(f"{counted(waiting, 'command')} got no answer.", "fault")
+        return
+    oldest = next(iter(view.pending.values()))
+    waited = view.now - oldest.since
+    if waited < GRACE_SECONDS:
+        yield Part(f"{counted(waiting, 'command')} in progress.", "plain")
+        return
+    text = f"{waiting:,} commands have waited up to {waited:.1f} s"
+    if waiting == 1:
+        text = f"'{visible(oldest.value, VALUE_WIDTH)}' has waited {waited:.1f} s"
+    yield Part(f"{text}: {why_pending(view)}.", "fault")
+    yield Part("Press E for help.", "dim")
+
+
+def _gaps(view: ClusterView) -> Iterator[Part]:
+    found = [gap for gap in view.open_gaps if view.now - gap.t >= GRACE_SECONDS]
+    if found:
+        more = f" and {len(found) - 1} more" if len(found) > 1 else ""
+        are = "are" if more else "is"
+        yield Part(f"#{found[0].instance}{more} {are} open. Press g to fill gaps.", "gap")
+
+
+def _down(view: ClusterView) -> Iterator[Part]:
+    seen = [node for node in (*view.leaders, *view.acceptors) if node.status_seen]
+    down = [node.name for node in seen if node.status != "up"]
+    if down:
+        yield Part(f"{names(down)} {_are(down)} down.", "plain")
+    for node in view.nodes.values():
+        if node.status == "broken":
+            yield Part(f"{node.name} is broken: {visible(node.status_reason, 60)}.", "fault")
+    if view.header is None:
+        return
+    up = sum(node.status == "up" and node.status_seen for node in view.acceptors)
+    spare = up - max(view.header.quorum)
+    is_connected = not (partition_sides(view) or view.faults.get("cuts"))
+    if down and spare >= 0 and is_connected:
+        more = f"{spare} more" if spare else "No further"
+        yield Part(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")

@@ -1,1 +1,0 @@
-"""Text for the user: escaping of untrusted values, and descriptions of events."""

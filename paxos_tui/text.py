@@ -1,0 +1,237 @@
+"""Text for the terminal: escaping of untrusted values, truncation and small formatters.
+
+Formats the outcome of a command as one line.
+
+One-line descriptions of events, including those that the engine's `tell` does not word.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from functools import lru_cache
+from typing import Final
+
+from msgspec.structs import asdict
+from rich.cells import cell_len, get_character_cell_size, set_cell_size
+
+from paxos_engine import Event, MessageLog, SafetyChecker, tell
+from paxos_engine.roles import events as ev
+from paxos_engine.why.event_text import instance_range, message_name
+
+MAX_VALUE_LENGTH: Final = 300
+"""Characters or bytes of a value that are processed by default; the rest is cut off."""
+
+BLANK: Final = "\u2423"
+"""The glyph for a space in a value that consists only of spaces."""
+
+# Unicode categories shown as code points. Cc: controls; Cf: bidi and invisible format characters;
+# Cs: surrogates; Co, Cn: no glyph; Zl, Zp, Zs: separators other than the space; Mn, Me: combining
+# marks.
+_HIDDEN: Final = frozenset(("Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp", "Zs", "Mn", "Me"))
+
+
+_UNICODE_VERSIONS: Final = ("14.0.0", "latest")
+"""Unicode versions whose width tables terminals use; some characters have become wider."""
+
+
+class Quoted(str):
+    """Marks text that contains user-supplied characters, which ASCII mode must preserve."""
+
+    __slots__ = ()
+
+
+def visible(value: str | bytes, width: int | None = None, *, full: bool = False) -> Quoted:
+    """Escape `value` so that every character is visible and none controls the terminal.
+
+    Control characters become Unicode control pictures, as do spaces if there is nothing else. Bidi
+    and invisible characters become code points, and invalid UTF-8 becomes backslash escapes.
+    Characters whose width differs between terminals, such as skin tone modifiers and many vowel
+    signs, also become code points.
+
+    Args:
+        value: untrusted text or bytes.
+        width: the maximum width in cells; longer text ends in an ellipsis.
+        full: process the entire value, not only the first `MAX_VALUE_LENGTH` characters.
+    """
+    cut = len(value) > MAX_VALUE_LENGTH and not full
+    head = value[:MAX_VALUE_LENGTH] if cut else value
+    text = head.decode("utf-8", "backslashreplace") if isinstance(head, bytes) else head
+    if not text.strip(" "):
+        text = BLANK * len(text)
+    shown = "".join(map(_visible, text)) + ("…" if cut else "")
+    if width is not None and cell_len(shown) > width:
+        shown = set_cell_size(shown, max(0, width - 1)).rstrip() + "…" if width > 0 else ""
+    return Quoted(shown)
+
+
+def counted(count: int, noun: str, verb: str = "") -> str:
+    """Format a count with a noun and optional verb: "1 instance agrees", "2 instances agree"."""
+    one = count == 1
+    does = f" {verb}{'s' if one else ''}" if verb else ""
+    return f"{count:,} {noun}{'' if one else 's'}{does}"
+
+
+def invariant_count_text(rules: int) -> str:
+    """Format the number of invariants checked, as "N of M" if not all were."""
+    every = len(SafetyChecker.INVARIANTS)
+    return counted(every, "invariant") if rules == every else f"{rules} of {every} invariants"
+
+
+def sentence(reason: object) -> str:
+    """Return `reason` capitalised and with a full stop."""
+    text = str(reason)
+    return f"{text[:1].upper()}{text[1:]}."
+
+
+def chosen_count_text(instances: int) -> str:
+    """Format the number of instances that have exactly one chosen value."""
+    if not instances:
+        return "none with a chosen value"
+    return f"{instances:,}{', each' if instances > 1 else ''} with one chosen value"
+
+
+def fit(text: str, width: int) -> str:
+    """Pad or truncate escaped `text` to exactly `width` cells, preserving `Quoted`."""
+    if cell_len(text) > width > 0:
+        return type(text)(set_cell_size(text, width - 1) + "…")
+    return type(text)(set_cell_size(text, max(0, width)))
+
+
+def display_character(character: str) -> str:
+    """Return a single, safely printable character that represents `character`."""
+    shown = _visible(character)
+    return shown if len(shown) == 1 else "·"
+
+
+@lru_cache(4096)  # called for every character in every frame
+def _visible(character: str) -> str:
+    code = ord(character)
+    if character == "\x7f":
+        return "\u2421"
+    if code < 0x20:
+        return chr(0x2400 + code)
+    if character == " ":
+        return character
+    if unicodedata.category(character) in _HIDDEN or not _has_stable_width(character):
+        return f"<{code:04X}>"
+    return character
+
+
+def _has_stable_width(character: str) -> bool:
+    """Return whether `character` has the same nonzero width in all `_UNICODE_VERSIONS`."""
+    widths = {get_character_cell_size(character, version) for version in _UNICODE_VERSIONS}
+    return len(widths) == 1 and widths != {0}
+
+
+VALUE_WIDTH = 30
+"""Cells of the command that are shown before its result."""
+
+
+def answer_text(value: str | bytes, outcome: str, result: str) -> str:
+    """Format a reply as "get a -> 3", or state that the outcome is unknown."""
+    command = visible(value, VALUE_WIDTH)
+    if outcome != "chosen":
+        return f"{command}: outcome unknown ({visible(result, 60)})"
+    return f"{command} -> {visible(result, 60)}"
+
+
+SENTENCES: Final = {
+    "delivered": "receives {message} from {from_}",
+    "lost": "never receives {message} from {from_}: {reason}",
+    "refused": "refuses {message} from {from_} ({reason})",
+    "duplicated": "will receive {message} from {from_} twice",
+    "delayed": "has not received {message} from {from_} yet: {delay}",
+    "overflow": "loses {count} of its datagrams: its receive buffer is full",
+    "timer": "handles a timer",
+    "chosen": "casts the deciding vote for instance {instance} under {number}",
+    "waiting": "has {commands} left to submit",
+    "silent": "stops its heartbeats to other leaders, because too few acceptors answer it",
+    "silent over": "sends heartbeats to other leaders again, because enough acceptors answer it",
+    "turns": "records the inputs of the nodes",
+    "heartbeat": "receives a heartbeat from {from_}, which is primary under {number}",
+    "gap_found": "finds a gap in instance {instance}",
+    "gap_filled": "fills the gap in instance {instance} with {outcome}",
+    "catch_up": "asks {peer} for what was chosen in {instances}",
+    "session": "now has a session, opened in instance {session}",
+    "retried": "sends command {sequence} again, to {to} ({reason})",
+    "suspected": "hears no primary, and tries to take over",
+    "failed": "fails: it neither sends nor receives, but keeps its memory",
+    "recovered": "recovers: it sends and receives again",
+    "paused": "is paused",
+    "resumed": "resumes after a pause",
+    "faults_changed": "changes: {reason}",
+    "written_off": "changes which leaders are written off: {reason}",
+    "skipped": "is missing {events} here",
+    "violation": "finds an invariant violated: {rule}",
+}
+"""Event name -> a template that follows the node's name; placeholders are event fields."""
+
+LOSSES: Final = {
+    "cut": "the link is cut",
+    "partition": "the network is split",
+    "loss": "the network dropped it",
+    "drop": "the scenario dropped it",
+    **dict.fromkeys(("failed", "crashed", "broken"), "the node is down"),
+}
+"""Why a message was lost, by the reason in the event."""
+
+GAP_VALUES: Final = {
+    "no-op": "a no-op",
+    "found": "a value that a promise reported",
+    "own": "its own earlier proposal",
+    "learned": "a value that it has learned",
+    "catch-up": "a value from another leader",
+}
+"""What filled a gap, by the outcome in the event."""
+
+_CLAUSE_BOUNDARY: Final = re.compile(
+    r"(?= \(|[:;,] | under | for (?:instance|every|what) | in instance | with )"
+)
+"""Matches the positions at which a sentence can be cut and remain grammatical."""
+
+
+def shorten_sentence(text: str, width: int) -> str:
+    """Cut `text` at the last clause boundary that fits `width`; keep it all if none does."""
+    if cell_len(text) <= width:
+        return text
+    shorter = [text[: end.start()] for end in _CLAUSE_BOUNDARY.finditer(text)]
+    fitting = [part for part in shorter if cell_len(part) <= width and _is_balanced(part)]
+    return fitting[-1] if fitting else text
+
+
+def _is_balanced(part: str) -> bool:
+    """Return whether the quotes and parentheses in `part` are balanced."""
+    return part.count("'") % 2 == 0 and part.count("(") == part.count(")")
+
+
+def event_sentence(event: Event, messages: MessageLog | None = None) -> str:
+    """Return an event in one line. With `messages`, a message is named by its kind."""
+    name = f"{event.name} over" if getattr(event, "over", False) else event.name
+    template = SENTENCES.get(name)
+    if template is None:
+        return tell(event)
+    fields = asdict(event) | _worded_fields(event)
+    if "message" in fields:
+        body = messages.body_of(fields["message"]) if messages is not None else None
+        fields["message"] = message_name(body) if body is not None else "a message"
+    return " ".join(template.format_map(fields).splitlines())
+
+
+def _worded_fields(event: Event) -> dict[str, str]:
+    match event:
+        case ev.Lost(reason=reason):
+            return {"reason": LOSSES.get(reason, reason)}
+        case ev.Delayed(by="hold"):
+            return {"delay": "it is held back"}
+        case ev.Delayed(seconds=seconds):
+            return {"delay": f"it is delayed by {seconds:.3f} s"}
+        case ev.GapFilled(outcome=outcome):
+            return {"outcome": GAP_VALUES.get(outcome, outcome)}
+        case ev.CatchUpAsked(first=first, last=last):
+            return {"instances": instance_range(first, last)}
+        case ev.Waiting(count=count):
+            return {"commands": counted(count, "command")}
+        case ev.Skipped(count=count):
+            return {"events": counted(count, "event")}
+    return {}

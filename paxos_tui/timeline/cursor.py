@@ -1,0 +1,397 @@
+"""A cursor that reconstructs the cluster's state at any event of a run.
+
+The cursor depends on neither the UI nor a clock. It never moves past the index, so the safety
+verdict is known for every position.
+
+Rereads the entries before the cursor as evidence for explanations.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable
+from dataclasses import dataclass
+from operator import itemgetter
+from typing import Final
+
+from paxos_engine import ClusterView, Entry, Evidence, Ladder, Place
+from paxos_engine.journal.checkpoints import Checkpoints
+from paxos_tui.timeline.index import ROWS_KEPT, TraceIndex, ViewCheckpoint
+from paxos_tui.timeline.sources import Source, SourceReader
+
+CACHED_ENTRIES: Final = 4_096
+"""Number of entries cached around the cursor."""
+
+NEAR_SPACING: Final = 512
+"""Entries between checkpoints near the cursor; a step back replays at most this many."""
+
+MAX_NEAR_CHECKPOINTS: Final = 8
+
+LOOKAHEAD_ENTRIES: Final = 1_000
+"""Entries read after the cursor to build the upcoming ladder rows."""
+
+MIN_ROWS_ABOVE: Final = 100
+"""Ladder rows that must be available above the cursor, if the run has that many."""
+
+
+class EntryCache:
+    """Caches the entries around the cursor, so that stepping does not reread the source.
+
+    Args:
+        source: the run.
+    """
+
+    def __init__(self, source: Source) -> None:
+        self._source = source
+        self._reader: SourceReader | None = None
+        self._begin = source.start  # the position before the first cached entry
+        self._positions: list[Place] = []
+        self._lines: list[int] = []
+
+    def after(self, position: Place) -> Place | None:
+        """Return the position after `position`, or None at the end of the source."""
+        at = bisect_right(self._lines, position.line)
+        if position.line != (self._lines[at - 1] if at else self._begin.line):
+            self._begin, at = position, 0
+            self._positions, self._lines, self._reader = [], [], None
+        if at < len(self._lines):
+            return self._positions[at]
+        return self._read(self._positions[-1] if self._positions else self._begin)
+
+    def line_of(self, seq: int) -> int | None:
+        """Return the line of the last entry numbered at most `seq`, or None if not cached."""
+        at = bisect_right(self._positions, seq, key=lambda position: position.entry.seq)
+        return self._lines[at - 1] if 0 < at < len(self._lines) else None
+
+    def _read(self, last: Place) -> Place | None:
+        if self._reader is None:
+            self._reader = self._source.read(last)
+        entry = next(self._reader, None)
+        if entry is None:
+            self._reader = None
+            return None
+        position = Place(self._reader.line, entry)
+        self._positions.append(position)
+        self._lines.append(position.line)
+        if len(self._positions) > 2 * CACHED_ENTRIES:
+            self._begin = self._positions[CACHED_ENTRIES - 1]
+            del self._positions[:CACHED_ENTRIES], self._lines[:CACHED_ENTRIES]
+        return position
+
+
+@dataclass(frozen=True, slots=True)
+class SeekTarget:
+    """The destination of a seek.
+
+    Args:
+        label: a description for the user.
+        find: returns the target line, None if more indexing is needed, or 0 if there is none.
+    """
+
+    label: str
+    find: Callable[[], int | None]
+
+
+class Cursor:
+    """A position in a run, either fixed or following the newest event.
+
+    Args:
+        source: the run's entries.
+        index: the index of `source`.
+        follows: whether to start at the newest event instead of the header.
+    """
+
+    def __init__(self, source: Source, index: TraceIndex, *, follows: bool = False) -> None:
+        self.source = source
+        self.index = index
+        self.follows = follows
+        self.target: SeekTarget | None = None
+        self.missed = ""  # the label of a seek target that was not found
+        first = next(iter(index.checkpoints))[1]
+        self._place, self._view, self._ladder = first.place, first.view.copy(), first.ladder.copy()
+        self._cache = EntryCache(source)
+        self._near: Checkpoints[ViewCheckpoint] = Checkpoints(NEAR_SPACING)
+        self._near_due = NEAR_SPACING
+        self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
+        self._target_line: int | None = None  # None until the target is resolved
+
+    # --- queries -------------------------------------------------------------------------
+
+    @property
+    def place(self) -> Place:
+        """The last entry applied at the cursor, with its line number."""
+        return self.index.place if self.follows else self._place
+
+    @property
+    def view(self) -> ClusterView:
+        """The cluster at the cursor."""
+        return self.index.view if self.follows else self._view
+
+    @property
+    def position(self) -> int:
+        """The number of events up to the cursor, excluding the header."""
+        return self.place.line - 1
+
+    @property
+    def count(self) -> int:
+        """The number of events known so far; in a damaged trace, those before the damage."""
+        indexed = self.index.place.line
+        return (indexed if self.damage else max(indexed, self.source.lines)) - 1
+
+    @property
+    def damage(self) -> str:
+        """The error that stopped reading; empty if none, or if the trace is still growing."""
+        found = self.index.damage
+        return str(found) if found and self.index.at_end and not self.source.is_growing else ""
+
+    @property
+    def is_indexed(self) -> bool:
+        """Whether the index has reached the end of the source."""
+        return self.index.at_end
+
+    @property
+    def is_at_end(self) -> bool:
+        """Whether the cursor is at the last known entry."""
+        return self.index.at_end and self.place.line >= self.index.place.line
+
+    def peek(self) -> Place | None:
+        """Return the position after the cursor, or None at the end of the source."""
+        while self.index.place.line <= self.place.line and not self.index.at_end:
+            self.index.advance(1)
+        return self._cache.after(self.place) if self.index.place.line > self.place.line else None
+
+    def rows(self) -> Ladder:
+        """Return a ladder with the rows before and after the cursor."""
+        newest, seq = self.index.ladder, self.place.entry.seq
+        if self.follows or _covers(newest, seq):
+            return newest
+        if self._ahead is None or not (
+            _covers(self._ahead[1], seq) and self.place.line <= self._ahead[0].line
+        ):
+            position, ladder = self._place, self._ladder.copy()
+            for _ in range(LOOKAHEAD_ENTRIES):
+                following = self._cache.after(position)
+                if following is None or following.line > self.index.place.line:
+                    break
+                position = following
+                ladder.apply_all(self.index.entries_at(position))
+            self._ahead = position, ladder
+        return self._ahead[1]
+
+    # --- immediate moves -----------------------------------------------------------------
+
+    def follow(self) -> None:
+        """Move to the newest event and keep following new ones."""
+        self._clear_target()
+        self.follows = True
+
+    def stop_following(self) -> None:
+        """Fix the cursor at the current event while the run continues."""
+        if self.follows:
+            line = self.index.place.line
+            self._rewind(line)
+            self.follows = False
+            while self._advance(line):
+                pass
+
+    def step(self) -> bool:
+        """Go one event forward; return whether there was one."""
+        self._clear_target()
+        if self.follows:
+            return False
+        following = self.peek()
+        if following is not None:
+            self._advance(following.line)
+        return following is not None
+
+    def back(self) -> bool:
+        """Go one event back; return whether there was one."""
+        self._clear_target()
+        line = self.place.line - 1
+        if line < self.source.start.line:
+            return False
+        self._rewind(line)
+        self.follows = False
+        while self._advance(line):
+            pass
+        return True
+
+    # --- incremental seeks ---------------------------------------------------------------
+
+    def work(self, max_entries: int) -> bool:
+        """Process up to `max_entries` entries; return whether there was any work.
+
+        The source is polled for growth first. A pending seek has priority over indexing.
+        """
+        if self.source.look():
+            self.index.resume()
+            return True
+        if self.target is not None:
+            self._seek_step(self.target, max_entries)
+            return True
+        if not self.index.at_end:
+            self.index.advance(max_entries)
+            return True
+        return False
+
+    def finish_seek(self) -> bool:
+        """Complete the pending seek synchronously; return whether the target exists."""
+        while self.target is not None:
+            self.work(NEAR_SPACING)
+        return not self.missed
+
+    def go_home(self) -> None:
+        """Go to the header."""
+        self._set_target("the start", lambda: self.source.start.line)
+
+    def go_to_end(self) -> None:
+        """Go to the last event that is written."""
+        self._set_target("the end", self._end)
+
+    def go_to_event(self, seq: int) -> None:
+        """Go to event `seq`, or to the preceding event if that one is missing."""
+        self._set_target(f"event {seq:,}", lambda: self._event(seq))
+
+    def go_to_time(self, seconds: float) -> None:
+        """Go to the last event at or before `seconds` since the start of the run."""
+        self._set_target(f"{seconds:g} s", lambda: self._last(lambda entry: entry.t, seconds, None))
+
+    def go_to_instance(self, instance: int) -> None:
+        """Go to the first event that names an instance."""
+        name = f"instance {instance:,}"
+        self._set_target(name, lambda: self.index.first_line_of.get(instance) or self._end(0))
+
+    def go_to_violation(self, rule: str = "") -> None:
+        """Go to the first violation of `rule`, or of any invariant if `rule` is empty."""
+        self._set_target("a violation", lambda: self._violation_line(rule) or self._end(0))
+
+    def go_to_milestone(self, step: int) -> None:
+        """Go to the next or previous milestone: a notable event or a deciding vote."""
+        start, end = self.source.start.line, self._end
+        milestones = self.index.milestones
+        if step < 0:
+            at = bisect_left(milestones, self.place.line)
+            line = milestones[at - 1] if at else start
+            self._set_target("the milestone before", lambda: line)
+            return
+        here = self.place.line
+
+        def following() -> int | None:
+            at = bisect_right(milestones, here)
+            return milestones[at] if at < len(milestones) else end()
+
+        self._set_target("the next milestone", following)
+
+    # --- internals -----------------------------------------------------------------------
+
+    def _set_target(self, label: str, find: Callable[[], int | None]) -> None:
+        self._clear_target()
+        self.target = SeekTarget(label, find)
+
+    def _clear_target(self) -> None:
+        self.target, self._target_line, self.missed = None, None, ""
+
+    def _seek_step(self, target: SeekTarget, max_entries: int) -> None:
+        if self._target_line is None:
+            self._target_line = target.find()
+            if self._target_line is None:
+                self.index.advance(max_entries)
+                return
+            if self._target_line == 0:
+                self.target, self._target_line, self.missed = None, None, target.label
+                return
+            self._rewind(self._target_line)
+            self.follows = False
+        for _ in range(max_entries):
+            if not self._advance(self._target_line):
+                self.target, self._target_line = None, None
+                return
+
+    def _advance(self, line: int) -> bool:
+        """Apply the next entry unless it comes after `line`; return whether it was applied."""
+        following = self._cache.after(self._place)
+        if following is None or following.line > line:
+            return False
+        for entry in self.index.entries_at(following):
+            self._view.apply(entry)
+            self._ladder.apply(entry)
+        self._place = following
+        if self._place.line >= self._near_due and line - self._place.line < CACHED_ENTRIES:
+            self._near_due = self._place.line + NEAR_SPACING
+            here = ViewCheckpoint(self._place, self._view.copy(), self._ladder.copy(ROWS_KEPT))
+            self._near.add(self._place.line, here)
+            self._near.keep_nearest(self._place.line, MAX_NEAR_CHECKPOINTS)
+        return True
+
+    def _rewind(self, line: int) -> None:
+        """Restore the last checkpoint up to `line`, unless the cursor is a closer start."""
+        found = [self.index.checkpoints.before(line), self._near.before(line)]
+        _, best = max([c for c in found if c is not None], key=itemgetter(0))
+        if self._place.line <= line and self._place.line >= best.place.line:
+            return
+        self._place, self._view, self._ladder = best.place, best.view.copy(), best.ladder.copy()
+        self._near_due = self._place.line + NEAR_SPACING
+
+    def _violation_line(self, rule: str) -> int | None:
+        broken = self.index.violation_lines
+        return broken.get(rule) if rule else min(broken.values(), default=None)
+
+    def _end(self, fallback: int | None = None) -> int | None:
+        """Return None while indexing; afterwards `fallback` if given, else the last line."""
+        if not self.index.at_end:
+            return None
+        return self.index.place.line if fallback is None else fallback
+
+    def _event(self, seq: int) -> int | None:
+        return self._cache.line_of(seq) or self._last(lambda entry: entry.seq, seq, 0)
+
+    def _last(
+        self, key: Callable[[Entry], float], limit: float, fallback: int | None
+    ) -> int | None:
+        """Return the last line whose key is at most `limit`, or None until it is indexed.
+
+        If every key is below `limit`, return `fallback` if given, else the last line.
+        """
+        last = key(self.index.place.entry)
+        if last <= limit:
+            return self._end(fallback if last < limit else None)
+        start = self.source.start
+        for _, checkpoint in self.index.checkpoints:
+            if key(checkpoint.place.entry) <= limit:
+                start = checkpoint.place
+        line, reader = start.line, self.source.read(start)
+        while (entry := next(reader, None)) and key(entry) <= limit:
+            line = reader.line
+        return line
+
+
+def _covers(ladder: Ladder, seq: int) -> bool:
+    """Return whether `ladder` still holds the row of event `seq` and enough earlier rows."""
+    rows = ladder.rungs
+    if not ladder.dropped:
+        return True
+    return len(rows) > MIN_ROWS_ABOVE and rows[MIN_ROWS_ABOVE].seq <= seq
+
+
+EVIDENCE_ENTRIES: Final = 8_000
+"""Number of entries reread for an explanation. The view retains rare older events."""
+
+
+def gather_evidence(cursor: Cursor, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
+    """Return the evidence at the cursor, and the entries that it was built from.
+
+    Args:
+        cursor: the position to explain.
+        instance: if given, the window moves back to include this instance's first event.
+    """
+    index, last = cursor.index, cursor.place.line
+    first = max(cursor.source.start.line, last - EVIDENCE_ENTRIES)
+    if instance is not None:
+        first = min(first, index.first_line_of.get(instance, first))
+    found = index.checkpoints.before(first)
+    start = found[1].place if found is not None else cursor.source.start
+    reader, entries = cursor.source.read(start), [start.entry]
+    end = min(last, first + EVIDENCE_ENTRIES)
+    while (entry := next(reader, None)) is not None and reader.line <= end:
+        entries.append(entry)
+    return Evidence(cursor.view, entries), entries

@@ -1,0 +1,254 @@
+"""The index of a run: one pass over all events that saves checkpoints and milestones.
+
+The index runs ahead of the cursor, which seeks by replaying from the preceding checkpoint.
+"""
+
+from __future__ import annotations
+
+from array import array
+from typing import Final, NamedTuple
+
+from paxos_engine import (
+    Cluster,
+    ClusterView,
+    Damage,
+    Entry,
+    EntryReader,
+    Ladder,
+    MessageLog,
+    Place,
+    SafetyChecker,
+    Violation,
+    explain,
+    instance_of,
+    is_turn,
+)
+from paxos_engine.journal.checkpoints import Checkpoints
+from paxos_engine.journal.throttle import Throttle
+from paxos_tui.timeline.sources import LiveSource, Source
+
+INSTANCES_KEPT: Final = 2_000
+MESSAGES_KEPT: Final = 2_000
+"""Minimum history in a view; seek back for older items. This bounds a checkpoint's size."""
+
+ROWS_KEPT: Final = 300
+"""Rows of the ladder that a checkpoint keeps."""
+
+CHECKPOINT_SPACING: Final = 2_048
+"""Entries between two checkpoints near the end; further back they lie further apart."""
+
+CHECKPOINT_TIME_RATIO: Final = 50
+"""A live console spends at most 1/N of its time on checkpoints."""
+
+MAX_BACKLOG: Final = 400_000
+"""Entries buffered for the console. If it lags further, it skips entries and shows the count."""
+
+
+class ViewCheckpoint(NamedTuple):
+    """The view and ladder at one position. Copy both before applying entries to them."""
+
+    place: Place
+    view: ClusterView
+    ladder: Ladder
+
+
+class TraceIndex:
+    """The checkpoints, milestones and violations of a run, as far as it has been read.
+
+    Args:
+        start: the position of the header.
+        view: an empty view to apply the entries to.
+    """
+
+    def __init__(self, start: Place, view: ClusterView) -> None:
+        self.place = start
+        self.view = view
+        self.view.messages = MessageLog(MESSAGES_KEPT)
+        self.ladder = Ladder()
+        self.checkpoints: Checkpoints[ViewCheckpoint] = Checkpoints(CHECKPOINT_SPACING)
+        self.milestones = array("Q")  # lines of notable events and deciding votes
+        self.first_line_of: dict[int, int] = {}  # instance -> the first line about it
+        self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation
+        self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
+        self.unchecked_from: int | None = None  # first line at which checking is incomplete
+        self.violation: Violation | None = None  # the first
+        self.explanation: list[str] = []
+        self.damage: Damage | None = None
+        self.has_unknown_events = False
+        self.at_end = False
+        self._checkpoint_due = 0
+        self._t = 0.0  # time of the latest entry; a live view's clock may be ahead of it
+        self.apply(start)
+        self.save_checkpoint()
+
+    @property
+    def unchecked(self) -> str:
+        """The reason why the safety check is incomplete; empty if it is complete."""
+        raise NotImplementedError
+
+    @property
+    def rules(self) -> int:
+        """The number of invariants that can be checked at this run's trace level."""
+        raise NotImplementedError
+
+    def advance(self, max_entries: int) -> None:
+        """Index up to `max_entries` more entries."""
+        raise NotImplementedError
+
+    def resume(self) -> None:
+        """Resume indexing after the source has grown."""
+        self.at_end = False
+
+    def entries_at(self, place: Place) -> tuple[Entry, ...]:
+        """Return the entry of a line, after a `Skipped` if lines are missing before it."""
+        skip = self.skips.get(place.line)
+        return (place.entry,) if skip is None else (skip, place.entry)
+
+    def apply(self, position: Place) -> None:
+        """Apply the next entry to the view and the ladder, and index it."""
+        self.place = line, entry = position
+        self._t = max(self._t, entry.t)
+        chosen = self.view.chosen_count
+        for each in self.entries_at(position):
+            self.view.apply(each)
+            self.ladder.apply(each)
+        if is_turn(entry) or self.view.chosen_count > chosen:
+            self.milestones.append(line)
+        instance = instance_of(entry)
+        if instance is not None:
+            self.first_line_of.setdefault(instance, line)
+
+    def save_checkpoint(self) -> None:
+        """Save a checkpoint at the current position."""
+        view = self.view.copy()
+        view.now = self._t
+        checkpoint = ViewCheckpoint(self.place, view, self.ladder.copy(ROWS_KEPT))
+        self.checkpoints.add(self.place.line, checkpoint)
+        self._checkpoint_due = self.place.line + CHECKPOINT_SPACING
+
+
+class RecordedIndex(TraceIndex):
+    """The index of a recorded run, which also checks the safety invariants.
+
+    Args:
+        source: the run.
+    """
+
+    def __init__(self, source: Source) -> None:
+        self._source = source
+        self._reader = source.read(source.start)
+        self._ended = False
+        self._checker = SafetyChecker.of(source.header)
+        super().__init__(
+            source.start, ClusterView(past="are seen by going back", kept=INSTANCES_KEPT)
+        )
+        self._check(source.start.entry)
+
+    @property
+    def unchecked(self) -> str:
+        """The reason why the safety check is incomplete; empty if it is complete."""
+        return self._checker.unchecked
+
+    @property
+    def rules(self) -> int:
+        """The number of invariants that can be checked at this trace level."""
+        return len(self._checker.rules)
+
+    def advance(self, max_entries: int) -> None:
+        """Index and check up to `max_entries` more entries."""
+        if self._ended:
+            self._reader, self._ended = self._source.read(self.place), False
+        for _ in range(max_entries):
+            entry = next(self._reader, None)
+            if isinstance(self._reader, EntryReader) and self._reader.skip is not None:
+                self.skips[self._reader.line] = self._reader.skip
+                self._checker.miss(self._reader.gap)
+            self.has_unknown_events |= self._reader.left_out > 0
+            if entry is None:
+                self._record_unchecked()
+                self.damage, self.at_end, self._ended = self._reader.damage, True, True
+                return
+            self.apply(Place(self._reader.line, entry))
+            self._check(entry)
+            if self.place.line >= self._checkpoint_due:
+                self.save_checkpoint()
+
+    def _check(self, entry: Entry) -> None:
+        if (found := self._checker.observe(entry)) is not None:
+            self.ladder.mark(entry, found)
+            self._record_violations()
+        elif isinstance(entry.event, Violation):
+            self._record_reported(entry.event)
+        self._record_unchecked()
+
+    def _record_unchecked(self) -> None:
+        if self.unchecked_from is None and self.unchecked:
+            self.unchecked_from = self.place.line
+
+    def _record_violations(self) -> None:
+        for found in self._checker.violations:
+            self.violation_lines.setdefault(found.rule, self.place.line)
+        if self.violation is None:
+            self.violation = self._checker.violation
+            self.explanation = self._checker.explanation
+
+    def _record_reported(self, claim: Violation) -> None:
+        """Record a violation event from the trace, unless a violation is already known."""
+        if self.violation is None:
+            self.violation = claim
+            self.violation_lines.setdefault(claim.rule, self.place.line)
+            self.explanation = explain(claim, self._checker.recent, self.unchecked)
+
+
+class LiveIndex(TraceIndex):
+    """The index of a running cluster, which relies on the cluster's own safety checker.
+
+    Args:
+        cluster: not started yet, so that nothing is missed.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._reader = cluster.trace.reader(limit=MAX_BACKLOG)
+        (header,) = self._reader.drain(1)
+        self.source = LiveSource(header, cluster.past)
+        self.lag = 0.0  # seconds by which the view lags the cluster
+        self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
+        super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT))
+
+    @property
+    def unchecked(self) -> str:
+        """The reason why the cluster's safety check is incomplete; empty if it is complete."""
+        return self._cluster.checked
+
+    @property
+    def rules(self) -> int:
+        """The number of invariants that the cluster checks."""
+        return len(self._cluster.checked_rules)
+
+    def advance(self, max_entries: int) -> None:
+        """Drain and index up to `max_entries` new entries."""
+        entries = self._reader.drain(max_entries)
+        if entries:
+            self.source.extend(entries)
+        for entry in entries:
+            self.apply(Place(entry.seq + 1, entry))
+        if entries and self.place.line >= self._checkpoint_due and self._throttle.may:
+            self._throttle.begin()
+            self.save_checkpoint()  # before the view's clock advances past this entry
+            self._throttle.end()
+        self.at_end = len(entries) < max_entries
+        if self.at_end:
+            self.lag = 0.0
+            self.view.advance(self._cluster.now)
+        else:
+            # Hold the view's clock while lagging, so that ages do not span unread events.
+            self.lag = self._cluster.now - self.view.now
+        self._record_violations()
+
+    def _record_violations(self) -> None:
+        found = self.view.violation or self._cluster.violation
+        if found is not None and self.violation is None:
+            self.violation = found
+            self.explanation = self._cluster.explanation or explain(found, ())
+            self.violation_lines[found.rule] = max(found.evidence, default=self.place.entry.seq) + 1

@@ -1,0 +1,50 @@
+"""The labels of rows and messages, for every outcome."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine.ladder.labels import message_label, row_label
+from paxos_engine.ladder.rows import FaultState, Row, RowMessage
+from paxos_engine.roles.messages import Accept
+from paxos_engine.roles.values import NOOP, ProposalNumber
+
+ACCEPT = Accept(ProposalNumber(1, 1), 1, NOOP, 0)
+
+
+@pytest.mark.parametrize(
+    ("fate", "why", "twice", "said"),
+    [
+        ("", "", False, "in flight for 500.0 ms"),
+        ("delivered", "", False, "arrived after 250.0 ms"),
+        ("delivered", "jitter", False, "arrived after 250.0 ms, delayed by jitter"),
+        ("delivered", "", True, "arrived after 250.0 ms, and a second time"),
+        ("lost", "crashed", False, "lost: A1 is down"),
+        ("lost", "loss", False, "lost: the network dropped it"),
+        ("refused", "no acceptor", False, "refused: no acceptor"),
+    ],
+)
+def test_a_message_label_shows_its_fate(fate: str, why: str, twice: bool, said: str) -> None:
+    message = RowMessage(1, 0.0, "L1.1", "L1", "A1", ACCEPT, 2, 0.25, fate, why, twice)
+    route, *rest = [piece.text for piece in message_label(message, now=0.5)]
+    assert (route, ", ".join(rest)) == ("L1 to A1", said)
+
+
+@pytest.mark.parametrize(
+    ("row", "said"),
+    [
+        (
+            Row(1, 0.0, "chosen", FaultState(), "A1", instances=((4, 4),)),
+            "#4 [CHOSEN] A1 goes down before it can tell anybody",
+        ),
+        (Row(1, 0.0, "missing", FaultState(), count=1_200), "1,200 events are missing here"),
+        (
+            Row(
+                1, 0.0, "overflows", FaultState(), "A1", count=3, why="its receive buffer was full"
+            ),
+            "A1 loses 3 datagrams its receive buffer was full",
+        ),
+    ],
+)
+def test_events_without_messages_get_row_labels(row: Row, said: str) -> None:
+    assert " ".join(piece.text for piece in row_label(row, 3)) == said

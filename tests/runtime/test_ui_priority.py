@@ -1,0 +1,76 @@
+"""UI priority: nodes pause briefly while the user waits for the screen."""
+
+from __future__ import annotations
+
+import threading
+import time
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.runtime.ui_priority import MAX_PAUSE, MIN_WORK_RATIO, UiPriority
+from tests.tui.clock import Clock
+
+WAIT_TIMEOUT = 60.0
+
+
+@pytest.fixture
+def clock() -> Clock:
+    return Clock()
+
+
+@pytest.fixture
+def way(clock: Clock) -> UiPriority:
+    return UiPriority(clock)
+
+
+def test_nodes_rest_until_the_screen_is_painted(way: UiPriority) -> None:
+    assert way.remaining == 0
+    way.take()
+    assert way.remaining == pytest.approx(MAX_PAUSE)
+    way.leave()
+    assert way.remaining == 0
+
+
+def test_nodes_go_on_by_themselves_where_the_screen_hangs(way: UiPriority, clock: Clock) -> None:
+    way.take()
+    clock.now += MAX_PAUSE
+    assert way.remaining == 0
+    way.take()
+    assert way.remaining == 0, "they have not worked yet"
+    clock.now += MAX_PAUSE * MIN_WORK_RATIO * 1.01
+    way.take()
+    assert way.remaining > 0
+
+
+def test_nodes_work_for_a_part_of_each_rest(way: UiPriority, clock: Clock) -> None:
+    way.take()
+    clock.now += 0.03
+    way.leave()
+    clock.now += 0.03 * MIN_WORK_RATIO / 2
+    way.take()
+    assert way.remaining == 0
+    clock.now += 0.03 * MIN_WORK_RATIO
+    way.take()
+    assert way.remaining > 0
+
+
+def test_a_paused_thread_resumes_when_released() -> None:
+    way = UiPriority(lambda: 1.0)  # time stands still: nothing else ends this rest early
+    rested = threading.Thread(target=lambda: [way.wait() for _ in range(1_000)])
+    way.take()
+    rested.start()
+    way.leave()
+    rested.join(WAIT_TIMEOUT)
+    assert not rested.is_alive()
+
+
+@pytest.mark.parametrize("threads", ["one", "each"])
+def test_a_screen_that_never_leaves_does_not_stop_the_cluster(threads: str) -> None:
+    with Cluster(ClusterConfig(acceptors=3, threads=threads)) as cluster:  # type: ignore[arg-type]
+        answers = [cluster.submit(f"command {number}") for number in range(20)]
+        deadline = time.monotonic() + WAIT_TIMEOUT
+        while not all(answer.done() for answer in answers) and time.monotonic() < deadline:
+            cluster.right_of_way.take()
+            time.sleep(0.001)
+        assert {answer.result(0).sequence for answer in answers} == {*range(1, 21)}

@@ -1,0 +1,133 @@
+"""Enter explains the item under the cursor, and each sentence links to its event."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from paxos_tui.console.handlers.explain import keys_for
+from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.timeline import RecordedTimeline
+from tests.bundled_scenarios import played
+from tests.tui.driving import open_trace
+
+
+def story(scenario: str, *, wrong: bool = False) -> NarratedScenario:
+    return NarratedScenario(played(scenario, wrong))
+
+
+async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> None:
+    async with open_trace(story("S04")) as console:
+        await console.go_up_to("promise 2 of 3")
+        explanation = await console.why("enter")
+        assert "#3: A1 had accepted 'X' under 1.L1." in explanation
+        assert "So L2 has to propose 'X' for #3 again." in explanation
+        assert "promise  An acceptor agrees to refuse every" in explanation, "words are explained"
+
+
+async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> None:
+    async with open_trace(story("S04")) as console:
+        main = console.app.main
+        await console.press("end", "tab")
+        explanation = await console.why("down", "enter")
+        assert explanation.startswith("#4 holds 'Y'")
+        chosen = [child for child in main.why.children if child.has_class("-here")]
+        assert len(chosen) == 1
+        await console.press("down", "enter")
+        assert console.app.timeline.seq == main.why.event > 0
+        assert main.why.text == explanation
+        await console.press("escape")
+        await console.wait_until_hidden(main.why)
+        assert console.pane("instances").has_focus
+
+
+async def test_the_row_of_an_answer_is_explained_as_it_is_once_the_client_has_it() -> None:
+    async with open_trace("gap") as console:
+        await console.go_up_to("answers #2 to #7")
+        assert (await console.why("enter")).startswith("C1 has its answer to ")
+        await console.press("escape")
+        await console.go_up_to("answer #1 session 1")
+        assert (await console.why("enter")).startswith("C1 has had its session since #1.")
+
+
+async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
+    async with open_trace(story("S10b", wrong=True), size=(80, 24)) as console:
+        await console.press("end")
+        explanation = await console.why("enter")
+        assert "#3 has two chosen values, 'X' and 'Y'." in explanation
+        assert "WRONG: A2 accepted 'X' under 1.L1, though it had promised to refuse" in explanation
+        assert "every number below 2.L2" in explanation
+
+
+@pytest.mark.parametrize(
+    ("trace", "places"),
+    [
+        (
+            "gap",
+            {
+                "e": "L1 has led under 2.L1",
+                "tab tab tab enter": "#7 holds 'left open 5'",
+                "tab tab tab tab enter": "#",
+                "tab tab tab tab tab enter": "L1 has led under 2.L1",
+                "n e": "L2 failed at",
+            },
+        ),
+        ("no_quorum", {"E": "C1 has waited for its answer to ", "tab tab enter": "L1 "}),
+    ],
+)
+async def test_every_list_has_something_to_explain(trace: str, places: dict[str, str]) -> None:
+    async with open_trace(trace) as console:
+        for keys, explanation in places.items():
+            *there, explain = keys.split()
+            await console.press(*there)
+            assert explanation in (await console.why(explain)).splitlines()[0], keys
+            await console.press("escape", "escape")
+
+
+async def test_where_nothing_waits_there_is_nothing_to_explain() -> None:
+    async with open_trace("fresh") as console:
+        await console.press("E")
+        await console.wait_for_status("No command is waiting.")
+
+
+async def test_an_old_instance_gets_the_same_explanation() -> None:
+    async with open_trace("load") as console:
+        await console.settle()
+        await console.press("end", "tab")
+        table = console.pane("instances")
+        table.cursor = table.row_count() - 2
+        explanation = await console.why("enter")
+        assert explanation.startswith("#2 holds ")
+        assert "answered: a quorum." in explanation
+
+
+@pytest.mark.parametrize(
+    ("remedy", "keys"),
+    [
+        ((), ""),
+        (("recover", "A1", "A2"), "1 and 2"),
+        (("recover", "L1"), "["),
+        (("recover", "A12"), "r"),
+        (("resume", "A2"), "r"),
+        (("heal",), "h"),
+        (("calm",), "a"),
+        (("write off", "L2"), "F"),
+        (("fast disks",), "d"),
+        (("fill gaps",), "g"),
+        (("fail", "L1"), "["),
+    ],
+)
+def test_each_remedy_has_a_key(remedy: tuple[str, ...], keys: str) -> None:
+    assert keys_for(remedy) == keys
+
+
+async def test_a_command_that_waits_names_the_cause_and_the_key(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(RecordedTimeline, "is_live", True)
+    async with open_trace("no_quorum") as console:
+        await console.settle()
+        explanation = await console.why("E")
+        assert "acceptors" in explanation
+        assert re.search(r"Press [1-5]", explanation)

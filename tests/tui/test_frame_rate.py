@@ -1,0 +1,115 @@
+"""The console's frame rate limiter."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import ClusterView, Entry, ProposalNumber, read_trace
+from paxos_engine.roles.events import Delivered, HeartbeatHeard, Sent
+from paxos_engine.roles.messages import Heartbeat
+from paxos_tui.console.frame_rate import (
+    IDLE_INTERVAL,
+    MAX_INTERVAL,
+    MAX_PAINT_SHARE,
+    TYPING_INTERVAL,
+    FrameRateLimiter,
+    view_fingerprint,
+)
+from tests.tui.clock import Clock
+
+TRACE = Path(__file__).parent / "traces" / "load.jsonl"
+
+
+@pytest.fixture
+def pace(clock: Clock) -> FrameRateLimiter:
+    return FrameRateLimiter(clock)
+
+
+def test_news_is_painted_at_once(pace: FrameRateLimiter, clock: Clock) -> None:
+    assert pace.is_due("first")
+    pace.record_paint()
+    assert pace.is_due("second")
+
+
+def test_an_idle_cluster_is_repainted_after_a_while(pace: FrameRateLimiter, clock: Clock) -> None:
+    assert pace.is_due("calm")
+    pace.record_paint()
+    clock.now += IDLE_INTERVAL / 2
+    assert not pace.is_due("calm")
+    clock.now += IDLE_INTERVAL / 2
+    assert pace.is_due("calm")
+
+
+def test_a_painting_that_took_long_is_followed_by_time_for_keys(
+    pace: FrameRateLimiter, clock: Clock
+) -> None:
+    assert pace.is_due(1)
+    clock.now += 0.05
+    pace.record_paint()
+    clock.now += 0.05 / MAX_PAINT_SHARE - 0.06
+    assert not pace.is_due(2)
+    clock.now += 0.02
+    assert pace.is_due(2)
+
+
+def test_however_long_a_painting_takes_the_next_one_comes(
+    pace: FrameRateLimiter, clock: Clock
+) -> None:
+    assert pace.is_due(1)
+    clock.now += MAX_INTERVAL
+    pace.record_paint()
+    assert pace.is_due(2)
+
+
+def test_an_open_prompt_delays_repaints_until_it_is_closed(
+    pace: FrameRateLimiter, clock: Clock
+) -> None:
+    assert pace.is_due(1, covered=True)
+    pace.record_paint()
+    clock.now += MAX_INTERVAL / 2
+    assert not pace.is_due(2, covered=True)
+    assert pace.is_due(2)
+    pace.record_paint()
+    clock.now += MAX_INTERVAL
+    assert pace.is_due(3, covered=True)
+
+
+def test_while_a_person_types_into_a_prompt_what_lies_behind_it_waits_but_not_for_ever(
+    pace: FrameRateLimiter, clock: Clock
+) -> None:
+    assert pace.is_due(0, covered=True)
+    painted = 0
+    for key in range(80):
+        clock.now += 0.125
+        pace.record_key()
+        painted += pace.is_due(key, covered=True)
+    assert painted == 10.0 / TYPING_INTERVAL
+    clock.now += MAX_INTERVAL
+    assert pace.is_due("after a rest", covered=True)
+
+
+def heartbeat_entries(view: ClusterView, seq: int) -> Iterator[Entry]:
+    """Yield the entries of one heartbeat: sent, delivered and received."""
+    leader = view.leaders[-1].name
+    body = Heartbeat(ProposalNumber(1, 2), 3)
+    yield Entry(seq, view.now + 1, leader, Sent("beat", "A1", body, 0))
+    yield Entry(seq + 1, view.now + 1, "A1", Delivered("beat", leader))
+    yield Entry(seq + 2, view.now + 1, "A1", HeartbeatHeard(ProposalNumber(1, 2), leader))
+
+
+def test_a_heartbeat_is_no_news_and_everything_else_is() -> None:
+    view = ClusterView()
+    entries = list(read_trace(TRACE))
+    view.apply_all(entries)
+    before = view_fingerprint(view)
+    view.apply_all(heartbeat_entries(view, len(entries)))
+    assert view_fingerprint(view) == before
+    message = Entry(len(entries) + 3, view.now, "A1", Delivered("not a beat", "L1"))
+    view.apply(message)
+    assert view_fingerprint(view) == before, "nobody knows that message"
+    asked = next(entry for entry in entries if entry.event.name == "submitted")
+    view.apply(asked)
+    assert view_fingerprint(view) != before

@@ -1,0 +1,113 @@
+"""The status line describes the cluster's state, and the top line lists active faults."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine import ClusterView, Entry, Event, ProposalNumber
+from paxos_engine.roles import events as ev
+from paxos_tui.console.widgets.lines import fit_sentences
+from paxos_tui.console.widgets.state_pane import progress
+from paxos_tui.picture.columns import lay_out
+from paxos_tui.picture.heads import heads
+from paxos_tui.picture.parts import Part, text_of
+from paxos_tui.picture.status import GRACE_SECONDS, active_faults, names, status_sentences
+
+HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
+
+
+def view_of(*events: tuple[float, str, Event]) -> ClusterView:
+    """Return the view after the given events."""
+    view = ClusterView()
+    view.apply_all([Entry(seq, t, node, event) for seq, (t, node, event) in enumerate(events)])
+    return view
+
+
+def status_line(view: ClusterView) -> str:
+    """Return the status line."""
+    return " ".join(part.text for part in status_sentences(view))
+
+
+def test_gaps_that_stay_open_are_counted_with_the_key_that_fills_them() -> None:
+    gaps = [(0.0, "L1", ev.GapFound(instance, "missed")) for instance in (2, 3)]
+    beat = (2 * GRACE_SECONDS, "L1", ev.HeartbeatHeard(ev.ProposalNumber(1, 2), "L2"))
+    view = view_of((0.0, "cluster", HEADER), *gaps, beat)
+    assert "#2 and 1 more are open. Press g to fill gaps." in status_line(view)
+    view = view_of((0.0, "cluster", HEADER), *gaps[:1], beat)
+    assert "#2 is open. Press g to fill gaps." in status_line(view)
+
+
+@pytest.mark.parametrize(
+    ("groups", "away"), [([["L1", "A1"]], 2), ([["L1", "A1"], ["L2", "A2"], ["A3"]], 5)]
+)
+def test_a_side_without_a_quorum_is_cut_off(groups: list[list[str]], away: int) -> None:
+    split = ev.FaultsChanged({"groups": groups}, "partition")
+    view = view_of((0.0, "cluster", HEADER), (0.0, "network", split))
+    columns = lay_out(["L1", "L2", "A1", "A2", "A3"], 160)
+    line = text_of(heads(view, columns)[2])
+    assert (line.count("cut off"), line.count("quorum")) == (away, 5 - away)
+
+
+def test_missing_events_are_counted() -> None:
+    view = view_of((0.0, "cluster", HEADER), (0.0, "cluster", ev.Skipped(1_200)))
+    assert "1,200 events" in status_line(view)
+
+
+@pytest.mark.parametrize(
+    ("plan", "signal"),
+    [
+        ({"disk_delay": 0.1}, "DISKS SLOW"),
+        ({"disk_delays": {"A1": 0.1, "A2": 0.1}}, "DISK OF A1 and A2 SLOW"),
+    ],
+)
+def test_slow_disks_are_unusual(plan: dict[str, object], signal: str) -> None:
+    view = view_of((0.0, "cluster", HEADER), (0.0, "network", ev.FaultsChanged(plan, "slow")))
+    assert signal in [*active_faults(view)]
+
+
+def test_few_nodes_are_named_and_many_counted() -> None:
+    assert names(["A1"]) == "A1"
+    assert names(["A1", "A2", "L2"]) == "A1, A2 and L2"
+    assert names(["A1", "A2", "A3", "A4", "A5"]) == "5 nodes"
+
+
+@pytest.mark.parametrize(
+    ("ahead", "told"),
+    [
+        (8_000, "log 0 % of 8000"),
+        (12_345, "log 0 % of 12k"),
+        (2_500_000, "log 0 % of 2.5M"),
+    ],
+)
+def test_a_leader_that_catches_up_says_how_far_it_is(ahead: int, told: str) -> None:
+    node = view_of((0.0, "cluster", HEADER)).nodes["L1"]
+    assert progress(node, ahead) == told
+    node.fetched = 0.25
+    assert progress(node, ahead) == "snapshot 25 %"
+
+
+def test_the_status_line_has_whole_sentences_and_first_leaves_out_what_stands_above() -> None:
+    primary, waits = Part("L2 is primary.", "primary"), Part("'x' waits: 3 needed.", "fault")
+    hint, down = Part("Press E for help.", "dim"), Part("A1 is down.", "plain")
+    others = [waits, hint, down]
+    assert fit_sentences([], [primary], others, 80) == [primary, *others]
+    assert fit_sentences([], [primary], others, 60) == others
+    assert fit_sentences([], [primary], others, 45) == [waits, hint]
+    assert fit_sentences([], [primary], others, 10) == [waits], "which is then cut"
+
+
+@pytest.mark.parametrize("event", [ev.Failed(), ev.Paused(), ev.Crashed("power cut", "")])
+def test_a_node_that_is_down_has_no_heart(event: Event) -> None:
+    beats = [(0.0, name, ev.HeartbeatHeard(ProposalNumber(1, 1), "L1")) for name in ("A1", "A2")]
+    view = view_of((0.0, "cluster", HEADER), *beats, (0.0, "A1", event))
+    line = heads(view, lay_out(["A1", "A2"], 120))[2]
+    assert text_of(line).split() == ["beat", "-", "♥"]
+
+
+def test_no_spare_acceptor_is_claimed_while_links_are_cut() -> None:
+    events = [(0.0, "cluster", HEADER), (0.0, "L2", ev.Failed())]
+    assert "1 more acceptor may fail." in status_line(view_of(*events))
+    cuts = ev.FaultsChanged({"cuts": [["L1", "A1"], ["L1", "A2"]]}, "cut")
+    view = view_of(*events, (0.0, "network", cuts))
+    assert "may fail" not in status_line(view)
+    assert [*active_faults(view)] == ["2 LINKS CUT"]

@@ -1,0 +1,43 @@
+"""The test oracle: checks each sentence of an explanation against the raw events."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_engine.why.reason import Explanation, Reason
+from tests.why import (
+    slow_reading_broken,
+    slow_reading_cells,
+    slow_reading_commands,
+    slow_reading_nodes,
+    slow_reading_waits,
+)
+from tests.why.slow_reading import SENTENCE_CHECKS
+from tests.why.trace_prefix import TracePrefix
+
+assert all((
+    *(slow_reading_broken, slow_reading_cells, slow_reading_commands),
+    *(slow_reading_nodes, slow_reading_waits),
+)), "each adds its readings to the others"  # fmt: skip
+
+GENERAL_KINDS: Final = {"until", "would take over", "nobody told", "what a promise is"}
+"""Sentence kinds that describe Paxos in general and make no claim about the run."""
+
+
+def is_confirmed(moment: TracePrefix, explanation: Explanation, reason: Reason) -> bool:
+    """Return whether a sentence is true and cites only events up to `moment`.
+
+    "It" in a sentence may refer to the subject of the explanation's first sentence.
+    """
+    if max(reason.events, default=0) > moment.last:
+        return False
+    if reason.kind in GENERAL_KINDS:
+        return True
+    return SENTENCE_CHECKS[reason.kind](moment, {**explanation.title.given, **reason.given})
+
+
+def unconfirmed(moment: TracePrefix, explanation: Explanation) -> list[str]:
+    """Return the sentences of an explanation that the events do not support."""
+    return [
+        reason.text for reason in explanation.lines if not is_confirmed(moment, explanation, reason)
+    ]

@@ -1,0 +1,66 @@
+"""A per-test budget counted in operations, so that machine speed and load do not matter."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from functools import wraps
+from typing import Any, Final
+
+import pytest
+
+from paxos_engine import Cluster
+from paxos_engine.simulation.nodes import SimulatedNodes
+
+TURNS, COMMANDS = "turns of simulated nodes", "commands submitted to a real cluster"
+
+WORK_LIMITS: Final = {TURNS: 50_000, COMMANDS: 10_000}
+"""Each limit is at most five seconds of work on an idle machine, or ten on a slow one."""
+
+
+def seeds(few: int, many: int) -> pytest.MarkDecorator:
+    """Parametrize `seeds` with the first `few` seeds, and under `make soak` the rest to `many`."""
+    soak = pytest.param(range(few, many), id=f"{few} to {many}", marks=pytest.mark.soak)
+    return pytest.mark.parametrize("seeds", [pytest.param(range(few), id=f"{few} seeds"), soak])
+
+
+def one_in(every: int, parameters: Iterable[Any]) -> list[Any]:
+    """Mark all parameters as `soak`, except one in `every`."""
+    return [
+        pytest.param(
+            *(each if isinstance(each, tuple) else (each,)),
+            marks=[pytest.mark.soak] if index % every else [],
+        )
+        for index, each in enumerate(parameters)
+    ]
+
+
+@contextmanager
+def bounded_work(soak: bool = False) -> Iterator[Counter[str]]:
+    """Count the work that this process does in the block; child processes are not counted.
+
+    Args:
+        soak: whether any amount is allowed; if not, the test fails with one line.
+    """
+    spent: Counter[str] = Counter()
+
+    def counting(unit: str, method: Callable[..., Any]) -> Callable[..., Any]:
+        @wraps(method)
+        def counted(*args: Any, **kwargs: Any) -> Any:
+            spent[unit] += 1
+            return method(*args, **kwargs)
+
+        return counted
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(SimulatedNodes, "turn", counting(TURNS, SimulatedNodes.turn))
+        for name in ("submit", "submit_then"):
+            patch.setattr(Cluster, name, counting(COMMANDS, getattr(Cluster, name)))
+        yield spent
+    for unit, limit in WORK_LIMITS.items():
+        if spent[unit] > limit and not soak:
+            message = (
+                f"{spent[unit]:,} {unit}, {limit:,} are allowed: mark the test soak, or do less"
+            )
+            pytest.fail(message, pytrace=False)
