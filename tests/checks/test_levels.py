@@ -16,7 +16,8 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.scenarios import wrong_rules
+from paxos_engine.scenarios.wrong_rules.promises import AcceptsBelowPromise, ReportsPromised
+from paxos_engine.scenarios.wrong_rules.quorums import CountsMessages
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.level import TraceLevel
@@ -66,9 +67,9 @@ def test_no_run_of_the_right_roles_breaks_a_rule_for_lack_of_messages(seed: int)
 @pytest.mark.parametrize(
     ("rules", "seed", "named"),
     [
-        (Rules(leader_protocol=wrong_rules.CountsMessages), 2, VOTERS_ARE_QUORUM),
-        (Rules(acceptor_protocol=wrong_rules.ReportsPromised), 47, TRUE_REPORT),
-        (Rules(acceptor_protocol=wrong_rules.AcceptsBelowPromise), 5, NOT_BELOW),
+        (Rules(leader_protocol=CountsMessages), 2, VOTERS_ARE_QUORUM),
+        (Rules(acceptor_protocol=ReportsPromised), 47, TRUE_REPORT),
+        (Rules(acceptor_protocol=AcceptsBelowPromise), 5, NOT_BELOW),
     ],
     ids=lambda what: what if isinstance(what, str) else "",
 )

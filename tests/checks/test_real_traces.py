@@ -12,7 +12,7 @@ from paxos_engine.checks.promises import NOT_BELOW
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.events import Entry, Header
-from paxos_engine.scenarios import wrong_rules
+from paxos_engine.scenarios.wrong_rules.promises import AcceptsBelowPromise
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from tests.checks.traced_stage import TracedStage
@@ -72,7 +72,7 @@ def test_no_simulated_run_of_the_right_roles_breaks_a_rule(seeds: range) -> None
 
 def test_the_stage_catches_a_wrong_rule_before_agreement_is_lost() -> None:
     stage = TracedStage(
-        acceptor_protocol=wrong_rules.AcceptsBelowPromise,
+        acceptor_protocol=AcceptsBelowPromise,
         timing=Timing(heartbeat_every=1.0, election_timeout=5.0),
     )
     rng = random.Random(2)

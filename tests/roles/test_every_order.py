@@ -19,12 +19,8 @@ from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseRecei
 from paxos_engine.roles.messages import Accept, AcceptedReport, Prepare
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ZERO, Command, ProposalNumber, Value
-from paxos_engine.scenarios.wrong_rules import (
-    AcceptsBelowPromise,
-    LastReplyOnly,
-    OnlyMajorityReports,
-    ReportsPromised,
-)
+from paxos_engine.scenarios.wrong_rules.promises import AcceptsBelowPromise, ReportsPromised
+from paxos_engine.scenarios.wrong_rules.value_choice import LastReplyOnly, OnlyMajorityReports
 from tests.roles.stage import Disagreement
 
 ACCEPTORS = ("A1", "A2", "A3")

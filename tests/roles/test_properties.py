@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.scenarios.wrong_rules import AcceptsBelowPromise
+from paxos_engine.scenarios.wrong_rules.promises import AcceptsBelowPromise
 from tests.roles.stage import Disagreement, Stage
 
 ACTIONS = ("deliver", "deliver", "deliver", "lose", "twice", "wait", "lead", "submit", "fail")

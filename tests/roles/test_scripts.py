@@ -23,8 +23,15 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.messages import Accept, Envelope, Heartbeat, Message, Nack, Prepare
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
-from paxos_engine.scenarios import wrong_rules as asked_for
-from paxos_engine.scenarios.wrong_rules import progress
+from paxos_engine.scenarios.wrong_rules import (
+    clients,
+    durability,
+    gaps,
+    progress,
+    promises,
+    quorums,
+    value_choice,
+)
 from paxos_engine.wire.codec import Codec, mac_of
 from paxos_engine.wire.fields import WireError
 from tests.roles import wrong_rules
@@ -337,7 +344,20 @@ def rules_of(module: ModuleType) -> dict[str, type]:
     return {name: rule for name, rule in here if rule.__module__ == module.__name__}
 
 
-ALL_WRONG_RULES = rules_of(wrong_rules) | rules_of(asked_for) | rules_of(progress)
+ALL_WRONG_RULES = {
+    name: rule
+    for module in (
+        wrong_rules,
+        value_choice,
+        promises,
+        durability,
+        gaps,
+        quorums,
+        progress,
+        clients,
+    )
+    for name, rule in rules_of(module).items()
+}
 
 
 def test_every_script_shows_a_rule_and_every_rule_has_its_script() -> None:

@@ -14,15 +14,17 @@ from msgspec.structs import replace
 from paxos_engine.roles.events import Proposed
 from paxos_engine.roles.messages import Accept, Accepted, Prepare, Promise
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.scenarios.wrong_rules import (
+from paxos_engine.scenarios.wrong_rules.promises import (
     AcceptKeepsThePromise,
     AcceptsBelowPromise,
     ComparesPortWithCount,
-    CountsMessages,
+    ReportsPromised,
+)
+from paxos_engine.scenarios.wrong_rules.quorums import CountsMessages
+from paxos_engine.scenarios.wrong_rules.value_choice import (
     LastReplyOnly,
     MostCommonReport,
     OnlyMajorityReports,
-    ReportsPromised,
 )
 from tests.roles.stage import Disagreement, Stage
 

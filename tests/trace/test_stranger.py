@@ -17,8 +17,15 @@ from paxos_engine import Cluster, ClusterConfig, SafetyChecker
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.events import Entry, Header, Violation
-from paxos_engine.scenarios import wrong_rules
 from paxos_engine.scenarios.model import Scenario
+from paxos_engine.scenarios.wrong_rules.promises import (
+    AcceptKeepsThePromise,
+    AcceptsBelowPromise,
+    ComparesPortWithCount,
+    ReportsPromised,
+)
+from paxos_engine.scenarios.wrong_rules.quorums import CountsMessages
+from paxos_engine.scenarios.wrong_rules.value_choice import LastReplyOnly, OnlyMajorityReports
 from paxos_engine.simulation import trial
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.trace.json_codec import to_line
@@ -125,13 +132,13 @@ def test_both_call_a_simulated_run_safe(seed: int) -> None:
 
 
 RULES = [  # each with a seed that finds it out
-    pytest.param(wrong_rules.LastReplyOnly, 300, 3, id="last reply only"),
-    pytest.param(wrong_rules.CountsMessages, 300, 3, id="counts messages"),
-    pytest.param(wrong_rules.OnlyMajorityReports, 300, 3, id="only majority reports"),
-    pytest.param(wrong_rules.ReportsPromised, 300, 2, id="reports promised"),
-    pytest.param(wrong_rules.AcceptsBelowPromise, 300, 2, id="accepts below promise"),
-    pytest.param(wrong_rules.AcceptKeepsThePromise, 600, 71, id="keeps the promise"),
-    pytest.param(wrong_rules.ComparesPortWithCount, 300, 4, id="port and count"),
+    pytest.param(LastReplyOnly, 300, 3, id="last reply only"),
+    pytest.param(CountsMessages, 300, 3, id="counts messages"),
+    pytest.param(OnlyMajorityReports, 300, 3, id="only majority reports"),
+    pytest.param(ReportsPromised, 300, 2, id="reports promised"),
+    pytest.param(AcceptsBelowPromise, 300, 2, id="accepts below promise"),
+    pytest.param(AcceptKeepsThePromise, 600, 71, id="keeps the promise"),
+    pytest.param(ComparesPortWithCount, 300, 4, id="port and count"),
 ]
 
 

@@ -5,7 +5,9 @@ Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`
 
 from __future__ import annotations
 
-from paxos_engine.roles.effects import Effects
+from paxos_engine.roles.effects import (
+    Effects,
+)
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
@@ -35,3 +37,11 @@ class KeepsTheHighestSequence(ReplicatedLog):
     def is_done(self, command: Command, session: Session) -> bool:
         """Compare with the highest sequence number only."""
         return command.sequence <= max(session.replies, default=0)
+
+
+class AppliesTwice(ReplicatedLog):
+    """A command that was chosen twice has its effect twice (S09)."""
+
+    def is_done(self, command: Command, session: Session) -> bool:
+        """Never detect a duplicate."""
+        return False

@@ -6,9 +6,16 @@ Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`
 from __future__ import annotations
 
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.effects import Effects
+from paxos_engine.roles.effects import (
+    Effects,
+)
+from paxos_engine.roles.election import Election
 from paxos_engine.roles.leader import PaxosLeader
-from paxos_engine.roles.messages import Accept, HeartbeatReply, Nack
+from paxos_engine.roles.messages import (
+    Accept,
+    HeartbeatReply,
+    Nack,
+)
 from paxos_engine.roles.values import ProposalNumber
 
 
@@ -51,3 +58,12 @@ class DiesOfADuplicate(PaxosAcceptorProtocol):
         """Assert that the accept is not a duplicate."""
         assert number != self.accepted_number, f"{number} was accepted in {self.instance} already"
         return super().may_accept(number)
+
+
+class ClaimsAtOnce(Election):
+    """A preempted leader retries without backoff, so two leaders duel for ever (S03)."""
+
+    def back_off(self, now: float) -> None:
+        """Retry immediately."""
+        self.primary = None
+        self.suspect_at = now

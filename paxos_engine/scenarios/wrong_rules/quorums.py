@@ -1,11 +1,12 @@
-"""A wrong rule about quorum sizes, listed in `WRONG_RULES`."""
+"""Wrong rules for the size of a quorum and for counting its members."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Any
 
 from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.quorum import Quorums
 
 
@@ -27,3 +28,19 @@ class HalfIsEnough(PaxosLeader):
         half = max(1, len(quorums.acceptors) // 2)
         unchecked = AnyQuorums(quorums.acceptors, half, half)
         super().__init__(name, leaders, unchecked, *arguments, **options)
+
+
+class CountsMessages(PaxosLeaderProtocol):
+    """Votes are counted per message, not per acceptor."""
+
+    def is_quorum(self, voters: Collection[str], size: int) -> bool:
+        """Count duplicates too."""
+        return len(voters) >= size
+
+
+class SmallQuorum(PaxosLeaderProtocol):
+    """One acceptor fewer than a quorum is enough, as if one that is down did not count."""
+
+    def is_quorum(self, voters: Collection[str], size: int) -> bool:
+        """Require one voter fewer than `size`."""
+        return super().is_quorum(voters, max(1, size - 1))
