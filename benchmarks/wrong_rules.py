@@ -11,11 +11,11 @@ from collections.abc import Iterator
 
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 from paxos_engine.simulation.campaign import Tally
-from paxos_engine.simulation.plan import so_many
 from paxos_engine.simulation.record_failures import shrunken_plan, smallest_of
 from paxos_engine.simulation.shrink.safety import Shrunk
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunResult, run_plan
+from paxos_engine.trace.wording import counted
 
 BLIND = 2_000
 """Random search must find a shrinkable failure within this many runs."""
@@ -70,7 +70,7 @@ def line(rule: WrongRule, begin: int = 0) -> str:
     assert found is not None, "the same steps break the same rule"
     _, small = found
     shape = small.plan.shape
-    cluster = f"{so_many(shape.leaders, 'leader')}, {so_many(shape.acceptors, 'acceptor')}"
+    cluster = f"{counted(shape.leaders, 'leader')}, {counted(shape.acceptors, 'acceptor')}"
     row += f" {small.violation.rule} | {small.deliveries} | {small.between_servers} |"
     return f"{row} {cluster} |"
 

@@ -15,7 +15,7 @@ if os.name == "nt":  # no file locks (fcntl), among others
 
 from paxos_engine.aliases import Letter, Piece, Rung, Seldom, Waypoints, tell_letter, tell_rung
 from paxos_engine.checks.base import Invariant
-from paxos_engine.checks.explain import explain
+from paxos_engine.checks.explain import explain, warn_of
 from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.offline import Judgement, judge_trace
@@ -39,6 +39,7 @@ from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
 from paxos_engine.runtime.process import relax_collector
 from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
 from paxos_engine.storage.disk import StorageError
+from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.json_codec import TraceFormatError
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.messagelog import MessageLog
@@ -52,14 +53,12 @@ from paxos_engine.trace.view import Cell, CellState, ClusterView, GapLine, LogLi
 from paxos_engine.why.cell import explain_cell
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.event import explain_event
-from paxos_engine.why.event_text import tell
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation, Reason
 from paxos_engine.why.retention import why_kept
-from paxos_engine.why.violation import warn_of
 from paxos_engine.why.waits import explain_wait, why_pending, why_waiting
 from paxos_engine.wire.pump import PortInUse
 

@@ -1,9 +1,4 @@
-"""Text for the terminal: escaping of untrusted values, truncation and small formatters.
-
-Formats the outcome of a command as one line.
-
-One-line descriptions of events, including those that the engine's `tell` does not word.
-"""
+"""Text for the terminal: escaping of untrusted values, truncation and small formatters."""
 
 from __future__ import annotations
 
@@ -12,12 +7,10 @@ import unicodedata
 from functools import lru_cache
 from typing import Final
 
-from msgspec.structs import asdict
 from rich.cells import cell_len, get_character_cell_size, set_cell_size
 
-from paxos_engine import Event, MessageLog, SafetyChecker, tell
-from paxos_engine.roles import events as ev
-from paxos_engine.why.event_text import instance_range, message_name
+from paxos_engine import SafetyChecker
+from paxos_engine.trace.wording import counted as counted  # noqa: PLC0414 - re-exported
 
 MAX_VALUE_LENGTH: Final = 300
 """Characters or bytes of a value that are processed by default; the rest is cut off."""
@@ -30,9 +23,16 @@ BLANK: Final = "\u2423"
 # marks.
 _HIDDEN: Final = frozenset(("Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp", "Zs", "Mn", "Me"))
 
-
 _UNICODE_VERSIONS: Final = ("14.0.0", "latest")
 """Unicode versions whose width tables terminals use; some characters have become wider."""
+
+VALUE_WIDTH = 30
+"""Cells of the command that are shown before its result."""
+
+_CLAUSE_BOUNDARY: Final = re.compile(
+    r"(?= \(|[:;,] | under | for (?:instance|every|what) | in instance | with )"
+)
+"""Matches the positions at which a sentence can be cut and remain grammatical."""
 
 
 class Quoted(str):
@@ -63,13 +63,6 @@ def visible(value: str | bytes, width: int | None = None, *, full: bool = False)
     if width is not None and cell_len(shown) > width:
         shown = set_cell_size(shown, max(0, width - 1)).rstrip() + "…" if width > 0 else ""
     return Quoted(shown)
-
-
-def counted(count: int, noun: str, verb: str = "") -> str:
-    """Format a count with a noun and optional verb: "1 instance agrees", "2 instances agree"."""
-    one = count == 1
-    does = f" {verb}{'s' if one else ''}" if verb else ""
-    return f"{count:,} {noun}{'' if one else 's'}{does}"
 
 
 def invariant_count_text(rules: int) -> str:
@@ -124,71 +117,12 @@ def _has_stable_width(character: str) -> bool:
     return len(widths) == 1 and widths != {0}
 
 
-VALUE_WIDTH = 30
-"""Cells of the command that are shown before its result."""
-
-
 def answer_text(value: str | bytes, outcome: str, result: str) -> str:
     """Format a reply as "get a -> 3", or state that the outcome is unknown."""
     command = visible(value, VALUE_WIDTH)
     if outcome != "chosen":
         return f"{command}: outcome unknown ({visible(result, 60)})"
     return f"{command} -> {visible(result, 60)}"
-
-
-SENTENCES: Final = {
-    "delivered": "receives {message} from {from_}",
-    "lost": "never receives {message} from {from_}: {reason}",
-    "refused": "refuses {message} from {from_} ({reason})",
-    "duplicated": "will receive {message} from {from_} twice",
-    "delayed": "has not received {message} from {from_} yet: {delay}",
-    "overflow": "loses {count} of its datagrams: its receive buffer is full",
-    "timer": "handles a timer",
-    "chosen": "casts the deciding vote for instance {instance} under {number}",
-    "waiting": "has {commands} left to submit",
-    "silent": "stops its heartbeats to other leaders, because too few acceptors answer it",
-    "silent over": "sends heartbeats to other leaders again, because enough acceptors answer it",
-    "turns": "records the inputs of the nodes",
-    "heartbeat": "receives a heartbeat from {from_}, which is primary under {number}",
-    "gap_found": "finds a gap in instance {instance}",
-    "gap_filled": "fills the gap in instance {instance} with {outcome}",
-    "catch_up": "asks {peer} for what was chosen in {instances}",
-    "session": "now has a session, opened in instance {session}",
-    "retried": "sends command {sequence} again, to {to} ({reason})",
-    "suspected": "hears no primary, and tries to take over",
-    "failed": "fails: it neither sends nor receives, but keeps its memory",
-    "recovered": "recovers: it sends and receives again",
-    "paused": "is paused",
-    "resumed": "resumes after a pause",
-    "faults_changed": "changes: {reason}",
-    "written_off": "changes which leaders are written off: {reason}",
-    "skipped": "is missing {events} here",
-    "violation": "finds an invariant violated: {rule}",
-}
-"""Event name -> a template that follows the node's name; placeholders are event fields."""
-
-LOSSES: Final = {
-    "cut": "the link is cut",
-    "partition": "the network is split",
-    "loss": "the network dropped it",
-    "drop": "the scenario dropped it",
-    **dict.fromkeys(("failed", "crashed", "broken"), "the node is down"),
-}
-"""Why a message was lost, by the reason in the event."""
-
-GAP_VALUES: Final = {
-    "no-op": "a no-op",
-    "found": "a value that a promise reported",
-    "own": "its own earlier proposal",
-    "learned": "a value that it has learned",
-    "catch-up": "a value from another leader",
-}
-"""What filled a gap, by the outcome in the event."""
-
-_CLAUSE_BOUNDARY: Final = re.compile(
-    r"(?= \(|[:;,] | under | for (?:instance|every|what) | in instance | with )"
-)
-"""Matches the positions at which a sentence can be cut and remain grammatical."""
 
 
 def shorten_sentence(text: str, width: int) -> str:
@@ -203,35 +137,3 @@ def shorten_sentence(text: str, width: int) -> str:
 def _is_balanced(part: str) -> bool:
     """Return whether the quotes and parentheses in `part` are balanced."""
     return part.count("'") % 2 == 0 and part.count("(") == part.count(")")
-
-
-def event_sentence(event: Event, messages: MessageLog | None = None) -> str:
-    """Return an event in one line. With `messages`, a message is named by its kind."""
-    name = f"{event.name} over" if getattr(event, "over", False) else event.name
-    template = SENTENCES.get(name)
-    if template is None:
-        return tell(event)
-    fields = asdict(event) | _worded_fields(event)
-    if "message" in fields:
-        body = messages.body_of(fields["message"]) if messages is not None else None
-        fields["message"] = message_name(body) if body is not None else "a message"
-    return " ".join(template.format_map(fields).splitlines())
-
-
-def _worded_fields(event: Event) -> dict[str, str]:
-    match event:
-        case ev.Lost(reason=reason):
-            return {"reason": LOSSES.get(reason, reason)}
-        case ev.Delayed(by="hold"):
-            return {"delay": "it is held back"}
-        case ev.Delayed(seconds=seconds):
-            return {"delay": f"it is delayed by {seconds:.3f} s"}
-        case ev.GapFilled(outcome=outcome):
-            return {"outcome": GAP_VALUES.get(outcome, outcome)}
-        case ev.CatchUpAsked(first=first, last=last):
-            return {"instances": instance_range(first, last)}
-        case ev.Waiting(count=count):
-            return {"commands": counted(count, "command")}
-        case ev.Skipped(count=count):
-            return {"events": counted(count, "event")}
-    return {}

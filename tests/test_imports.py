@@ -25,15 +25,15 @@ MAY_IMPORT = {
     "faults": {"roles"},
     "trace": {"roles"},
     "ladder": {"trace", "roles"},
-    "checks": {"trace", "roles", "why"},
-    "why": {"trace", "roles", "ladder"},
+    "checks": {"trace", "roles"},
+    "why": {"trace", "roles", "ladder", "checks"},
     "node": {"roles", "inputs", "cycle", "storage"},
     "journal": {"roles", "inputs", "cycle", "node", "storage", "wire", "trace"},
     "simulation": {
         *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
         "journal",
     },
-    "scenarios": {"roles", "inputs", "trace", "checks", "faults", "runtime", "simulation"},
+    "scenarios": {"roles", "inputs", "trace", "checks", "faults", "runtime", "simulation", "why"},
     "runtime": {
         *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
         "journal",
@@ -109,9 +109,9 @@ def violations(source: str, package: str) -> list[str]:
     for module in sorted(imports(source) - type_only_imports(source)):
         top, *inside = module.split(".")
         if module.startswith("."):
-            wrong.append(f"imports {module}: say the whole name")
+            wrong.append(f"imports {module}: use the absolute name")
         elif module in PUBLIC_PACKAGES and inside in ([], [package]):
-            wrong.append("imports a public face that it is part of")
+            wrong.append("imports a public package that it is part of")
         elif top == "paxos_engine" and inside[0] not in {package, *MAY_IMPORT[package]}:
             wrong.append(f"imports {module}, and {package} lies below it")
         elif top in UI_MODULES or (package == "roles" and top in IO_MODULES):
@@ -129,14 +129,14 @@ def files(package: str) -> list[Path]:
     return sorted(folder.rglob("*.py")) if folder.is_dir() else [ENGINE / f"{package}.py"]
 
 
-@pytest.mark.parametrize("room", MAY_IMPORT)
-def test_a_package_imports_only_lower_layers_and_the_roles_are_pure(room: str) -> None:
-    for path in files(room):
-        assert violations(path.read_text(encoding="utf-8"), room) == [], path.name
+@pytest.mark.parametrize("package", MAY_IMPORT)
+def test_a_package_imports_only_lower_layers_and_the_roles_are_pure(package: str) -> None:
+    for path in files(package):
+        assert violations(path.read_text(encoding="utf-8"), package) == [], path.name
 
 
 @pytest.mark.parametrize(
-    ("room", "source"),
+    ("package", "source"),
     [
         ("roles", "from paxos_engine import Cluster"),
         ("runtime", "from paxos_engine import Cluster"),
@@ -161,12 +161,12 @@ def test_a_package_imports_only_lower_layers_and_the_roles_are_pure(room: str) -
         ("roles", "print('x')"),
     ],
 )
-def test_forbidden_code_is_reported(room: str, source: str) -> None:
-    assert len(violations(source, room)) == 1
+def test_forbidden_code_is_reported(package: str, source: str) -> None:
+    assert len(violations(source, package)) == 1
 
 
 @pytest.mark.parametrize(
-    ("room", "source"),
+    ("package", "source"),
     [
         ("roles", "from paxos_engine.roles.events import Event"),
         ("runtime", "from paxos_engine.wire.pump import Pump\nimport time\nopen('a')"),
@@ -175,14 +175,14 @@ def test_forbidden_code_is_reported(room: str, source: str) -> None:
         ("why", "if TYPE_CHECKING:\n    from paxos_engine.runtime.cluster import Cluster"),
     ],
 )
-def test_allowed_code_is_not_reported(room: str, source: str) -> None:
-    assert violations(source, room) == []
+def test_allowed_code_is_not_reported(package: str, source: str) -> None:
+    assert violations(source, package) == []
 
 
 def test_every_package_has_an_import_rule() -> None:
-    rooms = {path.name for path in ENGINE.iterdir() if path.is_dir()} - {"__pycache__"}
+    packages = {path.name for path in ENGINE.iterdir() if path.is_dir()} - {"__pycache__"}
     modules = {path.stem for path in ENGINE.glob("*.py")} - {"__init__"}
-    assert rooms | modules == set(MAY_IMPORT)
+    assert packages | modules == set(MAY_IMPORT)
 
 
 def test_the_engine_imports_no_ui_module() -> None:
@@ -200,11 +200,11 @@ def test_only_the_command_that_runs_them_imports_the_benchmarks() -> None:
     assert users == {"paxos_tui/commands/bench.py"}
 
 
-@pytest.mark.parametrize("face", sorted(PUBLIC_PACKAGES))
-def test_a_public_package_lists_its_exports(face: str) -> None:
-    module = importlib.import_module(face)
-    for name in module.__all__:
-        assert hasattr(module, name)
+@pytest.mark.parametrize("name", sorted(PUBLIC_PACKAGES))
+def test_a_public_package_lists_its_exports(name: str) -> None:
+    module = importlib.import_module(name)
+    for export in module.__all__:
+        assert hasattr(module, export)
 
 
 def test_importing_the_engine_imports_no_textual_opens_nothing_and_starts_nothing() -> None:

@@ -1,4 +1,7 @@
-"""Explains a violation: looks up its invariant and delegates the wording to `why`."""
+"""Formats a violation as text: the invariant, the failure and the evidence.
+
+The text is for a reader who knows Paxos but not this program.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +11,12 @@ from typing import Final
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.events import Entry, Violation
-from paxos_engine.why.violation import explain_violation, find_causes
+from paxos_engine.trace.event_text import tell
 
 _RULES: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE)}
+
+MAX_LINES: Final = 12
+"""Maximum length of an explanation, so that it fits on one screen."""
 
 
 def explain(violation: Violation, entries: Iterable[Entry], hole: str = "") -> list[str]:
@@ -21,10 +27,60 @@ def explain(violation: Violation, entries: Iterable[Entry], hole: str = "") -> l
         entries: all or part of the trace; only the evidence entries are described.
         hole: a description of entries missing before the violation; empty if none are.
     """
-    return explain_violation(violation, _RULES.get(violation.rule), entries, hole)
+    return explain_violation(violation, entries, hole)
 
 
-def explain_with_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
-    """Like `explain`, but also name the wrong steps before it. This needs the whole run so far."""
-    causes = find_causes(violation, run)
-    return explain_violation(violation, _RULES.get(violation.rule), run, causes=causes)
+def explain_violation(
+    violation: Violation,
+    entries: Iterable[Entry],
+    hole: str = "",
+    causes: Sequence[str] = (),
+) -> list[str]:
+    """Like `explain`, with `causes` before the evidence, in at most `MAX_LINES` lines."""
+    wanted = set(violation.evidence)
+    by_seq = {entry.seq: entry for entry in entries if entry.seq in wanted}
+    found = [by_seq[seq] for seq in sorted(by_seq)]
+    lines = [*_rule(violation), f"Here, {violation.text}.", *causes]
+    if hole:
+        lines.append(warn_of(hole))
+    missing = sorted(wanted - by_seq.keys())
+    if missing:
+        numbers = ", ".join(map(str, missing[:5]))
+        more = f" and {len(missing) - 5} more" if len(missing) > 5 else ""
+        events = "event" if len(missing) == 1 else "events"
+        lines.append(f"(Too long ago to be shown here: {events} {numbers}{more}.)")
+    about = last_instance(found)
+    event_lines = [_line(entry, about) for entry in found]
+    return [*lines, *_clipped(event_lines, MAX_LINES - len(lines))]
+
+
+def warn_of(hole: str) -> str:
+    """Return the warning for a violation that was found after a hole in the trace."""
+    return f"The trace has a hole before that: {hole}. What is missing there may refute this."
+
+
+def _rule(violation: Violation) -> list[str]:
+    rule = _RULES.get(violation.rule)
+    if rule is None:
+        return [f"Violated: {violation.rule}."]
+    return [f"Violated: {rule.name} ({rule.source}).", rule.sentence]
+
+
+def last_instance(found: list[Entry]) -> int | None:
+    """Return the instance that the last piece of evidence is about."""
+    instance = getattr(found[-1].event, "instance", None) if found else None
+    return instance if isinstance(instance, int) else None
+
+
+def _line(entry: Entry, about: int | None) -> str:
+    return f"Event {entry.seq}, {entry.t:.3f} s: {entry.node} {tell(entry.event, about)}"
+
+
+def _clipped(lines: list[str], max_lines: int) -> list[str]:
+    """Shorten `lines` to `max_lines` by eliding the middle."""
+    if len(lines) <= max_lines:
+        return lines
+    head = (max_lines - 1) // 2
+    tail = max_lines - 1 - head
+    left_out = f"... and {len(lines) - head - tail} more in between"
+    return [*lines[:head], left_out, *lines[-tail:]]

@@ -1,11 +1,8 @@
-"""Encodes, compresses and decodes node inputs for the journal.
+"""Encodes and compresses node inputs for the journal.
 
-Decoding creates only numbers, strings and the few classes named here, so an untrusted file can be
-invalid but cannot execute code.
-
-Fast compression: several nodes often get the same messages.
-
-Encodes simulated messages as datagram payloads, the journal's format for real runs.
+Messages are stored as datagram payloads, in simulated runs too. Blocks compress well, because
+several nodes often receive the same messages. Decoding creates only numbers, strings and the few
+classes named here, so an untrusted file can be invalid but cannot execute code.
 """
 
 from __future__ import annotations
@@ -22,6 +19,19 @@ from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.record_codec import pack, unpack
 from paxos_engine.trace.zstandard import HAS_ZSTD, zstd
 from paxos_engine.wire.codec import MAX_COALESCE_BYTES, Codec, payload_of
+
+_TEXT_EXT: Final = 1
+"""The msgpack extension code for strings with lone surrogates, which are not valid UTF-8."""
+
+_ENCODER: Final = msgspec.msgpack.Encoder()
+
+MAX_BLOCK_BYTES: Final = 64 << 20
+"""The limit on a block's decompressed size, against decompression bombs; ours are far smaller."""
+
+_ZLIB_MAGIC: Final = b"x"
+"""The first byte of a zlib block, and never of a zstd block."""
+
+_CODEC: Final = Codec("", b"", MAX_COALESCE_BYTES)
 
 NodeInput: TypeAlias = tuple[int, Input]
 """A node index and one input of that node."""
@@ -58,10 +68,6 @@ def _decode_text_ext(code: int, data: memoryview) -> str:
     return bytes(data).decode("utf-8", "surrogatepass")
 
 
-_TEXT_EXT: Final = 1
-"""The msgpack extension code for strings with lone surrogates, which are not valid UTF-8."""
-
-_ENCODER: Final = msgspec.msgpack.Encoder()
 _DECODER: Final = msgspec.msgpack.Decoder(
     list[tuple[int, Turn | RoleCall | _PackedOrder]], ext_hook=_decode_text_ext
 )
@@ -124,13 +130,6 @@ def _escape_text(value: Any) -> Any:
     return value
 
 
-MAX_BLOCK_BYTES: Final = 64 << 20
-"""The limit on a block's decompressed size, against decompression bombs; ours are far smaller."""
-
-_ZLIB_MAGIC: Final = b"x"
-"""The first byte of a zlib block, and never of a zstd block."""
-
-
 def compress_block(data: bytes) -> bytes:
     """Compress with zstd, or with the slower zlib; several nodes often get the same messages."""
     return zstd.compress(data, 1) if HAS_ZSTD else zlib.compress(data, 1)
@@ -154,9 +153,6 @@ def decompress_block(data: bytes) -> bytes:
     if len(result) > MAX_BLOCK_BYTES or not decompressor.eof:
         raise JournalError("a block that is cut off, or too long")
     return result
-
-
-_CODEC: Final = Codec("", b"", MAX_COALESCE_BYTES)
 
 
 def encode_payloads(envelopes: Iterable[Envelope]) -> Iterator[bytes]:

@@ -1,10 +1,4 @@
-"""The commands for which a leader owes a reply.
-
-Client requests that a follower holds in case it becomes primary.
-
-Forwarding of requests by a follower, for clients that cannot reach the primary.
-
-A leader's handling of client requests: deduplication, replies, redirects and forwarding.
+"""A leader's handling of client requests: deduplication, replies, redirects and forwarding.
 
 A primary proposes each command once and replies once. A follower redirects the client to the
 primary, or forwards the request if that did not help. It also holds the request in case it soon
@@ -23,6 +17,18 @@ from paxos_engine.roles.messages import Redirect, Reply, Request
 from paxos_engine.roles.proposer import Proposals
 from paxos_engine.roles.sessions import EXPIRED
 from paxos_engine.roles.values import ZERO, Command, ProposalNumber
+
+MAX_DEFERRED: Final = 4096
+"""The maximum number of deferred commands; clients retry the others as usual."""
+
+MAX_FORWARDED: Final = 4096
+"""The limit on remembered redirects, and on forwarded commands; beyond it, clients retry more."""
+
+FORWARDING_PERIOD: Final = 5.0
+"""Seconds for which a cut-off client's commands are forwarded without a redirect first.
+
+After that the client is redirected again, because its link may have healed.
+"""
 
 
 class PendingReplies:
@@ -77,10 +83,6 @@ class PendingReplies:
         self._waiting.clear()
 
 
-MAX_DEFERRED: Final = 4096
-"""The maximum number of deferred commands; clients retry the others as usual."""
-
-
 class DeferredRequests:
     """Client requests that a follower holds in case it soon becomes primary.
 
@@ -117,16 +119,6 @@ class DeferredRequests:
             return ()
         requests, self._requests = self._requests, {}
         return requests.values()
-
-
-MAX_FORWARDED: Final = 4096
-"""The limit on remembered redirects, and on forwarded commands; beyond it, clients retry more."""
-
-FORWARDING_PERIOD: Final = 5.0
-"""Seconds for which a cut-off client's commands are forwarded without a redirect first.
-
-After that the client is redirected again, because its link may have healed.
-"""
 
 
 class Forwarder:

@@ -11,7 +11,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from paxos_engine.checks.explain import explain_with_causes
 from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
@@ -26,6 +25,7 @@ from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.trial import describe_defects
 from paxos_engine.simulation.world import Sink
+from paxos_engine.why.violation import explain_with_causes
 
 SETTLE_SECONDS: Final = 10.0
 """Virtual seconds allowed after the last step for in-flight messages to arrive."""

@@ -1,8 +1,6 @@
-"""A process pool whose workers exit on request, or when their parent dies.
+"""Executors for campaigns: inline, a local process pool, or a Dask cluster.
 
-Executors for campaigns: inline, a local process pool, or a Dask cluster.
-
-All are a `concurrent.futures.Executor`, so a campaign treats them alike.
+Each is a `concurrent.futures.Executor`, so a campaign treats them alike.
 """
 
 from __future__ import annotations
@@ -20,6 +18,7 @@ from multiprocessing.connection import Connection
 from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 
 from paxos_engine.simulation.campaign import stopping
+from paxos_engine.trace.wording import counted
 
 GRACE_SECONDS: Final = 1.0
 """Time that a worker gets to finish its run before it exits anyway."""
@@ -31,7 +30,14 @@ Ctrl-C reaches the whole process group, but only the parent decides when workers
 """
 
 P = ParamSpec("P")
+
 T = TypeVar("T")
+
+CONNECT_TIMEOUT: Final = 10.0
+"""Seconds to wait for a Dask scheduler, and for its first worker."""
+
+CONNECT_ATTEMPTS: Final = 3
+"""Number of attempts to start the Dask client."""
 
 
 class WorkerPool(ProcessPoolExecutor):
@@ -87,13 +93,6 @@ def _exit_on_close(worker_end: Connection) -> None:
     os._exit(0)  # safe: the worker only computes a result that is no longer needed
 
 
-CONNECT_TIMEOUT: Final = 10.0
-"""Seconds to wait for a Dask scheduler, and for its first worker."""
-
-CONNECT_ATTEMPTS: Final = 3
-"""Number of attempts to start the Dask client."""
-
-
 class Players(NamedTuple):
     """An executor, its parallelism, and a description for the user."""
 
@@ -140,7 +139,7 @@ def local_players(jobs: int, first: Callable[[], None] | None = None) -> Iterato
         first: a module-level function that initialises each worker.
     """
     with WorkerPool(jobs, first) as pool:
-        yield Players(pool, jobs, f"{jobs} process{'' if jobs == 1 else 'es'}")
+        yield Players(pool, jobs, counted(jobs, "process", plural="processes"))
 
 
 @contextlib.contextmanager
@@ -158,7 +157,7 @@ def dask_players(scheduler: str, patience: float = CONNECT_TIMEOUT) -> Iterator[
         from distributed import Client  # noqa: PLC0415 - optional dependency
     except ImportError:
         raise SchedulerError(
-            "a scheduler needs Dask: install it with pip install 'paxos-tui[dask]'"
+            "a scheduler needs Dask: install it with pip install 'dask[distributed]'"
         ) from None
     for logger in ("distributed", "distributed.client"):  # we report errors in one line
         logging.getLogger(logger).setLevel(logging.CRITICAL + 1)
@@ -173,7 +172,7 @@ def dask_players(scheduler: str, patience: float = CONNECT_TIMEOUT) -> Iterator[
         yield Players(
             client.get_executor(pure=False),
             sum(threads.values()),
-            f"{len(threads)} Dask worker{'' if len(threads) == 1 else 's'} of {scheduler}",
+            f"{counted(len(threads), 'Dask worker')} of {scheduler}",
         )
     finally:
         client.close(timeout=patience)

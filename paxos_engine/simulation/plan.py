@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.trace.wording import counted
 
 LATENCY: Final = (0.0002, 0.001)
 """The range of one-way LAN latency in seconds; random latency reorders datagrams."""
@@ -73,12 +74,7 @@ class SimulationPlan:
     def size(self) -> str:
         """A short description of the plan's size."""
         config = self.shape
-        parts = [so_many(config.leaders, "leader"), so_many(config.acceptors, "acceptor")]
-        parts += [so_many(len(self.asks), "command"), so_many(len(self.acts), "act")]
+        parts = [counted(config.leaders, "leader"), counted(config.acceptors, "acceptor")]
+        parts += [counted(len(self.asks), "command"), counted(len(self.acts), "act")]
         network = "a perfect network" if self.faults == PERFECT else "a network with faults"
         return ", ".join([*parts, network])
-
-
-def so_many(count: int, one: str, several: str = "") -> str:
-    """Format a count with a singular or plural noun: "1 act", "2 acts"."""
-    return f"{count} {one if count == 1 else several or f'{one}s'}"

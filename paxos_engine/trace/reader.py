@@ -11,11 +11,16 @@ from paxos_engine.roles.events import Entry, Event, Header, Skipped
 from paxos_engine.trace.files import DamagedFile, file_lines
 from paxos_engine.trace.json_codec import TraceFormatError, UnknownEvent, UnknownMessage, from_line
 from paxos_engine.trace.level import TraceLevel
+from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
+
 VERSION: Final = 1
+
 RECORDED_LEVELS: Final = (TraceLevel.EVERYTHING, TraceLevel.PROTOCOL)
+
 NO_HEADER: Final = "a recording begins with its header"
+
 TRUNCATED: Final = "it ends in the middle"
 
 
@@ -83,9 +88,9 @@ class EntryReader:
         if self.damage:
             found.append(f"is {self.damage}; the rest was not read")
         if self._skipped:
-            found.append(f"lacks {_events(self._skipped)}")
+            found.append(f"lacks {counted(self._skipped, 'event')}")
         if self.left_out:
-            found.append(f"has {_events(self.left_out)} that this version does not know")
+            found.append(f"has {counted(self.left_out, 'event')} that this version does not know")
         return found
 
     def with_skips(self) -> Iterator[Entry]:
@@ -157,10 +162,6 @@ class EntryReader:
             self._late_by = 0
             self._skipped += count
         return self.gap if missing else ""
-
-
-def _events(count: int) -> str:
-    return "1 event" if count == 1 else f"{count:,} events"
 
 
 class Recording(EntryReader):

@@ -1,8 +1,4 @@
-"""A view's records of pending and answered client commands.
-
-Formats the serialised fault plan of a trace.
-
-`ClusterView`: the cluster state, computed from the trace, that the console displays.
+"""`ClusterView`: the cluster state, computed from the trace, that the console displays.
 
 A view is the widgets' only data source. It is plain data, bounded wherever it could grow with the
 number of messages.
@@ -29,8 +25,22 @@ from paxos_engine.trace.reader import EntryReader
 from paxos_engine.trace.resync import UNSEEN, invalidate, resync
 from paxos_engine.trace.takeovers import Takeovers
 
+__all__ = [
+    "EMPTY_CELL", "AnswerLine", "Cell", "CellState", "ClusterView",
+    "GapLine", "LogLine", "NodeView", "PendingCommand",
+]  # fmt: skip
+
 NOT_SEEN: Final = "(not seen)"
 """Placeholder for the value of a command of which only the sequence number is known."""
+
+MAX_IN_FLIGHT_LAG = 256
+"""Instances by which a leader may trail without counting as lagging: they may be in flight."""
+
+COUNT_ONLY_EVENTS: Final = (
+    *(ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked),
+    *(ev.Waiting, ev.SessionOpened, ev.TurnsTaken),
+)
+"""Events that a view only counts, per node."""
 
 
 @dataclass(slots=True)
@@ -71,22 +81,6 @@ def format_fault_plan(plan: Mapping[str, Any]) -> str:
     slow = plan.get("disk_delays") or {}
     parts += [f"disk of {node} {seconds:g} s slow" for node, seconds in sorted(slow.items())]
     return ", ".join(parts)
-
-
-__all__ = [
-    "EMPTY_CELL", "AnswerLine", "Cell", "CellState", "ClusterView",
-    "GapLine", "LogLine", "NodeView", "PendingCommand",
-]  # fmt: skip
-
-MAX_IN_FLIGHT_LAG = 256
-"""Instances by which a leader may trail without counting as lagging: they may be in flight."""
-
-
-COUNT_ONLY_EVENTS: Final = (
-    *(ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked),
-    *(ev.Waiting, ev.SessionOpened, ev.TurnsTaken),
-)
-"""Events that a view only counts, per node."""
 
 
 class ClusterView(HistoryView):

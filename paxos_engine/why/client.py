@@ -7,7 +7,7 @@ The program shows both names, so both can be asked about.
 from __future__ import annotations
 
 from paxos_engine.roles import events as ev
-from paxos_engine.why.event_text import counted
+from paxos_engine.trace.wording import counted
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, because
 

@@ -9,6 +9,7 @@ from paxos_engine.ladder.network import sides
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.milestones import instance_of
+from paxos_engine.trace.wording import counted
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
@@ -160,5 +161,5 @@ def _partition_quorums(evidence: Evidence, plan: dict[str, Any]) -> Iterator[Rea
         count = len(acceptors.intersection(side))
         able = "can choose" if leaders.intersection(side) else "no leader there"
         kind = able if count >= needed else "cannot choose"
-        votes = f"{count} acceptor{'' if count == 1 else 's'}"
+        votes = counted(count, "acceptor")
         yield because(kind, nodes=tuple(side), acceptors=votes, needed=needed)

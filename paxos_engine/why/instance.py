@@ -1,7 +1,4 @@
-"""Explains an instance: why its value was chosen, or which votes it still lacks.
-
-Explains an instance in which no value is chosen yet.
-"""
+"""Explains an instance: why its value was chosen, or which votes it still lacks."""
 
 from __future__ import annotations
 

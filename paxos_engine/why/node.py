@@ -8,6 +8,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import MAX_INSTANCE, ZERO
 from paxos_engine.trace.nodeview import NodeView
 from paxos_engine.trace.takeovers import Takeover
+from paxos_engine.trace.wording import counted
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because
@@ -185,7 +186,7 @@ def _disk(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
         yield because("all on disk")
         return
     if node.role == "leader":
-        records = f"{node.unsynced:,} record{'' if node.unsynced == 1 else 's'}"
+        records = counted(node.unsynced, "record")
         yield because("learns again", records=records)
         return
     instances = evidence.view.matrix.unsynced(node.name)

@@ -8,6 +8,7 @@ from typing import Any, Final, NamedTuple
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.values import Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.value_text import words
+from paxos_engine.trace.wording import listed
 from paxos_engine.why.sentences import IN_SHORT, SENTENCES
 
 MAX_VALUE_CHARS: Final = 40
@@ -115,12 +116,6 @@ def _batch_preview(commands: Iterable[Command]) -> str:
             return f"{shown}, …"
         shown += f"{', ' if shown else ''}{quoted(command.value)}"
     return shown
-
-
-def listed(names: Iterable[str]) -> str:
-    """Join names as in "A1, A2 and A4"."""
-    *others, last = [*names] or ["nobody"]
-    return f"{', '.join(others)} and {last}" if others else last
 
 
 def _field(name: str, given: object) -> str:

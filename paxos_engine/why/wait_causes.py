@@ -1,10 +1,7 @@
 """The causes that can keep a command waiting, and their remedies.
 
-Wait causes due to unavailable nodes: no quorum, no leader, full logs or lost history.
-
-Wait causes while enough nodes are up: network faults, slow disks and gaps.
-
-Wait causes due to leader election: duelling leaders, or no primary yet.
+Each detector takes a `WaitContext` and returns a `Cause`, or None if it does not apply. They are
+grouped by topic: unavailable nodes, then network, disks and gaps, then leader election.
 """
 
 from __future__ import annotations
@@ -21,6 +18,21 @@ from paxos_engine.trace.view import ClusterView, PendingCommand
 from paxos_engine.why.reachability import LOSSY, Reachability, required_quorum
 from paxos_engine.why.reason import Reason, because
 from paxos_engine.why.retention import awaited_snapshots, retained_instances
+
+STALL_SECONDS: Final = 1.0
+"""A command counts as stalled after this long. Under load, shorter waits are normal."""
+
+ELECTION_SECONDS: Final = 3.0
+"""Time within which an election completes, unless the network hinders it."""
+
+SLOW_SYNC: Final = 0.1
+"""The fsync delay, in seconds, from which a disk counts as slow."""
+
+DUEL_WINDOW: Final = 3.0
+"""Seconds of recent phase 1 attempts that are examined for a duel."""
+
+DUEL_ROUNDS: Final = 4
+"""A rise of this many rounds within `DUEL_WINDOW` indicates duelling leaders."""
 
 
 class Cause(NamedTuple):
@@ -188,16 +200,6 @@ def _status_entries(nodes: Iterable[NodeView]) -> Iterator[Entry | None]:
     return (node.changed for node in nodes)
 
 
-STALL_SECONDS: Final = 1.0
-"""A command counts as stalled after this long. Under load, shorter waits are normal."""
-
-ELECTION_SECONDS: Final = 3.0
-"""Time within which an election completes, unless the network hinders it."""
-
-SLOW_SYNC: Final = 0.1
-"""The fsync delay, in seconds, from which a disk counts as slow."""
-
-
 def cut_off(wait: WaitContext) -> Cause | None:
     """Return a cause if no leader reaches a quorum of acceptors."""
     if wait.candidates:
@@ -292,13 +294,6 @@ def _sync_delay(wait: WaitContext, node: NodeView) -> float:
     plan = wait.view.faults
     own = (plan.get("disk_delays") or {}).get(node.name)
     return float(plan.get("disk_delay") or 0.0) if own is None else float(own)
-
-
-DUEL_WINDOW: Final = 3.0
-"""Seconds of recent phase 1 attempts that are examined for a duel."""
-
-DUEL_ROUNDS: Final = 4
-"""A rise of this many rounds within `DUEL_WINDOW` indicates duelling leaders."""
 
 
 def duel(wait: WaitContext) -> Cause | None:

@@ -1,9 +1,7 @@
 """A cursor that reconstructs the cluster's state at any event of a run.
 
 The cursor depends on neither the UI nor a clock. It never moves past the index, so the safety
-verdict is known for every position.
-
-Rereads the entries before the cursor as evidence for explanations.
+verdict is known for every position. Explanations take their evidence from the entries before it.
 """
 
 from __future__ import annotations
@@ -32,6 +30,9 @@ LOOKAHEAD_ENTRIES: Final = 1_000
 
 MIN_ROWS_ABOVE: Final = 100
 """Ladder rows that must be available above the cursor, if the run has that many."""
+
+EVIDENCE_ENTRIES: Final = 8_000
+"""Number of entries reread for an explanation. The view retains rare older events."""
 
 
 class EntryCache:
@@ -371,10 +372,6 @@ def _covers(ladder: Ladder, seq: int) -> bool:
     if not ladder.dropped:
         return True
     return len(rows) > MIN_ROWS_ABOVE and rows[MIN_ROWS_ABOVE].seq <= seq
-
-
-EVIDENCE_ENTRIES: Final = 8_000
-"""Number of entries reread for an explanation. The view retains rare older events."""
 
 
 def gather_evidence(cursor: Cursor, instance: int | None = None) -> tuple[Evidence, list[Entry]]:

@@ -64,7 +64,7 @@ class Server:
 
 
 @pytest.mark.parametrize("outstanding", [1, 7, 64])
-def test_so_many_are_outstanding_and_never_one_more(outstanding: int) -> None:
+def test_counted_are_outstanding_and_never_one_more(outstanding: int) -> None:
     clock = Clock()
     with Server(clock) as server:
         closed_loop(server.submit, outstanding, CommandLimit(500), clock)

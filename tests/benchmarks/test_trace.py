@@ -18,7 +18,7 @@ def recorded(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
-def test_a_recording_has_exactly_so_many_events_the_header_among_them(recorded: Path) -> None:
+def test_a_recording_has_exactly_counted_events_the_header_among_them(recorded: Path) -> None:
     entries = list(read_trace(recorded))
     assert len(entries) == 700
     assert isinstance(entries[0].event, Header)

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from paxos_engine.checks.explain import explain
+from paxos_engine.checks.explain import MAX_LINES, explain
 from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided, Operation, initial_states
 from paxos_engine.roles.events import Answered, Applied, Entry, Header, Skipped
@@ -21,7 +21,6 @@ from paxos_engine.roles.sessions import EXPIRED
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.json_codec import to_line
 from paxos_engine.trace.reader import Recording
-from paxos_engine.why.violation import MAX_LINES
 from tests.checks.histories import History, cmd
 
 HEADER = Entry(0, 0.0, "cluster", Header((), (), (0, 0), "", 0, {}))

@@ -8,10 +8,10 @@ from msgspec.structs import replace
 
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.checks.base import IntSet
+from paxos_engine.checks.explain import MAX_LINES
 from paxos_engine.checks.promises import NOT_BELOW
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Header, Skipped
-from paxos_engine.why.violation import MAX_LINES
 from tests.checks.histories import QUORUMS, History, check_all, cmd, n
 from tests.trace.entries import entries_of
 

@@ -195,7 +195,7 @@ def test_an_acknowledgement_out_of_order_stays_one_of_its_own(second: tuple[int,
     assert joined((3, 3), second) == [Accepted(ONE, ((3, 3),)), Accepted(ONE, (second,))]
 
 
-def test_an_acknowledgement_names_so_many_intervals_and_the_next_one_the_others() -> None:
+def test_an_acknowledgement_names_counted_intervals_and_the_next_one_the_others() -> None:
     first, second = joined(*((2 * n, 2 * n) for n in range(1, MAX_INTERVALS + 2)))
     assert len(first.intervals) == MAX_INTERVALS
     assert second.intervals == ((2 * MAX_INTERVALS + 2, 2 * MAX_INTERVALS + 2),)

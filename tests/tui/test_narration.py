@@ -9,7 +9,7 @@ import pytest
 from paxos_engine import MessageLog
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept
-from paxos_tui.text import event_sentence
+from paxos_engine.trace.event_text import event_sentence
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 

@@ -8,7 +8,8 @@ import pytest
 
 from paxos_engine import Command, Event, ProposalNumber
 from paxos_engine.roles import events as ev
-from paxos_tui.text import event_sentence, shorten_sentence
+from paxos_engine.trace.event_text import event_sentence
+from paxos_tui.text import shorten_sentence
 from tests.tui.driving import recorded
 from tests.tui.record_traces import STATES
 

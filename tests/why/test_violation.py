@@ -7,12 +7,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from paxos_engine.checks import recent
-from paxos_engine.checks.explain import explain
+from paxos_engine.checks.explain import MAX_LINES, explain
 from paxos_engine.checks.recent import KINDS_KEPT, RecentEntries
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat, Promise
-from paxos_engine.why.event_text import tell
-from paxos_engine.why.violation import MAX_LINES
+from paxos_engine.trace.event_text import tell
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, check_all, cmd, n, report
 from tests.trace.entries import entries_of

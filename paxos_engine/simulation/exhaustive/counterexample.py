@@ -1,8 +1,7 @@
-"""Counterexamples of the exhaustive search: reconstruction, description and replay.
+"""Counterexamples of the exhaustive search.
 
-Describes a counterexample, one line per turn.
-
-Replays a counterexample on full simulated nodes, and checks the resulting trace.
+`build_counterexample` turns a path of states into turns of named nodes. `tell_path` formats these,
+and `play_path` replays them on full simulated nodes and checks the resulting trace.
 """
 
 from __future__ import annotations
@@ -37,6 +36,12 @@ from paxos_engine.simulation.exhaustive.steps import (
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleReplayer, ScheduleStep
+
+CLIENT_FAILOVER_SECONDS: Final = 10.0
+"""Time after which a client is certain to have retried with the next leader."""
+
+STEP_SECONDS: Final = 1e-6
+"""Time between replayed steps, short enough that no timer fires."""
 
 
 class PathTurn(NamedTuple):
@@ -278,13 +283,6 @@ def _format_learning(turn: PathTurn) -> str:
 
 def _is_vote(item: Deliver) -> bool:
     return isinstance(item.message, Accepted)
-
-
-CLIENT_FAILOVER_SECONDS: Final = 10.0
-"""Time after which a client is certain to have retried with the next leader."""
-
-STEP_SECONDS: Final = 1e-6
-"""Time between replayed steps, short enough that no timer fires."""
 
 
 class ReplayedPath(NamedTuple):

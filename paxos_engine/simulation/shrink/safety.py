@@ -14,11 +14,12 @@ from paxos_engine.faults.profiles import PERFECT
 from paxos_engine.inputs import Input
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Entry, Violation
-from paxos_engine.simulation.plan import SimulationPlan, so_many
+from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleReplayer, ScheduleStep
 from paxos_engine.simulation.shrink.fewer_nodes import fewer_nodes
 from paxos_engine.simulation.shrink.rearrange import rearranged
 from paxos_engine.simulation.trial import RunChecker
+from paxos_engine.trace.wording import counted
 
 MAX_STEPS_FOR_PAIRS: Final = 60
 """Longest schedule for which removing every pair of steps is tried."""
@@ -53,7 +54,7 @@ class Shrunk(NamedTuple):
     @property
     def size(self) -> str:
         """A short description of the run's size."""
-        deliveries = so_many(self.deliveries, "delivery", "deliveries")
+        deliveries = counted(self.deliveries, "delivery", plural="deliveries")
         return f"{deliveries}, {self.between_servers} of them between servers"
 
 

@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
+from msgspec.structs import asdict
+
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO
+from paxos_engine.trace.messagelog import MessageLog
 from paxos_engine.trace.value_text import brief
-from paxos_engine.why.reason import listed
+from paxos_engine.trace.wording import counted, listed
 
 MAX_REPORTS: Final = 3
 
@@ -32,6 +35,55 @@ MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
 
 CRASH_CAUSES: Final = {"crash": "a crash", "power cut": "a power cut", "wipe": "a disk wipe"}
 
+SENTENCES: Final = {
+    "delivered": "receives {message} from {from_}",
+    "lost": "never receives {message} from {from_}: {reason}",
+    "refused": "refuses {message} from {from_} ({reason})",
+    "duplicated": "will receive {message} from {from_} twice",
+    "delayed": "has not received {message} from {from_} yet: {delay}",
+    "overflow": "loses {count} of its datagrams: its receive buffer is full",
+    "timer": "handles a timer",
+    "chosen": "casts the deciding vote for instance {instance} under {number}",
+    "waiting": "has {commands} left to submit",
+    "silent": "stops its heartbeats to other leaders, because too few acceptors answer it",
+    "silent over": "sends heartbeats to other leaders again, because enough acceptors answer it",
+    "turns": "records the inputs of the nodes",
+    "heartbeat": "receives a heartbeat from {from_}, which is primary under {number}",
+    "gap_found": "finds a gap in instance {instance}",
+    "gap_filled": "fills the gap in instance {instance} with {outcome}",
+    "catch_up": "asks {peer} for what was chosen in {instances}",
+    "session": "now has a session, opened in instance {session}",
+    "retried": "sends command {sequence} again, to {to} ({reason})",
+    "suspected": "hears no primary, and tries to take over",
+    "failed": "fails: it neither sends nor receives, but keeps its memory",
+    "recovered": "recovers: it sends and receives again",
+    "paused": "is paused",
+    "resumed": "resumes after a pause",
+    "faults_changed": "changes: {reason}",
+    "written_off": "changes which leaders are written off: {reason}",
+    "skipped": "is missing {events} here",
+    "violation": "finds an invariant violated: {rule}",
+}
+"""Event name -> a template that follows the node's name; placeholders are event fields."""
+
+LOSSES: Final = {
+    "cut": "the link is cut",
+    "partition": "the network is split",
+    "loss": "the network dropped it",
+    "drop": "the scenario dropped it",
+    **dict.fromkeys(("failed", "crashed", "broken"), "the node is down"),
+}
+"""Why a message was lost, by the reason in the event."""
+
+GAP_VALUES: Final = {
+    "no-op": "a no-op",
+    "found": "a value that a promise reported",
+    "own": "its own earlier proposal",
+    "learned": "a value that it has learned",
+    "catch-up": "a value from another leader",
+}
+"""What filled a gap, by the outcome in the event."""
+
 
 def tell(event: ev.Event, about: int | None = None) -> str:
     """Describe `event` in one line, to follow the name of its node.
@@ -47,6 +99,19 @@ def tell(event: ev.Event, about: int | None = None) -> str:
         or ev.describe(event)
     )
     return " ".join(text.splitlines())
+
+
+def event_sentence(event: ev.Event, messages: MessageLog | None = None) -> str:
+    """Like `tell`, but word every kind of event. With `messages`, name a message by its kind."""
+    name = f"{event.name} over" if getattr(event, "over", False) else event.name
+    template = SENTENCES.get(name)
+    if template is None:
+        return tell(event)
+    fields = asdict(event) | _worded_fields(event)
+    if "message" in fields:
+        body = messages.body_of(fields["message"]) if messages is not None else None
+        fields["message"] = message_name(body) if body is not None else "a message"
+    return " ".join(template.format_map(fields).splitlines())
 
 
 def message_name(body: msg.Message) -> str:
@@ -154,11 +219,6 @@ def _environment_text(event: ev.Event) -> str:
     return ""
 
 
-def counted(number: int, noun: str) -> str:
-    """Return `number` and `noun`, pluralised unless the number is 1."""
-    return f"{number} {noun}{'' if number == 1 else 's'}"
-
-
 def instance_range(first: int, last: int | None) -> str:
     """Return a range of instances in words; None leaves it open."""
     if last is None:
@@ -177,3 +237,22 @@ def _reports(reported: Iterable[msg.AcceptedReport], about: int | None) -> str:
     shown = [f"{brief(r.value)} for #{r.instance} under {r.number}" for r in reports[:MAX_REPORTS]]
     more = f" and {len(reports) - MAX_REPORTS} more" if len(reports) > MAX_REPORTS else ""
     return ", ".join(shown) + more
+
+
+def _worded_fields(event: ev.Event) -> dict[str, str]:
+    match event:
+        case ev.Lost(reason=reason):
+            return {"reason": LOSSES.get(reason, reason)}
+        case ev.Delayed(by="hold"):
+            return {"delay": "it is held back"}
+        case ev.Delayed(seconds=seconds):
+            return {"delay": f"it is delayed by {seconds:.3f} s"}
+        case ev.GapFilled(outcome=outcome):
+            return {"outcome": GAP_VALUES.get(outcome, outcome)}
+        case ev.CatchUpAsked(first=first, last=last):
+            return {"instances": instance_range(first, last)}
+        case ev.Waiting(count=count):
+            return {"commands": counted(count, "command")}
+        case ev.Skipped(count=count):
+            return {"events": counted(count, "event")}
+    return {}
