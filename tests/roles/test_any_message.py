@@ -16,7 +16,7 @@ from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 from paxos_engine.wire.schema import SCHEMA
 from tests.roles.any_message import STRATEGY_BY_TYPE, any_message, is_plausible_lie, names
 from tests.roles.stage import Stage
-from tests.wire.said import CODEC
+from tests.wire.strategies import CODEC
 from tests.work_budget import one_in
 
 

@@ -6,18 +6,18 @@ from typing import Final
 
 from paxos_engine.why.reason import Explanation, Reason
 from tests.why import (
-    slow_reading_broken,
-    slow_reading_cells,
-    slow_reading_commands,
-    slow_reading_nodes,
-    slow_reading_waits,
+    oracle_broken,
+    oracle_cells,
+    oracle_commands,
+    oracle_nodes,
+    oracle_waits,
 )
-from tests.why.slow_reading import SENTENCE_CHECKS
+from tests.why.oracle_instances import SENTENCE_CHECKS
 from tests.why.trace_prefix import TracePrefix
 
 assert all((
-    *(slow_reading_broken, slow_reading_cells, slow_reading_commands),
-    *(slow_reading_nodes, slow_reading_waits),
+    *(oracle_broken, oracle_cells, oracle_commands),
+    *(oracle_nodes, oracle_waits),
 )), "each adds its readings to the others"  # fmt: skip
 
 GENERAL_KINDS: Final = {"until", "would take over", "nobody told", "what a promise is"}

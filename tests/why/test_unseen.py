@@ -23,7 +23,7 @@ from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.trace.decisions import VoteCounter
 from tests.why.simulated import SimulatedCluster
-from tests.why.test_true import run
+from tests.why.test_oracle import run
 from tests.work_budget import seeds
 
 

@@ -22,7 +22,7 @@ from paxos_engine.wire.codec import (
 )
 from paxos_engine.wire.fields import MAX_ITEMS, WireError
 from paxos_engine.wire.schema import SCHEMA
-from tests.wire.said import (
+from tests.wire.strategies import (
     CODEC,
     HEAD,
     KEY,

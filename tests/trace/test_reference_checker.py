@@ -32,8 +32,8 @@ from paxos_engine.trace.json_codec import to_line
 from paxos_engine.trace.reader import Recording
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
+from tests.trace.reference_checker import judge
 from tests.trace.staged import TracedStage, run_randomly
-from tests.trace.stranger import judge
 from tests.work_budget import one_in
 
 STRANGER = Path(__file__).parent / "stranger.py"

@@ -14,8 +14,8 @@ from paxos_engine.roles.messages import (
     Redirect,
 )
 from paxos_engine.roles.values import ProposalNumber, commands_of
-from tests.why.slow_reading import SentenceFields, confirms
-from tests.why.slow_reading_nodes import leads_since
+from tests.why.oracle_instances import SentenceFields, confirms
+from tests.why.oracle_nodes import leads_since
 from tests.why.trace_prefix import Choice, TracePrefix
 
 E = TypeVar("E", ev.Submitted, ev.Retried, ev.Answered)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NoOp, commands_of
-from tests.why.slow_reading import SentenceFields, confirms, reports
+from tests.why.oracle_instances import SentenceFields, confirms, reports
 from tests.why.trace_prefix import TracePrefix
 
 # --- by leaders ------------------------------------------------------------------------------

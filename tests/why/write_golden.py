@@ -1,8 +1,8 @@
 """Writes the golden files with the explanations of each scenario.
 
-python -m tests.why.tell
+python -m tests.why.write_golden
 
-A test compares against the files in `told/`. Review their diff before committing.
+A test compares against the files in `golden/`. Review their diff before committing.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.reason import Explanation
 
-GOLDEN_DIR: Final = Path(__file__).parent / "told"
+GOLDEN_DIR: Final = Path(__file__).parent / "golden"
 
 
 def explained(performance: Performance) -> list[Explanation]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepts
-from tests.why.slow_reading import SentenceFields, confirms
-from tests.why.slow_reading_nodes import holds, last_applied, leads_since
+from tests.why.oracle_instances import SentenceFields, confirms
+from tests.why.oracle_nodes import holds, last_applied, leads_since
 from tests.why.trace_prefix import TracePrefix
 
 # --- of an acceptor --------------------------------------------------------------------------

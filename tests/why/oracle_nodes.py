@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import MAX_INSTANCE, ProposalNumber
-from tests.why.slow_reading import SentenceFields, confirms
+from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.trace_prefix import DOWN, UP, TracePrefix
 
 WRITTEN = (ev.Prepared, ev.Promised, ev.AcceptedValue, ev.Learned, ev.SnapshotMade)

@@ -9,9 +9,9 @@ from collections.abc import Iterable
 
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
-from tests.why.slow_reading import SentenceFields, confirms
-from tests.why.slow_reading_commands import is_preparing
-from tests.why.slow_reading_nodes import last_applied, last_of, leads_since, unsynced
+from tests.why.oracle_commands import is_preparing
+from tests.why.oracle_instances import SentenceFields, confirms
+from tests.why.oracle_nodes import last_applied, last_of, leads_since, unsynced
 from tests.why.trace_prefix import TracePrefix
 
 DUEL_WINDOW = 3.0

@@ -25,9 +25,9 @@ from paxos_engine.why.reason import Explanation
 from paxos_engine.why.sentences import SENTENCES, unseen
 from paxos_engine.why.takeover import explain_takeover
 from tests.why.oracle import GENERAL_KINDS, unconfirmed
-from tests.why.slow_reading import SENTENCE_CHECKS
-from tests.why.tell import explained, is_wrong
+from tests.why.oracle_instances import SENTENCE_CHECKS
 from tests.why.trace_prefix import TracePrefix
+from tests.why.write_golden import explained, is_wrong
 from tests.work_budget import seeds
 
 Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
@@ -113,7 +113,7 @@ def false_sentences(
     return found
 
 
-def test_each_kind_of_sentence_is_confirmed_by_a_slow_reading() -> None:
+def test_each_kind_of_sentence_is_confirmed_by_the_oracle() -> None:
     # test_unseen.py compares the sentences about missing events with the complete run.
     assert {*SENTENCES} - {*unseen.SENTENCES} - GENERAL_KINDS == {*SENTENCE_CHECKS}
 
