@@ -162,7 +162,7 @@ def test_dask_that_is_not_installed_is_said_in_one_line(monkeypatch: pytest.Monk
         code, _, output = call("explore", "--scheduler", f"tcp://127.0.0.1:{port}")
     assert code == 2
     assert output == (
-        "paxos-tui: a scheduler needs Dask: install it with pip install 'paxos-tui[dask]'\n"
+        "paxos-tui: a scheduler needs Dask: install it with pip install 'dask[distributed]'\n"
     )
 
 
