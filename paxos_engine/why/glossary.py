@@ -1,4 +1,4 @@
-"""Short definitions of the Paxos terms that the console uses."""
+"""Short definitions of the Paxos terms of the console and the literature, and of Raft's."""
 
 from __future__ import annotations
 
@@ -31,6 +31,86 @@ GLOSSARY: Final = {
 }
 """Definitions, by the base form of each term."""
 
+_LITERATURE: Final = {
+    "paxos": "An algorithm by which nodes agree on a value, despite crashes and lost messages.",
+    "multi-paxos": "Paxos for many instances. A leader runs phase 1 once, for all of them.",
+    "consensus": "Agreement on one of the proposed values. Once chosen, it never changes.",
+    "phase 1": "Prepare and promise: a leader shuts out lower numbers and hears what was accepted.",
+    "phase 2": "Accept and accepted: a leader proposes a value, and the acceptors vote on it.",
+    "majority": "More than half of the acceptors. Any two majorities share an acceptor.",
+    "proposer": "A node that proposes values. Here it is called a leader: L1, L2.",
+    "learner": "A node that finds out what is chosen. Here every leader is also a learner.",
+    "distinguished proposer": "The one proposer that is active, to avoid duels. Here: the primary.",
+    "distinguished learner": "The one learner that receives the votes, and tells the others.",
+    "ballot": "One attempt to get a value chosen, under one proposal number such as 2.L1.",
+    "round": "The first part of a proposal number. A leader raises it for each new attempt.",
+    "agent": "A proposer, an acceptor or a learner. One process may be all three.",
+    "value": "What the nodes agree on. Here it is a client's command, or the no-op.",
+    "command": "What a client asks the state machine to do, such as set x 1.",
+    "state machine": "The program that applies the commands. The same order gives the same state.",
+    "history": "The chosen values, in the order of their instances.",
+    "stable storage": "A disk: what is written there survives a crash. Promises and votes need it.",
+    "safety": "Only a proposed value is chosen, only one, and nobody learns any other.",
+    "liveness": "Some value is chosen in the end. It needs a majority, and one leader left alone.",
+    "duel": "Two leaders keep outbidding each other in phase 1, so that nothing is chosen.",
+    "nack": "An acceptor's refusal: it has promised a higher number.",
+    "election": "How the leaders pick a primary. It matters for progress, not for safety.",
+    "asynchronous": "Nodes and messages may take any time. Paxos is safe all the same.",
+    "byzantine": "A node that lies or forges messages. Paxos assumes that there is none.",
+    "alpha": "How many instances a leader may propose ahead of those chosen. Here: the pipeline.",
+    "reconfiguration": "Changing the set of acceptors by a chosen command. Here the set is fixed.",
+    "p1": "An acceptor accepts the first proposal that reaches it. P1a refines this.",
+    "p1a": "An acceptor may accept a proposal unless it has promised a higher number.",
+    "p2": "Once a value is chosen, every chosen proposal with a higher number has that value.",
+    "p2a": "Once a value is chosen, every accepted proposal with a higher number has that value.",
+    "p2b": "Once a value is chosen, every proposal made with a higher number has that value.",
+    "p2c": "A leader proposes the highest-numbered value that a majority reports, if there is one.",
+    "raft": "A close relative of Multi-Paxos. It elects only a leader whose log is up to date.",
+}
+"""Terms of "Paxos Made Simple" and of textbooks. They can be looked up, but get no footnotes."""
+
+_RAFT: Final = {
+    "term": ("number", "ballot", "round"),
+    "follower": ("acceptor", "backup"),
+    "candidate": ("proposer",),
+    "leader": ("primary", "distinguished proposer"),
+    "leader election": ("phase 1",),
+    "log replication": ("phase 2",),
+    "RequestVote": ("prepare",),
+    "granted vote": ("promise",),
+    "AppendEntries": ("accept",),
+    "log": ("history",),
+    "log index": ("instance",),
+    "log entry": ("proposal",),
+    "committed": ("chosen",),
+    "commit index": ("learned", "learner"),
+    "split vote": ("duel",),
+    "persistent state": ("stable storage",),
+    "InstallSnapshot": ("snapshot",),
+    "membership change": ("reconfiguration",),
+}
+"""Raft's term -> the Paxos terms that correspond to it, the closest first."""
+
+_SYNONYMS: Final = {
+    "phase 1": ("phase one", "prepare phase"),
+    "phase 2": ("phase two", "accept phase"),
+    "prepare": ("prepare request", "phase 1a"),
+    "promise": ("phase 1b",),
+    "accept": ("accept request", "phase 2a"),
+    "vote": ("phase 2b",),
+    "number": ("proposal number", "ballot number"),
+    "majority": ("majorities",),
+    "instance": ("slot",),
+    "chosen": ("choose", "decided"),
+    "liveness": ("progress",),
+    "duel": ("livelock", "duelling proposers", "dueling proposers"),
+    "byzantine": ("non-byzantine",),
+    "paxos": ("synod",),
+    "committed": ("commit",),
+    "log index": ("index",),
+    "log entry": ("entry", "entries", "log entries"),
+}
+
 _FORMS: Final = {
     "acceptors": "acceptor", "accepted": "accept", "accepts": "accept", "apply": "applied",
     "backups": "backup", "batches": "batch", "clients": "client",
@@ -43,10 +123,40 @@ _FORMS: Final = {
 """Inflected form -> its key in `GLOSSARY`."""
 
 
+def _normalise(word: str) -> str:
+    return re.sub(r"[\s_-]", "", word.lower())
+
+
+_DEFINITIONS: Final = GLOSSARY | _LITERATURE
+
+TERMS: Final = tuple(sorted({*_DEFINITIONS, *_RAFT}, key=str.lower))
+"""Every term that `meaning` knows, in its base form."""
+
+_SPELLINGS: Final = {
+    **{_normalise(form): term for form, term in _FORMS.items()},
+    **{_normalise(form): term for term, forms in _SYNONYMS.items() for form in forms},
+    **{_normalise(term): term for term in TERMS},
+}
+
+
+def _base_form(word: str) -> str:
+    plain = _normalise(word)
+    return _SPELLINGS.get(plain) or _SPELLINGS.get(plain.removesuffix("s"), "")
+
+
+def raft_counterpart(word: str) -> str:
+    """Return the Raft term that is closest to a Paxos term, or ""."""
+    term = _base_form(word)
+    return next((raft for raft, paxos in _RAFT.items() if term in paxos), "")
+
+
 def meaning(word: str) -> str:
     """Return the definition of `word`, or "" if it is not in the glossary."""
-    plain = word.lower()
-    return GLOSSARY.get(_FORMS.get(plain, plain), "")
+    term = _base_form(word)
+    if term in _RAFT and term not in _DEFINITIONS:
+        paxos = _RAFT[term][0]
+        return f'Raft\'s counterpart of "{paxos}". {_DEFINITIONS[paxos]}'
+    return _DEFINITIONS.get(term, "")
 
 
 def words_in(text: str) -> list[str]:

@@ -13,7 +13,6 @@ from typing import Any, Final, NamedTuple
 import click
 
 from paxos_engine import (
-    GLOSSARY,
     ClusterView,
     Entry,
     Evidence,
@@ -29,6 +28,7 @@ from paxos_engine import (
 )
 from paxos_engine.trace.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
+from paxos_engine.why.glossary import TERMS
 from paxos_engine.why.sentences import unseen
 from paxos_tui.commands.files import trace_argument
 from paxos_tui.picture.legend import meanings
@@ -89,7 +89,7 @@ class Answer(NamedTuple):
 )
 @click.option("--event", type=click.IntRange(0), help="What the event with this number means.")
 @click.option("--at", type=click.IntRange(0), help="Explain the state after this event.")
-@click.option("--word", help="What a word on the screen means; needs no FILE.")
+@click.option("--word", help="What a sign, or a term of Paxos or Raft, means; needs no FILE.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) -> None:
     """Explain something in a recording.
@@ -101,7 +101,7 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
     """
     if word is not None:
         if not meanings(word):
-            known = ", ".join(GLOSSARY)
+            known = ", ".join(TERMS)
             raise click.ClickException(f"{word!r} is not explained here: choose from {known}")
         click.echo("\n".join(meanings(word)))
         return

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from paxos_engine import meaning
+from paxos_engine.why.glossary import meaning, raft_counterpart
 from paxos_tui.picture.heads import CUT_OFF, MAJORITY_LABELS, PHASES, STATUS_LABELS
 from paxos_tui.picture.parts import GLYPHS, Glyphs
 
@@ -155,11 +155,11 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
 
 def meanings(word: str) -> list[str]:
     """Return all meanings of a term, heading or glyph; they may differ between panes."""
-    if known := meaning(word):
-        return [known]
+    raft = raft_counterpart(word)
+    found: list[str | None] = [meaning(word), raft and f"In Raft: {raft}."]
     glyphs = {getattr(GLYPHS, name): text for name, (_, text) in LEGEND.items()}
     glyphs |= {GLYPHS.left: glyphs[GLYPHS.right], GLYPHS.flying_left: glyphs[GLYPHS.flying_right]}
-    found = [glyphs.get(word), NOTATION.get(word)]
+    found += [glyphs.get(word), NOTATION.get(word)]
     found += [pane.get(word.lower()) for pane in HEADINGS.values()]
     for full in STATUS:
         if word.lower() == full.lower():

@@ -80,3 +80,21 @@ def test_a_late_command_is_explained_with_its_events(monkeypatch: pytest.MonkeyP
 def test_commas_only_separate_events(capsys: pytest.CaptureFixture[str]) -> None:
     explain.show(Explanation(Reason("until", {}, (28, 3774))), as_json=False)
     assert capsys.readouterr().out.endswith("[events 28, 3774]\n")
+
+
+@pytest.mark.parametrize(
+    ("word", "expected"),
+    [
+        ("phase 1", "In Raft: leader election."),
+        ("Phase-Two", "Accept and accepted"),
+        ("majority", "More than half"),
+        ("proposers", "called a leader"),
+        ("learner", "finds out what is chosen"),
+        ("ballot", "In Raft: term."),
+        ("P2c", "highest-numbered"),
+        ("term", 'counterpart of "number"'),
+        ("append entries", 'counterpart of "accept"'),
+    ],
+)
+def test_the_glossary_knows_the_terms_of_the_paper_and_of_raft(word: str, expected: str) -> None:
+    assert expected in call("explain", "--word", word).stdout
