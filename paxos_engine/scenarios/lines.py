@@ -46,19 +46,20 @@ class LineIndex:
             elif key := _KEY.match(line):
                 self._lines.setdefault((*table, key[1] or key[2]), number)
 
-    def line(self, path: KeyPath, fragment: str = "") -> int:
+    def line(self, path: KeyPath, fragment: str = "", after: int = 0) -> int:
         """Return the line number of a key, or of its innermost known enclosing table.
 
         Args:
             path: the key.
             fragment: text in the key's value; if found, its line is returned instead.
+            after: look for `fragment` only below this line.
         """
         while path not in self._lines:
             path = path[:-1]
         line = self._lines[path]
         if fragment:
             end = min((n for n in self._lines.values() if n > line), default=len(self._text) + 1)
-            for number in range(line, end):
+            for number in range(max(line, after + 1), end):
                 if fragment in self._text[number - 1]:
                     return number
         return line

@@ -78,6 +78,14 @@ class Setup:
 
 
 @dataclass(frozen=True, slots=True)
+class Prediction:
+    """A question that a lesson asks before a step. The first of the choices is right."""
+
+    ask: str
+    choices: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
 class ScenarioStep:
     """One step: wait for a trigger, show the narration, and run the actions.
 
@@ -88,6 +96,7 @@ class ScenarioStep:
         do: the actions, in order.
         within: the timeout for the trigger, in virtual seconds.
         under: the rules under which the step applies.
+        prediction: the question that a lesson asks before this step, if any.
     """
 
     line: int
@@ -96,6 +105,7 @@ class ScenarioStep:
     do: tuple[Action, ...]
     within: float = DEFAULT_STEP_TIMEOUT
     under: RuleScope = "both"
+    prediction: Prediction | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,6 +145,27 @@ class Expectations:
 
 
 @dataclass(frozen=True, slots=True)
+class Puzzle:
+    """The task that makes a scenario a lesson: the `[puzzle]` table.
+
+    Args:
+        after: the number of steps that are played before the learner takes over.
+        wrong: whether the lesson runs under the scenario's wrong rule.
+        task: the goal, in words.
+        goal: the goal, as it is checked.
+        hints: the hints, from the gentlest to the plainest.
+        solution: lab moves that meet the goal, each with its line number.
+    """
+
+    after: int
+    wrong: bool
+    task: str
+    goal: Expectations
+    hints: tuple[str, ...]
+    solution: tuple[tuple[int, str], ...]
+
+
+@dataclass(frozen=True, slots=True)
 class Scenario:
     """A parsed scenario file.
 
@@ -150,6 +181,7 @@ class Scenario:
         asides: narration that is triggered by events, independently of the steps.
         right: the expectations under the right rules.
         wrong: the expectations under the wrong rule, if there is one.
+        puzzle: the task for a learner, if this scenario is a lesson.
     """
 
     file: str
@@ -163,3 +195,4 @@ class Scenario:
     asides: tuple[Aside, ...]
     right: Expectations
     wrong: Expectations | None
+    puzzle: Puzzle | None = None

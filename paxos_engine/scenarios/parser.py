@@ -29,6 +29,8 @@ from paxos_engine.scenarios.model import (
     Aside,
     Elapsed,
     Expectations,
+    Prediction,
+    Puzzle,
     Quiet,
     RuleScope,
     Scenario,
@@ -59,6 +61,9 @@ INVARIANT_NAMES: Final = tuple(rule.name for rule in (*INVARIANTS, LINEARIZABLE)
 
 MAX_LINE_CHARACTERS: Final = 100_000
 """The longest action or pattern. It leaves room for the largest value and its quotes."""
+
+MAX_CHOICES: Final = 9
+"""A learner answers a question with one digit."""
 
 T = TypeVar("T")
 
@@ -111,10 +116,9 @@ def _syntax_error_text(file: str, text: str, error: tomllib.TOMLDecodeError) -> 
 
 
 def _parse_top(top: TomlTable) -> Scenario:
-    top.allow_only(
-        "id", "title", "question", "answer", "wrong_rule", "start", "step", "aside", "expect"
-    )
-    texts = {key: top.text(key, required=True) for key in ("id", "title", "question", "answer")}
+    required = ("id", "title", "question", "answer")
+    top.allow_only(*required, "wrong_rule", "start", "step", "aside", "expect", "puzzle")
+    texts = {key: top.text(key, required=True) for key in required}
     wrong_rule = top.text("wrong_rule")
     if wrong_rule and wrong_rule not in WRONG_RULES:
         raise top.error(
@@ -134,7 +138,8 @@ def _parse_top(top: TomlTable) -> Scenario:
     wrong = parser.expected(expect.table("wrong")) if "wrong" in expect else None
     if right.violates:
         raise expect.table("right").error("violates", "only a wrong rule may violate an invariant")
-    if wrong_rule and wrong is None:
+    puzzle = parser.puzzle(top.table("puzzle"), len(steps), wrong_rule) if "puzzle" in top else None
+    if wrong_rule and wrong is None and puzzle is None:
         raise top.error("wrong_rule", "a wrong rule needs an [expect.wrong]")
     if wrong is not None and not wrong_rule:
         raise expect.error("wrong", 'an [expect.wrong] needs a wrong_rule = "..." at the top')
@@ -146,6 +151,7 @@ def _parse_top(top: TomlTable) -> Scenario:
         asides=asides,
         right=right,
         wrong=wrong,
+        puzzle=puzzle,
         **texts,
     )
 
@@ -224,7 +230,7 @@ class _TableParser:
 
     def step(self, table: TomlTable) -> ScenarioStep:
         """Parse a `[[step]]` table."""
-        table.allow_only("when", "say", "do", "within", "under")
+        table.allow_only("when", "say", "do", "within", "under", "ask", "choices")
         do = tuple(
             self._parse_checked(table, "do", line, parse_action) for line in table.texts("do")
         )
@@ -236,10 +242,36 @@ class _TableParser:
             do,
             table.seconds("within", DEFAULT_STEP_TIMEOUT, 3600.0),
             _under(table),
+            _prediction(table),
         )
-        if not (found.do or found.say or found.when):
+        if not (found.do or found.say or found.when or found.prediction):
             raise table.error("", 'this step is empty: it needs "do", "say" or "when"')
         return found
+
+    def puzzle(self, table: TomlTable, steps: int, wrong_rule: str) -> Puzzle:
+        """Parse the `[puzzle]` table of a scenario with this many steps."""
+        table.allow_only("after", "under", "task", "goal", "hints", "solution")
+        under = table.choice("under", "wrong" if wrong_rule else "right", ("right", "wrong"))
+        if under == "wrong" and not wrong_rule:
+            raise table.error("under", 'this needs a wrong_rule = "..." at the top')
+        if "goal" not in table:
+            raise table.error("", '[puzzle] needs a goal, such as goal = { answered = ["X"] }')
+        goal = self.expected(table.table("goal"))
+        if goal.violates and under == "right":
+            raise table.error("goal", "only a wrong rule may violate an invariant")
+        moves = table.texts("solution")
+        if not moves:
+            raise table.error("", '[puzzle] needs solution = ["..."], a list of moves')
+        for move in moves:
+            self._parse_checked(table, "solution", move, parse_action)
+        return Puzzle(
+            table.number("after", steps, 0, steps),
+            under == "wrong",
+            table.text("task", required=True),
+            goal,
+            tuple(" ".join(hint.split()) for hint in table.texts("hints")),
+            tuple(zip(table.item_lines("solution"), moves, strict=True)),
+        )
 
     def aside(self, table: TomlTable) -> Aside:
         """Parse an `[[aside]]` table."""
@@ -317,6 +349,16 @@ def _trigger(text: str) -> Trigger:
     if wait[0].isdigit():
         raise PatternError(f'{text!r} is not a time to wait: write for example "5 s pass"')
     return event_pattern(text)
+
+
+def _prediction(table: TomlTable) -> Prediction | None:
+    if "ask" not in table and "choices" not in table:
+        return None
+    choices = tuple(" ".join(choice.split()) for choice in table.texts("choices"))
+    if not 2 <= len(choices) <= MAX_CHOICES or len(set(choices)) < len(choices):
+        advice = f"write 2 to {MAX_CHOICES} different answers, the right one first"
+        raise table.error("choices", advice)
+    return Prediction(table.text("ask", required=True), choices)
 
 
 def _under(table: TomlTable) -> RuleScope:

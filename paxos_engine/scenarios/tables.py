@@ -85,6 +85,16 @@ class TomlTable:
                 raise self.error(key, f"write a text or a list of texts, not {value!r}")
         return items
 
+    def item_lines(self, key: str) -> list[int]:
+        """Return the line number of each string in a list, which may repeat itself."""
+        lines: list[int] = []
+        for item in self.texts(key):
+            quoted = (f'"{item}"', f"'{item}'")
+            previous = lines[-1] if lines else 0
+            found = (self._lines.line((*self._path, key), text, previous) for text in quoted)
+            lines.append(max(previous, *found))
+        return lines
+
     def number(self, key: str, default: int, minimum: int, maximum: int) -> int:
         """Return an integer between `minimum` and `maximum`, inclusive."""
         if key not in self._raw:

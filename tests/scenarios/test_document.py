@@ -8,7 +8,14 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.scenarios.actions import USAGES
-from paxos_engine.scenarios.model import Aside, Expectations, Scenario, ScenarioStep, Setup
+from paxos_engine.scenarios.model import (
+    Aside,
+    Expectations,
+    Prediction,
+    Scenario,
+    ScenarioStep,
+    Setup,
+)
 from paxos_engine.scenarios.parser import parse_scenario
 from paxos_engine.scenarios.runner import perform
 
@@ -47,7 +54,10 @@ def test_every_verb_is_defined_and_none_that_is_not_there() -> None:
     ],
 )
 def test_every_key_of_a_table_is_defined(title: str, form: type) -> None:
-    assert words(section(title)) == set(form.__slots__) - {"line"}
+    keys = set(form.__slots__) - {"line"}
+    if "prediction" in keys:
+        keys = keys - {"prediction"} | set(Prediction.__slots__)
+    assert words(section(title)) == keys
 
 
 def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:
