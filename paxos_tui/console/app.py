@@ -16,7 +16,6 @@ from textual.theme import Theme
 from textual.widgets import Input
 
 from paxos_engine import Cluster
-from paxos_engine.scenarios import Scenario, perform
 from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
@@ -33,23 +32,20 @@ from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
 from paxos_tui.console.terminal import HangupSafeDriver
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.console.widgets.quoting import AsciiFilter
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
-from paxos_tui.timeline.story import NarratedScenario
-from paxos_tui.timeline.timeline import LiveTimeline, ScenarioTimeline, Timeline
+from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
 """Time slice for indexing new events. Keys are handled between slices."""
 
 INDEX_SECONDS_TYPING: Final = 0.0025
 """A shorter slice while the user types, because a key waits for several slices to be painted."""
-
-CHUNK: Final = 250
-"""Entries indexed between two checks of the clock."""
 
 MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
@@ -97,24 +93,25 @@ class PaxosApp(PaintingApp):
         found = LiveTimeline(cluster) if cluster is not None else timeline
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
-        self.home_timeline = self.timeline = found  # the initial and the displayed timeline
-        self.dialogs = Dialogs(self)
+        self.viewer = Viewer(found, self.frame, self._on_switch)
         self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
         self.keyboard = Keyboard(self, self._dispatch_input)
-        self.shutdown = Shutdown(self, self.stop_cluster)
-        self.time = SeekHandler(self)
-        self.display_handler = DisplayHandler(self)
+        self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw)
+        self.shutdown = Shutdown(self, self.stop_cluster, lambda: self.main.ready)
+        ui = self.viewer, self.main, self.dialogs
+        self.time = SeekHandler(*ui)
+        self.display_handler = DisplayHandler(*ui, self.theme_names)
         self.handlers: dict[str, object] = {
             "time": self.time,
             "look": self.display_handler,
-            "why": ExplainHandler(self),
+            "why": ExplainHandler(*ui, self.time),
         }
         self.submit: SubmitHandler | None = None
         if cluster is not None:
-            self.submit = SubmitHandler(self, cluster)
+            self.submit = SubmitHandler(*ui, cluster)
             self.handlers["submit"] = self.submit
-            self.handlers["nodes"] = NodeHandler(self, cluster)
-            self.handlers["network"] = NetworkHandler(self, cluster)
+            self.handlers["nodes"] = NodeHandler(*ui, cluster)
+            self.handlers["network"] = NetworkHandler(*ui, cluster)
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
         self._fps = fps
         self._notice = notice
@@ -171,6 +168,10 @@ class PaxosApp(PaintingApp):
         """Request a clean exit; safe to call from signal handlers and driver threads."""
         self.shutdown.request_exit(code)
 
+    def is_exit_requested(self) -> bool:
+        """Return whether a signal or a hang-up has asked the console to exit."""
+        return self.shutdown.is_requested
+
     def _exit_message(self) -> str:
         if self.cluster is None:
             return ""
@@ -181,22 +182,14 @@ class PaxosApp(PaintingApp):
 
     # --- switching timelines -------------------------------------------------------------
 
-    def play(self, scenario: Scenario | None) -> None:
-        """Run and display a scenario; a live cluster keeps running in the background."""
-        if scenario is not None:
-            self.switch_timeline(ScenarioTimeline(NarratedScenario(perform(scenario))))
+    @property
+    def timeline(self) -> Timeline:
+        """The displayed timeline."""
+        return self.viewer.timeline
 
-    def switch_timeline(self, timeline: Timeline) -> None:
-        """Display `timeline` instead of the current one."""
-        self.timeline = timeline
+    def _on_switch(self) -> None:
         self.dialogs.clear_status()
         self.main.activate("ladder")
-        self.frame()
-
-    def return_from_scenario(self) -> None:
-        """Switch back to the timeline that the console started with."""
-        if self.timeline is not self.home_timeline:
-            self.switch_timeline(self.home_timeline)
 
     # --- keys ----------------------------------------------------------------------------
 
@@ -227,10 +220,7 @@ class PaxosApp(PaintingApp):
             self.dialogs.show_status(
                 "A recording cannot be changed. This needs a running cluster.", warning=True
             )
-        elif (
-            handler_name in ("submit", "nodes", "network")
-            and self.timeline is not self.home_timeline
-        ):
+        elif handler_name in ("submit", "nodes", "network") and not self.viewer.is_home:
             self.dialogs.show_status(
                 "This is a scenario. Press escape to return to the cluster.", warning=True
             )
@@ -332,17 +322,13 @@ class PaxosApp(PaintingApp):
 
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
-        if self.home_timeline.is_live:
-            index = self.home_timeline.cursor.index
+        if self.viewer.home.is_live:
             seconds = INDEX_SECONDS_TYPING if self._frame_rate.is_typing else INDEX_SECONDS
-            end = time.monotonic() + seconds
-            index.advance(CHUNK)
-            while not index.at_end and time.monotonic() < end:
-                index.advance(CHUNK)
+            self.viewer.home.index_for(seconds)
 
     def _catch_up(self) -> None:
         """Schedule another indexing slice while the index lags; keys run in between."""
-        is_behind = self.home_timeline.is_live and not self.home_timeline.cursor.index.at_end
+        is_behind = self.viewer.home.is_live and not self.viewer.home.is_indexed
         if is_behind and not self._catching_up:
             self._catching_up = True
             self.call_later(self._catch_up_more)
@@ -364,8 +350,8 @@ class PaxosApp(PaintingApp):
 
     def _watch_violation(self) -> None:
         """Freeze the view at the live cluster's first violation, and show it once."""
-        is_displayed = self.home_timeline.is_live and self.timeline is self.home_timeline
-        if is_displayed and not self._violation_shown and self.home_timeline.violation:
+        is_displayed = self.viewer.home.is_live and self.viewer.is_home
+        if is_displayed and not self._violation_shown and self.viewer.home.violation:
             self._violation_shown = True
-            self.home_timeline.cursor.stop_following()
+            self.viewer.home.stop_following()
             self.time.violation()

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final, TypeVar
 
+from textual.app import App
+from textual.screen import Screen
+
+from paxos_tui.console.keyboard import Keyboard
 from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
 from paxos_tui.picture.parts import Part
 
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
+T = TypeVar("T")
 
 MESSAGE_SECONDS: Final = 3.0
 """How long a message stays in the status line, where it covers no pane."""
@@ -23,12 +26,22 @@ class Dialogs:
     """Shows status messages and opens dialogs.
 
     Args:
-        app: the console.
+        app: the application whose screens the dialogs cover.
+        keyboard: holds back keys while a dialog opens or closes.
+        redraw: repaints the status line.
         clock: a monotonic clock in seconds.
     """
 
-    def __init__(self, app: PaxosApp, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(
+        self,
+        app: App[None],
+        keyboard: Keyboard,
+        redraw: Callable[[], None],
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
         self._app = app
+        self._keyboard = keyboard
+        self._redraw = redraw
         self._clock = clock
         self._message = Part("")
         self._expires_at = 0.0
@@ -45,12 +58,16 @@ class Dialogs:
             return
         self._message = Part(text, "fault" if warning else "strong")
         self._expires_at = self._clock() + (WARNING_SECONDS if warning else MESSAGE_SECONDS)
-        self._app.main.redraw()
+        self._redraw()
 
     @property
     def status_message(self) -> Part:
         """The current status message; empty once it has expired."""
         return self._message if self._clock() < self._expires_at else Part("")
+
+    def open(self, screen: Screen[T], callback: Callable[[T | None], None] | None = None) -> None:
+        """Cover the main screen with `screen`, and pass its result to `callback`."""
+        self._app.push_screen(screen, callback)
 
     def ask(
         self,
@@ -69,7 +86,7 @@ class Dialogs:
         def answered(text: str | None) -> None:
             if text is not None:
                 callback(text)
-            self._app.call_later(self._app.keyboard.drain)
+            self._app.call_later(self._keyboard.drain)
 
         self.clear_status()
         self._app.push_screen(PromptScreen(question, list(history), initial, validate), answered)
@@ -80,7 +97,7 @@ class Dialogs:
         def answered(yes: bool | None) -> None:
             if yes:
                 callback()
-            self._app.call_later(self._app.keyboard.drain)
+            self._app.call_later(self._keyboard.drain)
 
         self.clear_status()
         self._app.push_screen(ConfirmScreen(describe), answered)

@@ -7,16 +7,14 @@ import contextlib
 import signal
 import sys
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from textual.app import App
 from textual.binding import Binding
 
 from paxos_tui.console.loop import throttled_loop
 from paxos_tui.console.terminal import HUNG_UP, ExitWatchdog, is_hung_up
 from paxos_tui.signals import handle_signals
-
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
 
 SUSPEND_BINDING: Final = Binding(
     "ctrl+z", "suspend_process", "To the shell", show=False, priority=True
@@ -33,11 +31,15 @@ class Shutdown:
     Args:
         app: the console.
         stop: stops the cluster; must be idempotent.
+        is_ready: returns whether the main screen is mounted.
     """
 
-    def __init__(self, app: PaxosApp, stop: Callable[[], None]) -> None:
+    def __init__(
+        self, app: App[None], stop: Callable[[], None], is_ready: Callable[[], bool]
+    ) -> None:
         self._app = app
         self._stop = stop
+        self._is_ready = is_ready
         self._code: int | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._watchdog: ExitWatchdog | None = None
@@ -96,7 +98,7 @@ class Shutdown:
 
     def _exit_when_ready(self, code: int) -> None:
         """Exit as soon as the main screen is fully mounted and can be unmounted safely."""
-        if self._app.main.ready or self._loop is None:
+        if self._is_ready() or self._loop is None:
             self._app.exit(return_code=code)
         else:
             self._loop.call_later(0.02, self._exit_when_ready, code)

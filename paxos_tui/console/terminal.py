@@ -21,7 +21,7 @@ import tty
 from collections.abc import Callable
 from io import TextIOWrapper
 from itertools import chain
-from typing import IO, Any, Final
+from typing import IO, Any, Final, Protocol, runtime_checkable
 
 from textual import events
 from textual._xterm_parser import XTermParser
@@ -80,11 +80,27 @@ class TerminalOutput:
         self._on_hangup()
 
 
+@runtime_checkable
+class DriverHost(Protocol):
+    """What the driver needs from its application. The driver's threads call these methods."""
+
+    def is_exit_requested(self) -> bool:
+        """Return whether a signal or a hang-up has asked the console to exit."""
+
+    def request_exit(self, code: int) -> None:
+        """Request a clean exit."""
+
+    def acquire_ui_priority(self) -> None:
+        """Pause the node threads until the next repaint is complete."""
+
+
 class HangupSafeDriver(LinuxDriver):
     """A Textual driver that makes the app exit when the terminal hangs up."""
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
+        assert isinstance(app, DriverHost)
+        self._host: DriverHost = app
         assert isinstance(sys.__stderr__, TextIOWrapper)
         # Write UTF-8, as the input side reads it: terminals use it even under a legacy locale.
         sys.__stderr__.reconfigure(encoding="utf-8", errors="backslashreplace")
@@ -105,10 +121,9 @@ class HangupSafeDriver(LinuxDriver):
 
     def start_application_mode(self) -> None:
         """Take the terminal once we are in the foreground, unless we are killed before that."""
-        leaving = getattr(self._app, "shutdown", None)
         while is_background(self.fileno):
             time.sleep(0.2)  # `kill %1` sends SIGTERM with SIGCONT, and any thread may receive it
-            if leaving is not None and leaving.is_requested:
+            if self._host.is_exit_requested():
                 return
             if is_background(self.fileno):
                 os.kill(0, signal.SIGTTOU)
@@ -139,7 +154,7 @@ class HangupSafeDriver(LinuxDriver):
     def send_message(self, message: Message) -> None:
         """Give the UI priority over the node threads as soon as a key is read."""
         if isinstance(message, events.Key):
-            getattr(self._app, "acquire_ui_priority", bool)()
+            self._host.acquire_ui_priority()
         super().send_message(message)
 
     def run_input_thread(self) -> None:
@@ -207,9 +222,7 @@ class HangupSafeDriver(LinuxDriver):
         self._app.refresh(layout=True)  # the terminal's contents are lost
 
     def _handle_hangup(self) -> None:
-        request_exit = getattr(self._app, "request_exit", None)
-        if request_exit is not None:
-            request_exit(HUNG_UP)
+        self._host.request_exit(HUNG_UP)
 
 
 def _size_from_environment(name: str) -> int:

@@ -131,3 +131,8 @@ def _down(view: ClusterView) -> Iterator[Part]:
     if down and spare >= 0 and is_connected:
         more = f"{spare} more" if spare else "No further"
         yield Part(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")
+
+
+def failed_primary(view: ClusterView) -> str | None:
+    """Return the leader that failed while it was primary, and has not come back."""
+    return next((n.name for n in view.leaders if n.is_primary and n.status == "failed"), None)

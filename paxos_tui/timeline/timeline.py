@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import time
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Final
 
-from paxos_engine import Cluster, ClusterView, Violation
+from paxos_engine import Cluster, ClusterView, Entry, Evidence, Header, Ladder, Violation
 from paxos_engine.ladder.rows import Row
-from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
+from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.sources import MemorySource, Source
@@ -55,6 +55,61 @@ class Timeline:
         self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
 
     # --- queries -------------------------------------------------------------------------
+
+    @property
+    def header(self) -> Header:
+        """The header, which describes the run."""
+        return self.cursor.source.header
+
+    @property
+    def senders(self) -> Collection[str]:
+        """The nodes and clients that have sent a message."""
+        return self.cursor.index.ladder.senders
+
+    @property
+    def entry(self) -> Entry:
+        """The entry at the cursor."""
+        return self.cursor.place.entry
+
+    @property
+    def position(self) -> int:
+        """The number of events up to the cursor."""
+        return self.cursor.position
+
+    @property
+    def count(self) -> int:
+        """The number of events known so far."""
+        return self.cursor.count
+
+    @property
+    def indexed_count(self) -> int:
+        """The number of events indexed so far."""
+        return self.cursor.index.place.line - 1
+
+    @property
+    def follows(self) -> bool:
+        """Whether the cursor follows the newest event."""
+        return self.cursor.follows
+
+    @property
+    def is_at_end(self) -> bool:
+        """Whether the cursor is at the last known event."""
+        return self.cursor.is_at_end
+
+    @property
+    def is_growing(self) -> bool:
+        """Whether the run is still being written."""
+        return self.cursor.source.is_growing
+
+    @property
+    def is_indexed(self) -> bool:
+        """Whether every known event is indexed."""
+        return self.cursor.is_indexed
+
+    @property
+    def is_seeking(self) -> bool:
+        """Whether the cursor is on its way to a target."""
+        return self.cursor.target is not None
 
     @property
     def view(self) -> ClusterView:
@@ -129,6 +184,20 @@ class Timeline:
             notes.append("unknown events are left out")
         return notes
 
+    @property
+    def has_all_rows(self) -> bool:
+        """Whether `ladder` returns the rows of the whole run."""
+        ladder = self.ladder()
+        return not ladder.dropped and ladder is self.cursor.index.ladder and self.is_indexed
+
+    def ladder(self) -> Ladder:
+        """Return a ladder with the rows before and after the cursor."""
+        return self.cursor.rows()
+
+    def evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
+        """Return the evidence at the cursor and its entries, reaching back to `instance`."""
+        return gather_evidence(self.cursor, instance)
+
     # --- moving --------------------------------------------------------------------------
 
     def halt(self) -> None:
@@ -136,6 +205,39 @@ class Timeline:
         self.is_opening = False
         if self.player.playing:
             self.player.toggle()
+
+    def stop_following(self) -> None:
+        """Fix the cursor at the current event while the run continues."""
+        self.cursor.stop_following()
+
+    def go_to_start(self) -> None:
+        """Go to the header."""
+        self.cursor.go_home()
+
+    def go_to_event(self, seq: int) -> None:
+        """Go to event `seq`."""
+        self.cursor.go_to_event(seq)
+
+    def go_to_time(self, seconds: float) -> None:
+        """Go to the last event at or before `seconds`."""
+        self.cursor.go_to_time(seconds)
+
+    def go_to_instance(self, instance: int) -> None:
+        """Go to the first event that names `instance`."""
+        self.cursor.go_to_instance(instance)
+
+    def finish_seek(self) -> None:
+        """Complete the pending seek at once."""
+        self.cursor.finish_seek()
+
+    def step(self, step: int) -> bool:
+        """Go one event forward, or back if `step` is negative; return whether there was one."""
+        return self.cursor.step() if step > 0 else self.cursor.back()
+
+    def pop_missed_target(self) -> str:
+        """Return and forget the label of a seek target that does not exist; else ""."""
+        missed, self.cursor.missed = self.cursor.missed, ""
+        return missed
 
     def go_to_now(self) -> None:
         """Go to the present, or to the end of what is recorded."""
@@ -226,6 +328,13 @@ class Timeline:
             self.go_to_violation()
             return False
         return not self.cursor.is_indexed
+
+    def index_for(self, seconds: float) -> None:
+        """Index new events until none is left or `seconds` have passed."""
+        index, end = self.cursor.index, time.monotonic() + seconds
+        index.advance(CHUNK)
+        while not index.at_end and time.monotonic() < end:
+            index.advance(CHUNK)
 
     def work_once(self) -> bool:
         """Seek or index one chunk; return whether work may remain."""

@@ -1,34 +1,43 @@
-"""The base class of handlers that act on a running cluster."""
+"""The base classes of handlers."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from paxos_engine import Cluster, ClusterView
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.viewer import Viewer
+from paxos_tui.timeline.timeline import Timeline
 
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
 
+class Handler:
+    """Carries out one group of the actions in `actions.py`."""
 
-class ClusterHandler:
-    """A handler that acts on the live cluster, never on a recording or scenario.
-
-    Args:
-        app: the console.
-        cluster: the live cluster.
-    """
-
-    def __init__(self, app: PaxosApp, cluster: Cluster) -> None:
-        self.dialogs = app.dialogs
-        self.cluster = cluster
-        self._app = app
+    def __init__(self, viewer: Viewer, main: MainScreen, dialogs: Dialogs) -> None:
+        self.viewer = viewer
+        self.main = main
+        self.dialogs = dialogs
 
     @property
-    def view(self) -> ClusterView:
-        """The latest view of the cluster, regardless of the cursor."""
-        return self._app.home_timeline.latest
+    def timeline(self) -> Timeline:
+        """The displayed timeline."""
+        return self.viewer.timeline
 
     @property
     def selected_node(self) -> str:
         """The name of the selected node."""
-        return self._app.main.selected_node
+        return self.main.selected_node
+
+
+class ClusterHandler(Handler):
+    """A handler that acts on the live cluster, never on a recording or scenario."""
+
+    def __init__(
+        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: Cluster
+    ) -> None:
+        super().__init__(viewer, main, dialogs)
+        self.cluster = cluster
+
+    @property
+    def view(self) -> ClusterView:
+        """The latest view of the cluster, regardless of the cursor."""
+        return self.viewer.home.latest

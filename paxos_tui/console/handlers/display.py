@@ -4,98 +4,103 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.scenarios import Scenario, perform
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.about import AboutScreen
 from paxos_tui.console.screens.closing import OneCommandPalette
 from paxos_tui.console.screens.help import HelpScreen
+from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.scenarios import ScenariosScreen
 from paxos_tui.console.screenshot import screenshot
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
+from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.timeline import ScenarioTimeline
 
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
 
+class DisplayHandler(Handler):
+    """Handles the "look" actions."""
 
-class DisplayHandler:
-    """Handles the "look" actions.
-
-    Args:
-        app: the console.
-    """
-
-    def __init__(self, app: PaxosApp) -> None:
-        self._app = app
+    def __init__(
+        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, theme_names: Sequence[str]
+    ) -> None:
+        super().__init__(viewer, main, dialogs)
+        self._theme_names = theme_names
 
     def messages(self) -> None:
         """Expand the row at the cursor into its messages, or collapse it."""
-        main, timeline = self._app.main, self._app.timeline
+        main, timeline = self.main, self.timeline
         rows = [row for row in main.ladder.rows(timeline) if row.seq <= timeline.seq]
         if rows and rows[-1].is_round:
             main.ladder.toggle(rows[-1].seq)
             main.redraw()
         else:
-            self._app.dialogs.show_status("This row has no messages to expand.", warning=True)
+            self.dialogs.show_status("This row has no messages to expand.", warning=True)
 
     def filter(self) -> None:
         """Open the input field that filters the rows."""
-        self._app.main.open_filter()
+        self.main.open_filter()
 
     def clear(self) -> None:
         """Hide all rows up to the cursor."""
-        self._app.main.ladder.cleared_seq = self._app.timeline.seq
-        self._app.main.redraw()
+        self.main.ladder.cleared_seq = self.timeline.seq
+        self.main.redraw()
 
     def zoom(self) -> None:
         """Maximise the active pane, or restore the layout."""
-        self._app.main.zoom()
+        self.main.zoom()
 
     def back(self) -> None:
         """Return from a scenario to the initial timeline."""
-        self._app.return_from_scenario()
+        self.viewer.switch(self.viewer.home)
 
     def next_node(self, step: int) -> None:
         """Select the next or previous node."""
-        view = self._app.timeline.view
+        view = self.timeline.view
         names = [node.name for node in (*view.leaders, *view.acceptors)]
-        now = self._app.main.selected_node
+        now = self.main.selected_node
         position = names.index(now) if now in names else 0
-        self._app.main.select_node(names[(position + step) % len(names)])
+        self.main.select_node(names[(position + step) % len(names)])
 
     def scenarios(self) -> None:
         """List the scenarios, and play the one that is picked."""
-        story = self._app.timeline.story
-        self._app.push_screen(ScenariosScreen(story.scenario.id if story else ""), self._app.play)
+        story = self.timeline.story
+        self.dialogs.open(ScenariosScreen(story.scenario.id if story else ""), self._play)
+
+    def _play(self, scenario: Scenario | None) -> None:
+        if scenario is not None:
+            self.viewer.switch(ScenarioTimeline(NarratedScenario(perform(scenario))))
 
     def about(self) -> None:
         """Open the screen that describes the run or scenario."""
-        self._app.push_screen(AboutScreen(self._app.timeline))
+        self.dialogs.open(AboutScreen(self.timeline))
 
     def export_rows(self) -> None:
         """Save the rows that are shown as text and as a diagram, and copy the text."""
-        timeline = self._app.timeline
-        rows = [row for row in self._app.main.ladder.rows(timeline) if row.seq <= timeline.seq]
+        timeline = self.timeline
+        rows = [row for row in self.main.ladder.rows(timeline) if row.seq <= timeline.seq]
         if not rows:
-            self._app.dialogs.show_status("There are no rows to save.", warning=True)
+            self.dialogs.show_status("There are no rows to save.", warning=True)
             return
         self._save_rows(rows, str(timeline.seq))
 
     def save_range(self) -> None:
         """Ask for instances or events, and save their rows."""
-        playback = self._app.timeline.cursor
-        ladder = playback.rows()
-        rows = [*ladder.rungs]
+        rows = [*self.timeline.ladder().rungs]
         if not rows:
-            self._app.dialogs.show_status("There are no rows to save.", warning=True)
+            self.dialogs.show_status("There are no rows to save.", warning=True)
             return
         question = "Save which instances (4, 4-9) or events (events 100-400)?"
-        if ladder.dropped or ladder is not playback.index.ladder or not playback.index.at_end:
+        if not self.timeline.has_all_rows:
             question += f"\nOnly events {rows[0].seq} to {rows[-1].end} can be saved from here."
 
         def refuse(text: str) -> str:
@@ -105,15 +110,15 @@ class DisplayHandler:
                 return sentence(error)
             return ""
 
-        self._app.dialogs.ask(
+        self.dialogs.ask(
             question, lambda text: self._save_rows(*_select(rows, text)), validate=refuse
         )
 
     def _save_rows(self, rows: list[Row], name: str) -> None:
-        header = self._app.timeline.cursor.source.header
+        header = self.timeline.header
         # Export at least 160 columns, so that a small screen does not truncate the labels.
-        width, signs = max(160, self._app.size.width), self._app.main.glyphs
-        opened = self._app.main.ladder.expanded_rows
+        width, signs = max(160, self.main.app.size.width), self.main.glyphs
+        opened = self.main.ladder.expanded_rows
         text = "\n".join(lines(header, rows, width, signs, opened)) + "\n"
         stem = _folder() / f"paxos-tui-ladder-{name}"
         try:
@@ -121,50 +126,48 @@ class DisplayHandler:
             drawn = "\n".join(diagram(header, rows)) + "\n"
             stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
         except OSError as error:
-            self._app.dialogs.show_status(
-                f"The rows cannot be saved: {error.strerror}.", warning=True
-            )
+            self.dialogs.show_status(f"The rows cannot be saved: {error.strerror}.", warning=True)
             return
-        self._app.copy_to_clipboard(text)
+        self.main.app.copy_to_clipboard(text)
         saved = f"Saved {stem.resolve()}.txt and .mmd, and copied the text."
         if length_warning(drawn):
-            self._app.dialogs.show_status(
+            self.dialogs.show_status(
                 f"Too long for Mermaid: Y saves a range. {saved}", warning=True
             )
         else:
-            self._app.dialogs.show_status(saved)
+            self.dialogs.show_status(saved)
 
     def screenshot(self) -> None:
         """Save the screen as an SVG file, by default in the working directory."""
         path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
         try:
-            path.write_text(screenshot(self._app), encoding="utf-8")
+            path.write_text(screenshot(self.main.app), encoding="utf-8")
         except OSError as error:
-            self._app.dialogs.show_status(
+            self.dialogs.show_status(
                 f"The screenshot cannot be saved: {error.strerror}.", warning=True
             )
             return
-        self._app.dialogs.show_status(f"Saved {path.resolve()}")
+        self.dialogs.show_status(f"Saved {path.resolve()}")
 
     def next_theme(self) -> None:
         """Change to the next theme."""
-        names = self._app.theme_names
-        position = names.index(self._app.theme) if self._app.theme in names else -1
-        self._app.theme = names[(position + 1) % len(names)]
-        self._app.dialogs.show_status(f"Theme {self._app.theme}.")
+        names = self._theme_names
+        position = names.index(self.main.app.theme) if self.main.app.theme in names else -1
+        self.main.app.theme = names[(position + 1) % len(names)]
+        self.dialogs.show_status(f"Theme {self.main.app.theme}.")
 
     def help(self) -> None:
         """Open the help screen."""
-        self._app.push_screen(HelpScreen(self._app.main.glyphs))
+        self.dialogs.open(HelpScreen(self.main.glyphs))
 
     def palette(self) -> None:
         """Open the command palette."""
-        if not isinstance(self._app.screen, OneCommandPalette):
-            self._app.push_screen(OneCommandPalette(id="--command-palette"))
+        if not isinstance(self.main.app.screen, OneCommandPalette):
+            self.dialogs.open(OneCommandPalette(id="--command-palette"))
 
     def quit(self) -> None:
         """Quit the console."""
-        self._app.exit()
+        self.main.app.exit()
 
 
 def _select(rows: list[Row], text: str) -> tuple[list[Row], str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from textual.widgets import Static
 
@@ -18,6 +18,11 @@ from paxos_engine import (
     explain_node,
 )
 from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.base import Handler
+from paxos_tui.console.handlers.seek import SeekHandler
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.gap_pane import GapPane
@@ -27,31 +32,26 @@ from paxos_tui.console.widgets.instances import InstanceTable, NodeTable
 from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.legend import HEADINGS
-from paxos_tui.timeline.cursor import gather_evidence
-
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
 
 MAX_LINES: Final = 12
 """Maximum number of sentences in the explanation of a violation."""
 
 
-class ExplainHandler:
-    """Handles the "why" actions.
+class ExplainHandler(Handler):
+    """Handles the "why" actions."""
 
-    Args:
-        app: the console.
-    """
-
-    def __init__(self, app: PaxosApp) -> None:
-        self._app = app
+    def __init__(
+        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, seek: SeekHandler
+    ) -> None:
+        super().__init__(viewer, main, dialogs)
+        self._seek = seek
 
     def here(self) -> None:
         """Explain what is under the cursor, or go to the event of a sentence."""
-        main = self._app.main
+        main = self.main
         if main.why.has_focus:
             if main.why.event:
-                self._app.time.event(main.why.event)
+                self._seek.event(main.why.event)
             return
         table, in_focus = main.table(), main.selected_node
         if table is None:
@@ -63,10 +63,10 @@ class ExplainHandler:
             self._instance(table.gap_at_cursor.instance)
         elif isinstance(table, MessageLogPane) and table.message_at_cursor is not None:
             self._event(table.message_at_cursor.seq)
-        elif isinstance(table, ClientPane) and self._app.timeline.view.pending:
+        elif isinstance(table, ClientPane) and self.timeline.view.pending:
             self.wait()
         elif isinstance(table, DiskPane | HeartbeatPane | StatePane):
-            view = self._app.timeline.view
+            view = self.timeline.view
             rows = (
                 view.leaders if isinstance(table, StatePane) else [*view.leaders, *view.acceptors]
             )
@@ -75,18 +75,18 @@ class ExplainHandler:
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:
-            self._app.dialogs.show_status("There is nothing to explain here.", warning=True)
+            self.dialogs.show_status("There is nothing to explain here.", warning=True)
 
     def node(self) -> None:
         """Explain the selected node's status and its column header."""
-        explanation = explain_node(self._evidence(), self._app.main.selected_node)
+        explanation = explain_node(self._evidence(), self.main.selected_node)
         self._show(explanation, headings="heads")
 
     def wait(self) -> None:
         """Explain why the oldest pending command is waiting."""
-        view = self._app.timeline.view
+        view = self.timeline.view
         if not view.pending:
-            self._app.dialogs.show_status("No command is waiting.")
+            self.dialogs.show_status("No command is waiting.")
             return
         oldest = next(iter(view.pending.values()))
         self._show(explain_command(self._evidence(), oldest.client, oldest.sequence))
@@ -95,13 +95,13 @@ class ExplainHandler:
 
     def _row(self) -> None:
         """Explain the row at the cursor."""
-        timeline = self._app.timeline
-        rows = self._app.main.ladder.rows(timeline)
+        timeline = self.timeline
+        rows = self.main.ladder.rows(timeline)
         here = timeline.selected_row(rows)
-        if instance := self._app.time.sought_instance:  # a row may cover many instances
+        if instance := self._seek.sought_instance:  # a row may cover many instances
             self._instance(instance)
         elif here < 0:
-            self._app.dialogs.show_status("There is no row to explain.", warning=True)
+            self.dialogs.show_status("There is no row to explain.", warning=True)
         elif (row := rows[here]).violation is not None:
             self._violation(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
         else:
@@ -109,38 +109,36 @@ class ExplainHandler:
 
     def _violation(self, found: Entry, proof: Sequence[int]) -> None:
         """Name the invariant, and explain the step that broke it."""
-        evidence, entries = gather_evidence(self._app.timeline.cursor)
+        evidence, entries = self.timeline.evidence()
         title, *reasons = explain_event(evidence, found).lines
         if steps := [entry for entry in entries if entry.seq in proof]:
             reasons += explain_event(evidence, steps[-1]).lines
         self._show(Explanation(title, tuple(reasons[: MAX_LINES - 1])))
 
     def _event(self, seq: int) -> None:
-        evidence, entries = gather_evidence(self._app.timeline.cursor)
+        evidence, entries = self.timeline.evidence()
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
-            self._app.dialogs.show_status(
-                "This happened too long ago to be explained.", warning=True
-            )
+            self.dialogs.show_status("This happened too long ago to be explained.", warning=True)
         else:
             self._show(explain_event(evidence, entry))
 
     def _instance(self, instance: int, node: str = "") -> None:
         """Explain an instance, or its state on `node` if one is given."""
-        evidence, _ = gather_evidence(self._app.timeline.cursor, instance)
+        evidence, _ = self.timeline.evidence(instance)
         if node:
             self._show(explain_cell(evidence, node, instance))
             return
-        facts = InstanceText(facts_of(evidence.view, instance, self._app.main.glyphs))
+        facts = InstanceText(facts_of(evidence.view, instance, self.main.glyphs))
         self._show(explain_instance(evidence, instance), facts)
 
     def _evidence(self) -> Evidence:
-        return gather_evidence(self._app.timeline.cursor)[0]
+        return self.timeline.evidence()[0]
 
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
-        main = self._app.main
-        keys = keys_for(explanation.remedy) if self._app.timeline.is_live else ""
+        main = self.main
+        keys = keys_for(explanation.remedy) if self.timeline.is_live else ""
         remedy = f"Press {keys}." if keys else ""
         main.explain(explanation, more, remedy, headings or main.active)
 

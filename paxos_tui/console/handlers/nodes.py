@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from paxos_engine import Cluster, ClusterView
+from paxos_engine import Cluster
 from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.picture.status import failed_primary
 from paxos_tui.text import sentence
 
 SLOW_SYNC = 0.5
@@ -177,11 +178,6 @@ class NodeHandler(ClusterHandler):
         self.dialogs.show_status(
             "Disks are fast again." if slow else "Every sync now takes half a second."
         )
-
-
-def failed_primary(view: ClusterView) -> str | None:
-    """Return the leader that failed while it was primary, and has not come back."""
-    return next((n.name for n in view.leaders if n.is_primary and n.status == "failed"), None)
 
 
 def availability_text(cluster: Cluster, node: str) -> str:

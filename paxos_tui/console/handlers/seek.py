@@ -5,16 +5,17 @@ from __future__ import annotations
 import asyncio
 import re
 import time
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from paxos_engine import Entry
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.help import ViolationScreen
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.text import visible
-from paxos_tui.timeline.timeline import ScenarioTimeline, Timeline
-
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
+from paxos_tui.timeline.timeline import ScenarioTimeline
 
 WORK_SECONDS: Final = 0.05
 """Time spent seeking before the first repaint, so that short seeks appear instant."""
@@ -33,15 +34,11 @@ _TARGET: Final = re.compile(
 )
 
 
-class SeekHandler:
-    """Handles the "time" actions, which move the cursor.
+class SeekHandler(Handler):
+    """Handles the "time" actions, which move the cursor."""
 
-    Args:
-        app: the console.
-    """
-
-    def __init__(self, app: PaxosApp) -> None:
-        self._app = app
+    def __init__(self, viewer: Viewer, main: MainScreen, dialogs: Dialogs) -> None:
+        super().__init__(viewer, main, dialogs)
         self._slice_scheduled = False  # the next slice of work is already scheduled
         self._violation_pending = False  # show the violation when the cursor reaches it
         self._violation_shown = False  # playback started after the violation
@@ -49,23 +46,18 @@ class SeekHandler:
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
 
     @property
-    def timeline(self) -> Timeline:
-        """The displayed timeline."""
-        return self._app.timeline
-
-    @property
     def sought_instance(self) -> int | None:
         """The instance that the user went to, while the cursor is still there."""
         entry, instance = self._sought or (None, None)
-        return instance if entry is self.timeline.cursor.place.entry else None
+        return instance if entry is self.timeline.entry else None
 
     # --- keys ----------------------------------------------------------------------------
 
     def rows(self, rows: int) -> None:
         """Move forward by `rows` ladder rows, or back if negative."""
         self._take_control()
-        if not self.timeline.move(rows, self._app.main.ladder.shows):
-            self._app.dialogs.show_status(
+        if not self.timeline.move(rows, self.main.ladder.shows):
+            self.dialogs.show_status(
                 "This is the end." if rows > 0 else "This is the start.", warning=True
             )
         self._seek_and_paint()
@@ -79,15 +71,14 @@ class SeekHandler:
     def event(self, seq: int) -> None:
         """Go to an event."""
         self._take_control()
-        self.timeline.cursor.go_to_event(seq)
+        self.timeline.go_to_event(seq)
         self._seek_and_paint()
 
     def step(self, step: int) -> None:
         """Go one event forward or back."""
         self._take_control()
-        cursor = self.timeline.cursor
-        if not (cursor.step() if step > 0 else cursor.back()):
-            self._app.dialogs.show_status(
+        if not self.timeline.step(step):
+            self.dialogs.show_status(
                 "This is the end." if step > 0 else "This is the start.", warning=True
             )
         self._seek_and_paint()
@@ -101,24 +92,24 @@ class SeekHandler:
     def start(self) -> None:
         """Go to the start."""
         self._take_control()
-        self.timeline.cursor.go_home()
+        self.timeline.go_to_start()
         self._seek_and_paint()
 
     def now(self) -> None:
         """Go to the present, or to the end of what is recorded."""
         self._take_control()
         self.timeline.go_to_now()
-        self._app.main.follow()
+        self.main.follow()
         self._seek_and_paint()
 
     def play(self) -> None:
         """Pause, or play from the cursor."""
         timeline = self.timeline
         timeline.is_opening = False
-        if timeline.cursor.follows:
-            timeline.cursor.stop_following()
-        elif timeline.is_now and not timeline.cursor.source.is_growing:
-            self._app.dialogs.show_status(
+        if timeline.follows:
+            timeline.stop_following()
+        elif timeline.is_now and not timeline.is_growing:
+            self.dialogs.show_status(
                 "This is the end. Press home to go back to the start.", warning=True
             )
         else:
@@ -131,20 +122,20 @@ class SeekHandler:
         player = self.timeline.player
         player.change_speed(steps)
         speed = f"{player.speed:g}x speed"
-        if self.timeline.cursor.follows:
-            self._app.dialogs.show_status(
+        if self.timeline.follows:
+            self.dialogs.show_status(
                 f"The present runs in real time. The past will play at {speed}."
             )
         elif player.playing:
-            self._app.dialogs.show_status(f"Playing at {speed}.")
+            self.dialogs.show_status(f"Playing at {speed}.")
         else:
-            self._app.dialogs.show_status(f"Paused. Space will play at {speed}.")
+            self.dialogs.show_status(f"Paused. Space will play at {speed}.")
         self._seek_and_paint()
 
     def violation(self) -> None:
         """Go to the first violation and show its explanation."""
-        if self.timeline.violation is None and self.timeline.cursor.is_indexed:
-            self._app.dialogs.show_status("No invariant is violated here.", warning=True)
+        if self.timeline.violation is None and self.timeline.is_indexed:
+            self.dialogs.show_status("No invariant is violated here.", warning=True)
             return
         self._take_control()
         self._violation_pending = True
@@ -153,27 +144,27 @@ class SeekHandler:
 
     def seek(self) -> None:
         """Prompt for an instance, event or time to go to."""
-        self._app.dialogs.ask(SEEK_PROMPT, self._seek, validate=validate_target)
+        self.dialogs.ask(SEEK_PROMPT, self._seek, validate=validate_target)
 
     def _seek(self, text: str) -> None:
-        cursor, found = self.timeline.cursor, _TARGET.fullmatch(text.strip().lower())
+        found = _TARGET.fullmatch(text.strip().lower())
         assert found is not None, "the prompt refuses what is no place"
         self._take_control()
         if found["instance"]:
             instance = _number(found["instance"])
-            cursor.go_to_instance(instance)
+            self.timeline.go_to_instance(instance)
             self._seeking = instance
         elif found["event"]:
-            cursor.go_to_event(_number(found["event"]))
+            self.timeline.go_to_event(_number(found["event"]))
         else:
-            cursor.go_to_time(float(found["time"]))
+            self.timeline.go_to_time(float(found["time"]))
         self._seek_and_paint()
 
     def _find_row(self, instance: int) -> None:
         self.timeline.go_to_row_of_instance(instance)
-        self.timeline.cursor.finish_seek()  # the row is near
-        self._sought = self.timeline.cursor.place.entry, instance
-        for table in self._app.main.query(InstanceTable):
+        self.timeline.finish_seek()  # the row is near
+        self._sought = self.timeline.entry, instance
+        for table in self.main.query(InstanceTable):
             if table.is_on_screen and table.size:
                 table.show(self.timeline.view).select(instance)
 
@@ -181,16 +172,16 @@ class SeekHandler:
         """Play the scenario under its wrong rule, or under the right ones again."""
         story = self.timeline.story
         if story is None:
-            self._app.dialogs.show_status(
+            self.dialogs.show_status(
                 "Only scenarios have a wrong rule. Press o to list them.", warning=True
             )
             return
         other = story.under_other_rules()
         if other is None:
-            self._app.dialogs.show_status("This scenario has no wrong rule.", warning=True)
+            self.dialogs.show_status("This scenario has no wrong rule.", warning=True)
             return
-        self._app.switch_timeline(ScenarioTimeline(other))
-        self._app.dialogs.show_status(f"Now playing under the {other.rules}.")
+        self.viewer.switch(ScenarioTimeline(other))
+        self.dialogs.show_status(f"Now playing under the {other.rules}.")
 
     # --- work ----------------------------------------------------------------------------
 
@@ -208,7 +199,7 @@ class SeekHandler:
     def show_violation(self) -> None:
         """Open the violation screen."""
         self._violation_pending = False
-        self._app.push_screen(ViolationScreen(self.timeline.explanation))
+        self.dialogs.open(ViolationScreen(self.timeline.explanation))
 
     def _take_control(self) -> None:
         """Stop playback and automatic positioning, because the user is moving the cursor."""
@@ -219,10 +210,10 @@ class SeekHandler:
     def _seek_and_paint(self) -> None:
         """Seek for up to `WORK_SECONDS`, schedule any remainder, and repaint."""
         end = time.monotonic() + WORK_SECONDS
-        while self.timeline.cursor.target is not None and time.monotonic() < end:
+        while self.timeline.is_seeking and time.monotonic() < end:
             self._work_once()
-        self._schedule_slice(self.timeline.cursor.target is not None)
-        self._app.frame()
+        self._schedule_slice(self.timeline.is_seeking)
+        self.viewer.repaint()
 
     def _work(self) -> None:
         """Run one slice of work, and schedule another if work remains."""
@@ -237,34 +228,31 @@ class SeekHandler:
             self._slice_scheduled = True
             # Not Textual's set_timer: on a busy machine its timers may never fire.
             loop = asyncio.get_running_loop()
-            loop.call_later(YIELD_SECONDS, self._app.call_next, self._run_slice)
+            loop.call_later(YIELD_SECONDS, self.main.app.call_next, self._run_slice)
 
     def _run_slice(self) -> None:
         self._slice_scheduled = False
-        if self._app.main.is_fully_mounted:
-            was_seeking = self.timeline.cursor.target is not None
+        if self.main.is_fully_mounted:
+            was_seeking = self.timeline.is_seeking
             self._work()
-            if was_seeking and self.timeline.cursor.target is None:
-                self._app.frame()
+            if was_seeking and not self.timeline.is_seeking:
+                self.viewer.repaint()
 
     def _work_once(self) -> bool:
         """Seek or index one chunk; return whether work may remain."""
-        cursor = self.timeline.cursor
         was_opening = self.timeline.is_opening
         has_more = self.timeline.work_once()
         if was_opening and not self.timeline.is_opening and self.timeline.story is None:
             self._violation_pending = self.timeline.violation is not None
-        if cursor.target is None:
+        if not self.timeline.is_seeking:
             self._finish_seek()
         return has_more
 
     def _finish_seek(self) -> None:
-        cursor = self.timeline.cursor
         instance, self._seeking = self._seeking, None
-        if cursor.missed:
-            missed = cursor.missed.removeprefix("a ")
-            self._app.dialogs.show_status(f"There is no {missed} here.", warning=True)
-            self._violation_pending, cursor.missed = False, ""
+        if missed := self.timeline.pop_missed_target().removeprefix("a "):
+            self.dialogs.show_status(f"There is no {missed} here.", warning=True)
+            self._violation_pending = False
         elif instance is not None:
             self._find_row(instance)
         elif self._violation_pending:

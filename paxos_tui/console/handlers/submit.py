@@ -6,16 +6,15 @@ import re
 import time
 from collections import deque
 from concurrent.futures import Future
-from typing import TYPE_CHECKING
 
 from paxos_engine import Cluster, ClusterFailed, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.typed import is_store_command, parse_value
+from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.text import answer_text, visible
-
-if TYPE_CHECKING:
-    from paxos_tui.console.app import PaxosApp
 
 BURST_CHUNK = 400
 """Maximum values of a burst submitted per frame, so that keys stay responsive."""
@@ -37,8 +36,10 @@ RATE_PROMPT = "Values per second"
 class SubmitHandler(ClusterHandler):
     """Handles the "submit" actions."""
 
-    def __init__(self, app: PaxosApp, cluster: Cluster) -> None:
-        super().__init__(app, cluster)
+    def __init__(
+        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: Cluster
+    ) -> None:
+        super().__init__(viewer, main, dialogs, cluster)
         self._has_store = cluster.config.machine is KeyValueStore
         self._pending: list[tuple[str, Future[Reply]]] = []
         self._history: list[str] = []

@@ -44,7 +44,7 @@ class AboutText(Painter, Static):
 
 
 def _describe_run(timeline: Timeline) -> Iterator[Paragraph]:
-    header, index = timeline.cursor.source.header, timeline.cursor.index
+    header = timeline.header
     sizes = (
         f"{counted(len(header.leaders), 'leader')}, {counted(len(header.acceptors), 'acceptor')}"
     )
@@ -55,7 +55,7 @@ def _describe_run(timeline: Timeline) -> Iterator[Paragraph]:
         yield "command", [(header.command, "plain")]
     verdict = timeline.verdict
     chosen = counted(timeline.view.chosen_count, "instance")
-    checked = f"{verdict.rules} invariants over {index.place.line - 1:,} events; {chosen} chosen"
+    checked = f"{verdict.rules} invariants over {timeline.indexed_count:,} events; {chosen} chosen"
     yield "checked", [(verdict.label, "up" if verdict.is_good else "fault"), (checked, "plain")]
     if timeline.view.scope:
         yield "kept", [(timeline.view.scope, "plain")]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_tui.console.actions import ACTIONS, Action
-from paxos_tui.console.handlers.nodes import failed_primary
+from paxos_tui.picture.status import failed_primary
 from paxos_tui.timeline.timeline import Timeline
 
 CONDITIONAL_ACTIONS: Final = {

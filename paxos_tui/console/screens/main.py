@@ -183,13 +183,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline, self._notes = timeline, notes
         view = timeline.view
         columns = self._columns = self._lay_out_columns(timeline)
-        view_changed = (timeline.cursor.follows, view) != self._seen
-        self._seen = (timeline.cursor.follows, view)
+        view_changed = (timeline.follows, view) != self._seen
+        self._seen = (timeline.follows, view)
         self._top.show(timeline)
         self._heads.show(view, columns, self.selected_node, self.glyphs)
         self._instances.columns = columns
         for table in self._lists.values():
-            if view_changed or not timeline.cursor.follows:
+            if view_changed or not timeline.follows:
                 table.invalidate()  # time may have gone backwards
             if table.is_on_screen and table.size:
                 table.show(view)
@@ -206,13 +206,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.footer.show(footer_actions(timeline))
 
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
-        ladder = timeline.cursor.index.ladder
-        nodes = ordered(timeline.cursor.source.header, ladder.senders)
+        nodes = ordered(timeline.header, timeline.senders)
         width = self.query_one("#picture").size.width or self.size.width
         columns = lay_out(nodes, width)
         if not columns.hidden:
             return columns
-        rows = [*timeline.cursor.rows().rungs]
+        rows = [*timeline.ladder().rungs]
         here = timeline.selected_row(rows)
         leading = [node.name for node in timeline.view.leaders if node.leads]
         around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]

@@ -86,24 +86,24 @@ class LadderPane(Drawn, can_focus=True):
 
     def rows(self, timeline: Timeline) -> list[Row]:
         """Return the rows that are shown."""
-        return [row for row in timeline.cursor.rows().rungs if self.shows(row)]
+        return [row for row in timeline.ladder().rungs if self.shows(row)]
 
     # --- painting ------------------------------------------------------------------------
 
     def show(self, timeline: Timeline, columns: Columns) -> None:
         """Paint the rows around the cursor."""
         self._painted = timeline, columns
-        ladder, display_key = timeline.cursor.rows(), self._display_key(timeline, columns)
+        ladder, display_key = timeline.ladder(), self._display_key(timeline, columns)
         if (ladder, ladder.version, display_key) == self._painted_key:
             return  # the common case: heartbeats add no rows
         self._painted_key = ladder, ladder.version, display_key
-        acceptors = len(timeline.cursor.source.header.acceptors)
+        acceptors = len(timeline.header.acceptors)
         height = max(1, self.size.height - 1)
         max_messages = max(1, min(MAX_EXPANDED_MESSAGES, height - 3))
         painter = _RowRenderer(
             columns, acceptors, timeline.seq, self.glyphs, self.expanded_rows, max_messages
         )
-        if timeline.cursor.follows:
+        if timeline.follows:
             if display_key != self._newest_key:
                 self._newest, self._newest_key = {}, display_key
             lines = self._last(painter, filter(self.shows, reversed(ladder.rungs)), height)
@@ -119,7 +119,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def _display_key(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
         """Return a cache key of all settings that affect how rows are displayed."""
-        at = None if timeline.cursor.follows else (timeline.seq, timeline.selected_seq)
+        at = None if timeline.follows else (timeline.seq, timeline.selected_seq)
         wanted = (self.filter_text, self.cleared_seq, frozenset(self.expanded_rows), self.glyphs)
         return (timeline, at, timeline.view.tells_messages, columns, self.size, wanted)
 

@@ -48,7 +48,7 @@ class TopLine(Line):
             "badge" if timeline.verdict.is_good else alarm,
         )
         title = Part(Quoted(f" {timeline.title} "), "title")
-        summary = Part(_cluster_summary(timeline.cursor.source.header), "plain")
+        summary = Part(_cluster_summary(timeline.header), "plain")
         hints = []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
         if timeline.is_live and not timeline.is_now:

@@ -41,7 +41,7 @@ class NarrationPane(Drawn):
             return
         at, text = story.narration_at(timeline.seq)
         count = f"  {at} of {len(story.narration.lines)}"
-        width, is_over = max(MIN_WIDTH, self.size.width - 2), timeline.cursor.is_at_end
+        width, is_over = max(MIN_WIDTH, self.size.width - 2), timeline.is_at_end
         max_lines = DEFAULT_LINES
         title = fit(visible(story.title), max(1, width - cell_len(count))).rstrip()
         paint, outcome = "strong", ""

@@ -24,20 +24,19 @@ class Progress(Line):
 
     def show(self, timeline: Timeline) -> None:
         """Update the line for the cursor position."""
-        cursor = timeline.cursor
-        entry, growing = cursor.place.entry, cursor.source.is_growing
+        entry, growing = timeline.entry, timeline.is_growing
         playing, width = timeline.player.playing, self.size.width
         glyph, state = ("▶", "playing") if playing else ("‖", "paused")
-        if cursor.is_at_end and not growing:
+        if timeline.is_at_end and not growing:
             glyph, state = "■", "at the end"
-        count = f"event {cursor.position:,} of {cursor.count:,}{' so far' if growing else ''}"
+        count = f"event {timeline.position:,} of {timeline.count:,}{' so far' if growing else ''}"
         speed = f"  {timeline.player.speed:g}x" if playing or timeline.player.speed != 1 else ""
-        foot = f"  {cursor.view.now:.3f} s{speed}  "
+        foot = f"  {timeline.view.now:.3f} s{speed}  "
         state = f"{glyph} {state}  " if width >= WIDE else f"{glyph} "
         head = [Part(state, "primary" if playing else "strong"), Part(count)]
         free = width - width_of([*head, Part(foot)])
-        bar = _bar(cursor.position, cursor.count, min(MAX_BAR, free - EVENT_WIDTH))
-        event = event_sentence(entry.event, cursor.view.messages)
+        bar = _bar(timeline.position, timeline.count, min(MAX_BAR, free - EVENT_WIDTH))
+        event = event_sentence(entry.event, timeline.view.messages)
         event_text = shorten_sentence(f"{entry.node} {event}", free - width_of(bar))
         self.set_parts([*head, *bar, Part(foot, "plain"), Part(visible(event_text), "dim")])
 
