@@ -113,7 +113,7 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
     if options["threads"] == "auto":
         options["threads"] = "each"
     cluster = make_cluster(make_config(**options, past_bytes=PAST_BYTES))
-    app = PaxosApp(cluster, notice=even_acceptors_warning(cluster.config), **appearance)
+    app = PaxosApp(cluster, notice=quorum_notice(cluster.config), **appearance)
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
 
 
@@ -178,9 +178,9 @@ def _span(context: click.Context, parameter: click.Parameter, text: str | None) 
         raise click.BadParameter(str(error)) from error
 
 
-def even_acceptors_warning(config: ClusterConfig) -> str:
-    """Return a warning if the number of acceptors is even, else ""."""
-    return config.explain() if config.acceptors % 2 == 0 else ""
+def quorum_notice(config: ClusterConfig) -> str:
+    """Return how many acceptors may fail, unless it is the usual minority of an odd number."""
+    return config.explain() if config.acceptors % 2 == 0 or config.phase1 or config.phase2 else ""
 
 
 @cli.command()
@@ -236,8 +236,8 @@ def run(
     if unknown:
         fail(f"--fail: there is no node {unknown[0]}: choose from {', '.join(known)}")
     cluster = make_cluster(config)
-    if even_acceptors_warning(cluster.config):
-        click.echo(even_acceptors_warning(cluster.config), err=True)
+    if quorum_notice(cluster.config):
+        click.echo(quorum_notice(cluster.config), err=True)
     with stopping(cluster):
         report = run_demo(cluster, commands, nodes, timeout, WORKLOADS[workload])
         report.print(as_json=as_json, full=full)
@@ -410,7 +410,9 @@ def play(
 @cli.command()
 @campaign_options
 @exhaustive_options
-def explore(exhaustive: bool, **options: Any) -> None:
+def explore(
+    exhaustive: bool, acceptors: int | None, phase1: int, phase2: int, **options: Any
+) -> None:
     """Simulate many runs, each with faults of its own, and check every invariant.
 
     The same seed always gives the same run. Failing runs are made as small as possible and saved
@@ -425,14 +427,19 @@ def explore(exhaustive: bool, **options: Any) -> None:
     """
     search_options = {name: options.pop(name) for name in EXHAUSTIVE_OPTIONS}
     _refuse_inapplicable(exhaustive)
+    if (phase1 or phase2) and not (acceptors or exhaustive):
+        fail(f"{'--phase1' if phase1 else '--phase2'} needs --acceptors, which otherwise varies")
+    quorums = make_config(acceptors=acceptors or 3, phase1=phase1, phase2=phase2).shape.quorums
     if exhaustive:
         from paxos_tui.commands.exhaustive import exhaustive_command  # noqa: PLC0415 - as above
 
         both = {name: options[name] for name in SHARED_OPTIONS}
-        sys.exit(exhaustive_command(**search_options, **both, command=command_line()))
+        sys.exit(
+            exhaustive_command(**search_options, **both, quorums=quorums, command=command_line())
+        )
     from paxos_tui.commands.explore import explore_command  # noqa: PLC0415 - as above
 
-    sys.exit(explore_command(**options))
+    sys.exit(explore_command(**options, quorums=quorums if acceptors else None))
 
 
 cli.add_command(bench)
@@ -448,7 +455,7 @@ def _refuse_inapplicable(exhaustive: bool) -> None:
         given = context.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE
         if (
             given
-            and name not in (*SHARED_OPTIONS, "exhaustive")
+            and name not in (*SHARED_OPTIONS, "exhaustive", "acceptors", "phase1", "phase2")
             and (name in EXHAUSTIVE_OPTIONS) != exhaustive
         ):
             wrong = "cannot be used with" if exhaustive else "needs"

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
@@ -106,6 +106,11 @@ class ProtocolConfig:
         """The acceptors and the quorum size of each phase."""
         default = majority(self.acceptors)
         return Quorums(self.acceptor_names, self.phase1 or default, self.phase2 or default)
+
+    def with_acceptors(self, count: int) -> ProtocolConfig:
+        """Return this configuration with fewer acceptors, and quorums that still intersect."""
+        phase1, phase2 = min(self.phase1, count), min(self.phase2, count)
+        return replace(self, acceptors=count, phase1=phase1, phase2=phase2)
 
     def make(self, name: str, incarnation: int, written_off: Iterable[str] = ()) -> Role:
         """Create a node's role in its initial state; the driver restores the durable state.

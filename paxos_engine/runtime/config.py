@@ -11,7 +11,7 @@ from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.machine import KeyValueStore, StateMachine
-from paxos_engine.roles.quorum import majority
+from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.roles.values import MAX_BATCH
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.wire.codec import COALESCE_BYTES, MAX_COALESCE_BYTES
@@ -70,6 +70,9 @@ class ClusterConfig:
         machine: makes the state machine that the history is applied to.
         past_bytes: how many bytes of temporary disk space the record of the past may take (see
             `Cluster.past`); with 0 there is no such record.
+        phase1: how many acceptors must promise before a leader takes over; 0 for a majority.
+        phase2: how many acceptors must accept a value to choose it; 0 for a majority. The sum of
+            both sizes must exceed `acceptors`. A `data_dir` keeps the sizes it was created with.
 
     Raises:
         ConfigError: a value is out of range, in one line.
@@ -102,10 +105,13 @@ class ClusterConfig:
     written_off: tuple[str, ...] = ()
     machine: Callable[[], StateMachine] = KeyValueStore
     past_bytes: int = 0
+    phase1: int = 0
+    phase2: int = 0
 
     def __post_init__(self) -> None:
         _check_range("leaders", self.leaders, 1, MAX_NODES)
         _check_range("acceptors", self.acceptors, 1, MAX_NODES)
+        self._check_quorums()
         _check_range("pipeline", self.pipeline, 1, 10_000)
         _check_range("batch", self.batch, 1, MAX_BATCH)
         _check_range("coalesce_bytes", self.coalesce_bytes, 0, MAX_COALESCE_BYTES)
@@ -144,6 +150,19 @@ class ClusterConfig:
                     f" between 1 and 65535"
                 )
 
+    def _check_quorums(self) -> None:
+        for name in ("phase1", "phase2"):
+            size = getattr(self, name)
+            _check_range(name, size, 0 if size == 0 else 1, self.acceptors)
+        count = self.acceptors
+        phase1, phase2 = self.phase1 or majority(count), self.phase2 or majority(count)
+        if phase1 + phase2 <= count:
+            raise ConfigError(
+                f"quorums of {phase1} (phase 1) and {phase2} (phase 2) among {count} acceptors need"
+                " not overlap, so a new leader could miss a chosen value: make them add up to at"
+                f" least {count + 1}"
+            )
+
     @property
     def shape(self) -> ProtocolConfig:
         """The protocol parameters of this configuration."""
@@ -164,6 +183,8 @@ class ClusterConfig:
             distinguished=self.distinguished,
             snapshot_every=self.snapshot_every,
             retain=self.retain,
+            phase1=self.phase1,
+            phase2=self.phase2,
             rules=Rules(machine=self.machine),
         )
 
@@ -174,7 +195,16 @@ class ClusterConfig:
 
     def explain(self) -> str:
         """Return in one line how many of the acceptors may fail; advise against an even number."""
-        count, quorum = self.acceptors, majority(self.acceptors)
+        count, quorums = self.acceptors, self.shape.quorums
+        quorum = max(quorums.phase1, quorums.phase2)
+        if quorums != Quorums.majorities(quorums.acceptors):
+            summary = (
+                f"{count} acceptors: {quorums.phase1} must promise, {quorums.phase2} must accept,"
+                f" {count - quorum} may fail"
+            )
+            if quorums.phase2 < quorum:
+                return f"{summary} ({count - quorums.phase2} while the primary stays)"
+            return summary
         summary = f"{count} acceptors: {quorum} make a quorum, {count - quorum} may fail"
         if count % 2 == 0 and count > 1:
             return f"{summary}, no more than with {count - 1}; choose an odd number"

@@ -32,7 +32,7 @@ class Disks:
                 acceptors,
                 allow_empty=config.allow_empty_disk,
                 accept_damaged_tail=config.accept_damaged_tail,
-                quorum=max(protocol.quorums.phase1, protocol.quorums.phase2),
+                quorums=(protocol.quorums.phase1, protocol.quorums.phase2),
             )
             self._disks.update(self._data.disks)
         for name in config.written_off:

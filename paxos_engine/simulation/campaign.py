@@ -22,6 +22,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from paxos_engine.roles.config import RIGHT, Rules
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.coverage import Coverage
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunResult, run_plan
@@ -159,19 +160,20 @@ def format_error(error: BaseException) -> str:
     return f"{type(error).__name__}: {' '.join(str(error).split()) or 'without a word'}"
 
 
-def play_seeds(seeds: range, rules: Rules = RIGHT) -> Tally:
+def play_seeds(seeds: range, rules: Rules = RIGHT, quorums: Quorums | None = None) -> Tally:
     """Simulate `seeds` one after another; this is the task that executors run.
 
     Args:
         seeds: the seeds from which plans are generated.
         rules: the classes that implement the roles.
+        quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
     """
     tally = Tally()
     for seed in seeds:
         if stopping.is_set():
             break
         try:
-            outcome = run_plan(generate_plan(seed, rules))
+            outcome = run_plan(generate_plan(seed, rules, quorums))
         except Exception as error:  # a bug in the simulator is a finding too
             tally.broke(seed, error)
         else:
@@ -186,6 +188,7 @@ def play_campaign(
     rules: Rules = RIGHT,
     watch: Callable[[Tally], None] = lambda tally: None,
     stop: Callable[[], bool] = lambda: False,
+    quorums: Quorums | None = None,
 ) -> Tally:
     """Simulate `seeds` on an executor, and return the aggregated results.
 
@@ -197,6 +200,7 @@ def play_campaign(
         watch: called with the tally so far, after each batch and periodically.
         stop: polled periodically; once it returns True, no more tasks start and the tally of
             the completed runs is returned.
+        quorums: see `play_seeds`.
 
     Raises:
         CampaignBroken: the executor failed.
@@ -208,7 +212,7 @@ def play_campaign(
         while not stop():
             capacity = 2 * workers - len(in_flight)
             for batch in itertools.islice(batches, capacity):
-                in_flight.add(executor.submit(play_seeds, batch, rules))
+                in_flight.add(executor.submit(play_seeds, batch, rules, quorums))
             if not in_flight:
                 break
             done, in_flight = wait(in_flight, timeout=POLL_SECONDS, return_when=FIRST_COMPLETED)

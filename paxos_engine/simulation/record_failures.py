@@ -13,6 +13,7 @@ from typing import Final, Self
 
 from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.events import Answered, Applied, Entry, Submitted, Violation
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.campaign import BREAKS_OFF, LIVENESS, Tally, format_error
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.shrink.liveness import Stuck, shrink_stuck
@@ -28,7 +29,9 @@ SMALL_DELIVERIES: Final = 15
 """Number of deliveries up to which a run is small enough for the user to follow."""
 
 
-def record_run(seed: int, path: Path, rules: Rules = RIGHT, command: str = "") -> Tally:
+def record_run(
+    seed: int, path: Path, rules: Rules = RIGHT, command: str = "", quorums: Quorums | None = None
+) -> Tally:
     """Simulate one seed, write its trace, and return its tally.
 
     Args:
@@ -36,11 +39,12 @@ def record_run(seed: int, path: Path, rules: Rules = RIGHT, command: str = "") -
         path: the file, which is replaced. A suffix of `.gz` or `.zst` compresses it.
         rules: the classes that implement the roles.
         command: the command line that reproduces the run, for the header.
+        quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
 
     Raises:
         OSError: the file cannot be written.
     """
-    tally, plan = Tally(), generate_plan(seed, rules)
+    tally, plan = Tally(), generate_plan(seed, rules, quorums)
     with RunWriter(path, plan.shape) as writer:
         try:
             outcome = run_plan(plan, (writer.observe,), command, writer.input_log.write)
@@ -75,13 +79,13 @@ def record_small(run: Shrunk, path: Path, command: str = "") -> Shrunk:
     return small
 
 
-def shrink_seed(seed: int, rules: Rules = RIGHT) -> Shrunk | None:
+def shrink_seed(seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None) -> Shrunk | None:
     """Simulate one seed and shrink its safety violation.
 
     Returns:
         The shrunk run, or None if no violation can be reproduced step by step.
     """
-    plan = generate_plan(seed, rules)
+    plan = generate_plan(seed, rules, quorums)
     outcome = run_plan(plan)
     if outcome.violation is None:
         return None
@@ -89,7 +93,10 @@ def shrink_seed(seed: int, rules: Rules = RIGHT) -> Shrunk | None:
 
 
 def smallest_of(
-    seeds: Iterable[int], rules: Rules = RIGHT, enough: int = SMALL_DELIVERIES
+    seeds: Iterable[int],
+    rules: Rules = RIGHT,
+    enough: int = SMALL_DELIVERIES,
+    quorums: Quorums | None = None,
 ) -> tuple[int, Shrunk] | None:
     """Shrink the runs of several seeds, and return the smallest.
 
@@ -100,13 +107,14 @@ def smallest_of(
         seeds: seeds whose runs fail in the same way.
         rules: the classes that implement the roles.
         enough: the number of deliveries that is small enough.
+        quorums: see `record_run`.
 
     Returns:
         The seed and its shrunk run, or None if no run violates an invariant.
     """
     best: tuple[int, Shrunk] | None = None
     for seed in seeds:
-        small = shrink_seed(seed, rules)
+        small = shrink_seed(seed, rules, quorums)
         if small is not None and (best is None or small.deliveries < best[1].deliveries):
             best = (seed, small)
         if best is not None and best[1].deliveries <= enough:
@@ -132,14 +140,14 @@ def record_stuck(run: Stuck, path: Path, command: str = "") -> Stuck:
     return run
 
 
-def shrunken_plan(seed: int, rules: Rules = RIGHT) -> Stuck | None:
+def shrunken_plan(seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None) -> Stuck | None:
     """Shrink the plan of a seed whose run fails liveness.
 
     Returns:
         The shrunk plan; None if the run is unsafe or completes, or if the simulator raises.
     """
     try:
-        return shrink_stuck(generate_plan(seed, rules))
+        return shrink_stuck(generate_plan(seed, rules, quorums))
     except Exception:  # the original run has already reported the error
         return None
 

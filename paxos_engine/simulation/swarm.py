@@ -13,6 +13,7 @@ from typing import Final
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.election import Timing
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 
 MIXED_FAULTS: Final = (
@@ -60,8 +61,10 @@ DISTINGUISHED_PROBABILITY: Final = 0.2
 VALUES: Final = ("set {k} {n}", "get {k}", "del {k}", "incr {k}", "cas {k} {n} {m}", "value {n}")
 
 
-def generate_plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
-    """Generate the plan for `seed`, deterministically."""
+def generate_plan(
+    seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None
+) -> SimulationPlan:
+    """Generate the plan for `seed`, deterministically; `quorums` replaces its own majorities."""
     rng = random.Random(f"{seed}/swarm")
     target = rng.choice((*TARGETS, ""))
     if (
@@ -70,6 +73,9 @@ def generate_plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     ):
         target = "takeover from behind"
     config = _config(rng, seed, rules, target)
+    if quorums is not None:
+        count = len(quorums.acceptors)
+        config = replace(config, acceptors=count, phase1=quorums.phase1, phase2=quorums.phase2)
     duration = rng.uniform(2.0, 6.0)
     faults = _fault_schedule(rng, config, duration, target)
     if not target:  # these faults would disturb a targeted situation
@@ -275,9 +281,9 @@ def _overlap(rng: random.Random, config: ProtocolConfig, duration: float) -> lis
     """Give successive leaders minimal quorums that overlap in a single acceptor."""
     names = list(config.acceptor_names)
     rng.shuffle(names)
-    size, faults = config.quorums.phase1, []
+    quorums, faults = config.quorums, []
     for turn, t in enumerate(_times(rng, duration, 4)):
-        quorum = names[:size] if turn % 2 == 0 else names[-size:]
+        quorum = names[: quorums.phase2] if turn % 2 == 0 else names[-quorums.phase1 :]
         leader = rng.choice(config.leader_names)
         faults += [
             PlannedFault(t, "heal"),

@@ -46,7 +46,7 @@ class DataDir:
         acceptors: the names of the acceptors.
         allow_empty: let a node vote although its disk is empty. Unsafe: it may have voted before.
         accept_damaged_tail: see `read_log`.
-        quorum: how many acceptors the cluster needs; a majority by default.
+        quorums: the quorum sizes of phase 1 and phase 2; majorities by default.
         device: replaces the system calls, for fault injection.
 
     Raises:
@@ -61,7 +61,7 @@ class DataDir:
         *,
         allow_empty: bool = False,
         accept_damaged_tail: bool = False,
-        quorum: int | None = None,
+        quorums: tuple[int, int] | None = None,
         device: Device | None = None,
     ) -> None:
         self.path = path
@@ -69,7 +69,7 @@ class DataDir:
         self.broken: dict[str, str] = {}
         self._notes: dict[str, str] = {}
         self._leaders, self._acceptors = list(leaders), list(acceptors)
-        self._quorum = majority(len(self._acceptors)) if quorum is None else quorum
+        self._quorums = quorums or (majority(len(acceptors)), majority(len(acceptors)))
         self._accept_damaged_tail = accept_damaged_tail
         self._device = device or SystemDevice()
         self._injected_device = device  # if None, each disk has its own and can fail alone
@@ -143,7 +143,7 @@ class DataDir:
             )
 
     def _write_manifest(self, state: ManifestState) -> None:
-        manifest = Manifest(self.cluster, state, self._leaders, self._acceptors)
+        manifest = Manifest(self.cluster, state, self._leaders, self._acceptors, self._quorums)
         write_manifest(self.path, manifest, self._device)
 
     # --- an existing cluster -------------------------------------------------------------
@@ -168,6 +168,13 @@ class DataDir:
                 f"{self.path} holds a cluster of {leaders} leaders and {acceptors} acceptors:"
                 f" start it with --leaders {leaders} --acceptors {acceptors}, or give another"
                 " --data-dir"
+            )
+        if found.quorum_sizes != self._quorums:
+            phase1, phase2 = found.quorum_sizes
+            raise StorageError(
+                f"{self.path} holds a cluster with quorums of {phase1} and {phase2}, and other"
+                f" sizes could miss what it chose: start it with --phase1 {phase1} --phase2"
+                f" {phase2}, or give another --data-dir"
             )
         return found
 
@@ -196,10 +203,11 @@ class DataDir:
                 self.disks[node] = BrokenDisk(reason)
         acceptors = sum(node not in self.broken for node in self._acceptors)
         leaders = sum(node not in self.broken for node in self._leaders)
-        if acceptors < self._quorum or not leaders:
+        needed = max(self._quorums)
+        if acceptors < needed or not leaders:
             raise StorageError(
                 f"{acceptors} of {len(self._acceptors)} acceptors and {leaders} of"
-                f" {len(self._leaders)} leaders can be used, and {self._quorum} and 1 are needed: "
+                f" {len(self._leaders)} leaders can be used, and {needed} and 1 are needed: "
                 + "; ".join(self.broken.values())
             )
 

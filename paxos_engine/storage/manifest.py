@@ -13,10 +13,13 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, cast
 from zlib import crc32
 
+from paxos_engine.roles.quorum import majority
 from paxos_engine.storage.device import Device
 from paxos_engine.storage.disk import DamagedLog, StorageError
 
-FORMAT: Final = 1
+FORMAT: Final = 2
+"""Format 2 adds quorum sizes. It is written only if they are not majorities: older versions then
+refuse the directory, which they would otherwise run with the wrong quorums."""
 
 NAME: Final = "cluster.json"
 TEMP_NAME: Final = "cluster.json.new"
@@ -36,22 +39,31 @@ class Manifest:
         state: whether its disks are all there.
         leaders: the names of the leaders.
         acceptors: the names of the acceptors.
+        quorums: the quorum sizes of phase 1 and phase 2; None for majorities.
     """
 
     cluster: str
     state: ManifestState
     leaders: list[str]
     acceptors: list[str]
+    quorums: tuple[int, int] | None = None
+
+    @property
+    def quorum_sizes(self) -> tuple[int, int]:
+        """The quorum sizes of phase 1 and phase 2."""
+        return self.quorums or (majority(len(self.acceptors)), majority(len(self.acceptors)))
 
     def pack(self) -> bytes:
         """Encode the manifest as JSON, with a checksum."""
         fields = {
-            "format": FORMAT,
+            "format": 1,
             "cluster": self.cluster,
             "state": self.state,
             "leaders": self.leaders,
             "acceptors": self.acceptors,
         }
+        if set(self.quorum_sizes) != {majority(len(self.acceptors))}:
+            fields |= {"format": FORMAT, "quorums": self.quorum_sizes}
         return json.dumps({**fields, "checksum": _checksum(fields)}, indent=2).encode()
 
 
@@ -83,7 +95,7 @@ def read_manifest(directory: Path) -> Manifest | None:
             f"{path} has format {version}, and this program knows {FORMAT}: use the later program"
         )
     checksum = found.pop("checksum", None)
-    if checksum != _checksum(found) or version != FORMAT:
+    if checksum != _checksum(found) or version not in (1, FORMAT):
         raise DamagedLog(f"{path} is damaged: it does not match its checksum; restore it")
     if found.get("state") not in ("creating", "ready"):
         raise StorageError(f"{path} has a state that this program does not know: restore it")
@@ -92,6 +104,7 @@ def read_manifest(directory: Path) -> Manifest | None:
         cast("ManifestState", found["state"]),
         found["leaders"],
         found["acceptors"],
+        tuple(found["quorums"]) if "quorums" in found else None,
     )
 
 

@@ -15,6 +15,7 @@ from rich.console import Console
 from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
 from paxos_engine import RIGHT, RecorderError, write_trace
+from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.scenarios import BEYOND, NEED_A_CRASH, WRONG_RULES
 from paxos_engine.simulation import Bounds, Search, Searched, play_path, tell_path
 from paxos_tui.text import counted
@@ -23,12 +24,13 @@ EXIT_CODES: Final = {"safe": 0, "violated": 1, "not whole": 3}
 """The exit code for each verdict. Code 2 is for bad input."""
 
 WIDTH: Final = 80
+MAX_ACCEPTORS: Final = 5
 
 
 def exhaustive_command(
     *,
     rule: str,
-    acceptors: int,
+    quorums: Quorums,
     leaders: int,
     rounds: int,
     mode: str,
@@ -42,7 +44,7 @@ def exhaustive_command(
 
     Args:
         rule: the name of an existing wrong rule, or "" for the correct protocol.
-        acceptors: the number of acceptors.
+        quorums: the acceptors and the quorum sizes.
         leaders: the number of leaders.
         rounds: proposal numbers that each leader may use.
         mode: "multi" or "classic".
@@ -55,6 +57,11 @@ def exhaustive_command(
     Raises:
         click.ClickException: the search cannot find this rule, or the trace cannot be written.
     """
+    if len(quorums.acceptors) > MAX_ACCEPTORS:
+        raise click.BadParameter(
+            f"{len(quorums.acceptors)} is not from 1 to {MAX_ACCEPTORS}, the limit of --exhaustive",
+            param_hint="'--acceptors'",
+        )
     if rule in BEYOND:
         raise click.UsageError(
             f"{rule} cannot show within one instance: {BEYOND[rule]};"
@@ -62,7 +69,16 @@ def exhaustive_command(
         )
     rules = WRONG_RULES[rule].rules if rule else RIGHT
     crashing = rule in NEED_A_CRASH if crashes is None else crashes
-    bounds = Bounds(acceptors, leaders, rounds, mode, rules, crashing)
+    bounds = Bounds(
+        len(quorums.acceptors),
+        leaders,
+        rounds,
+        mode,
+        rules,
+        crashing,
+        quorums.phase1,
+        quorums.phase2,
+    )
     with _progress() as on_progress:
         result = Search(bounds, max_states=max_states).run(on_progress)
     data = as_data(rule, result)
@@ -88,6 +104,8 @@ def as_data(rule: str, result: Searched) -> dict[str, Any]:
     return {
         "rule": rule,
         "acceptors": bounds.acceptors,
+        "phase1": bounds.shape.quorums.phase1,
+        "phase2": bounds.shape.quorums.phase2,
         "leaders": bounds.leaders,
         "rounds": bounds.rounds,
         "mode": bounds.mode,
@@ -111,6 +129,8 @@ def lines(data: dict[str, Any]) -> Iterator[str]:
         f" {counted(data['rounds'], 'round')} each, 1 instance"
     )
     yield f"           {data['mode']} mode, {crashes}"
+    if {data["phase1"], data["phase2"]} != {majority(data["acceptors"])}:
+        yield f"quorums    {data['phase1']} must promise, {data['phase2']} must accept"
     rule = data["rule"]
     words = f"{rule}: {WRONG_RULES[rule].wrong}" if rule else "the right ones"
     yield from _wrapped(f"rule       {words}", " " * 11)

@@ -19,6 +19,7 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
 from paxos_engine import RecorderError, Rules, relax_collector
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation import (
     BREAKS_OFF,
     LIVENESS,
@@ -100,7 +101,13 @@ def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: St
     try:
         with _progress(request.runs) as show:
             report.tally = play_campaign(
-                request.seeds, workers.executor, workers.workers, request.rules, show, stop
+                request.seeds,
+                workers.executor,
+                workers.workers,
+                request.rules,
+                show,
+                stop,
+                request.quorums,
             )
         report.seconds = time.monotonic() - began
         for saved in _save_failures(report, workers, save, stop):
@@ -124,7 +131,7 @@ def explore_one(request: CampaignRequest, file: Path) -> CampaignReport:
     """
     began = time.monotonic()
     command = request.command(request.seed)
-    tally = record_run(request.seed, file, request.rules, command)
+    tally = record_run(request.seed, file, request.rules, command, request.quorums)
     return CampaignReport(request, tally, time.monotonic() - began, recorded=str(file))
 
 
@@ -141,9 +148,13 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
         OSError: the trace cannot be written.
     """
     began = time.monotonic()
-    tally = play_seeds(request.seeds, request.rules)
+    tally = play_seeds(request.seeds, request.rules, request.quorums)
     broken = next(iter(tally.failures), "")
-    shrunk_run = shrink_failure(broken, [request.seed], request.rules)[1] if broken else None
+    shrunk_run = (
+        shrink_failure(broken, [request.seed], request.rules, request.quorums)[1]
+        if broken
+        else None
+    )
     if shrunk_run is None:
         raise NothingToShrink(
             f"the run of seed {request.seed} {'cannot be played' if broken else 'does not fail'}"
@@ -170,7 +181,9 @@ def _save_failures(
     request = report.request
     for broken, failures in report.tally.sorted_failures()[:MAX_SAVED]:
         seeds = [seed for _, seed in failures.shortest]
-        shrinking = workers.executor.submit(shrink_failure, broken, seeds, request.rules)
+        shrinking = workers.executor.submit(
+            shrink_failure, broken, seeds, request.rules, request.quorums
+        )
         while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
             pass
         if stop():
@@ -180,7 +193,7 @@ def _save_failures(
 
 
 def shrink_failure(
-    broken: str, seeds: Sequence[int], rules: Rules
+    broken: str, seeds: Sequence[int], rules: Rules, quorums: Quorums | None
 ) -> tuple[int, Shrunk | Stuck | None]:
     """Shrink failing runs; return the seed of the smallest and its shrunk form.
 
@@ -191,10 +204,11 @@ def shrink_failure(
         broken: the rule that the runs violate.
         seeds: the seeds of the runs, shortest run first.
         rules: the classes that implement the roles.
+        quorums: see `CampaignRequest`.
     """
     if broken in (LIVENESS, BREAKS_OFF):
-        return seeds[0], shrunken_plan(seeds[0], rules)
-    return smallest_of(seeds, rules) or (seeds[0], None)
+        return seeds[0], shrunken_plan(seeds[0], rules, quorums)
+    return smallest_of(seeds, rules, quorums=quorums) or (seeds[0], None)
 
 
 def _save(
@@ -206,7 +220,7 @@ def _save(
     saved = partial(SavedFailure, broken, seed, str(path), again)
     match shrunk_run:
         case None:
-            record_run(seed, path, request.rules, command)
+            record_run(seed, path, request.rules, command, request.quorums)
             return saved()
         case Stuck():
             record_stuck(shrunk_run, path, command)
@@ -265,6 +279,7 @@ def explore_command(
     runs: int,
     seed: int,
     rule: str,
+    quorums: Quorums | None,
     jobs: int | None,
     scheduler: str,
     record: Path | None,
@@ -280,7 +295,7 @@ def explore_command(
     if runs != 1 and (record or shrunk):
         option = "--record" if record else "--shrunk"
         raise click.UsageError(f"{option} is about a single run: add --runs 1")
-    request = CampaignRequest(runs, seed, rule)
+    request = CampaignRequest(runs, seed, rule, quorums)
     try:
         if record is None:
             save.mkdir(parents=True, exist_ok=True)

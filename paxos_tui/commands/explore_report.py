@@ -7,6 +7,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from paxos_engine import RIGHT, Rules
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import Tally
 
@@ -19,11 +20,13 @@ class CampaignRequest:
         runs: the number of runs.
         seed: the first of the consecutive seeds.
         rule: the name of a wrong rule, or "" for the correct protocol.
+        quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
     """
 
     runs: int
     seed: int
     rule: str = ""
+    quorums: Quorums | None = None
 
     @property
     def seeds(self) -> range:
@@ -35,10 +38,20 @@ class CampaignRequest:
         """The classes that implement the roles."""
         return WRONG_RULES[self.rule].rules if self.rule else RIGHT
 
+    @property
+    def sizes(self) -> dict[str, int]:
+        """The number of acceptors and the quorum sizes by option name, if they are fixed."""
+        if (quorums := self.quorums) is None:
+            return {}
+        count = len(quorums.acceptors)
+        return {"acceptors": count, "phase1": quorums.phase1, "phase2": quorums.phase2}
+
     def command(self, seed: int, *, shrunk: bool = False) -> str:
         """Return the shortest command line that reproduces the run of `seed`."""
         words = ["paxos-tui", "explore", "--runs", "1", "--seed", str(seed)]
         words += ["--rule", self.rule] if self.rule else []
+        for option, size in self.sizes.items():
+            words += [f"--{option}", str(size)]
         return shlex.join([*words, "--shrunk"] if shrunk else words)
 
 
@@ -108,6 +121,7 @@ class CampaignReport:
             "asked": self.request.runs,
             "first_seed": self.request.seed,
             "rule": self.request.rule or None,
+            **self.request.sizes,
             **tally,
             "seconds": round(self.seconds, 3),
             "runs_per_second": round(self.tally.runs / max(self.seconds, 1e-3), 1),

@@ -35,6 +35,8 @@ def _head(report: CampaignReport) -> Iterator[str]:
     which = f"seed {request.seed}" if request.runs == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
     seconds = max(report.seconds, 1e-3)
     yield f"runs       {played}, {which}"
+    if sizes := request.sizes:
+        yield "acceptors  {acceptors}: {phase1} must promise, {phase2} must accept".format(**sizes)
     if request.rule:
         yield from _wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
     else:

@@ -90,6 +90,24 @@ def speed_options() -> list[Callable[[F], F]]:
     ]
 
 
+def quorum_options() -> list[Callable[[F], F]]:
+    """Return the options for the quorum sizes; their value is 0 for a majority."""
+    purposes = {
+        "--phase1": "promise before a leader takes over",
+        "--phase2": "accept a value to choose it",
+    }
+    return [
+        click.option(
+            flag,
+            type=click.IntRange(1),
+            metavar="ACCEPTORS",
+            callback=lambda context, parameter, size: size or 0,
+            help=f"How many must {purpose}; by default, a majority.",
+        )
+        for flag, purpose in purposes.items()
+    ]
+
+
 def node_names(lists: Sequence[str]) -> tuple[str, ...]:
     """Return the distinct names in lists like `L1,A2`."""
     return merge_lists(names.upper() for names in lists)
@@ -115,6 +133,7 @@ def cluster_options(command: F) -> F:
     options = [
         click.option("--leaders", default=2, show_default=True, help="How many leaders."),
         click.option("--acceptors", default=5, show_default=True, help="How many acceptors."),
+        *quorum_options(),
         click.option(
             "--mode",
             type=click.Choice(["multi", "classic"]),
@@ -189,6 +208,13 @@ def campaign_options(command: F) -> F:
             help="Play a wrong rule on purpose.",
         ),
         click.option(
+            "--acceptors",
+            type=click.IntRange(1, 25),
+            help="How many acceptors; by default 1 to 7, depending on the seed, or 3 with"
+            " --exhaustive.",
+        ),
+        *quorum_options(),
+        click.option(
             "--jobs",
             default=None,
             type=click.IntRange(1, 4_096),
@@ -222,7 +248,7 @@ def campaign_options(command: F) -> F:
     return _add_options(options, command)
 
 
-EXHAUSTIVE_OPTIONS: Final = ("acceptors", "leaders", "rounds", "mode", "crashes", "max_states")
+EXHAUSTIVE_OPTIONS: Final = ("leaders", "rounds", "mode", "crashes", "max_states")
 SHARED_OPTIONS: Final = ("rule", "record", "as_json")
 """The `explore` options for the exhaustive search only, and those for both kinds of search."""
 
@@ -231,13 +257,6 @@ def exhaustive_options(command: F) -> F:
     """Add the options of an exhaustive search."""
     options = [
         click.option("--exhaustive", is_flag=True, help="Visit every state of a small cluster."),
-        click.option(
-            "--acceptors",
-            default=3,
-            show_default=True,
-            type=click.IntRange(1, 5),
-            help="How many acceptors.",
-        ),
         click.option(
             "--leaders",
             default=2,

@@ -66,6 +66,8 @@ class Bounds:
         mode: "multi" or "classic".
         rules: the classes that implement the roles.
         crashes: whether any node may crash at any time and recover from its disk.
+        phase1: the phase 1 quorum size; 0 for a majority.
+        phase2: the phase 2 quorum size; 0 for a majority.
     """
 
     acceptors: int = 3
@@ -74,6 +76,8 @@ class Bounds:
     mode: str = "multi"
     rules: Rules = RIGHT
     crashes: bool = False
+    phase1: int = 0
+    phase2: int = 0
 
     @property
     def shape(self) -> ProtocolConfig:
@@ -83,6 +87,8 @@ class Bounds:
             acceptors=self.acceptors,
             clients=self.leaders,
             mode=self.mode,
+            phase1=self.phase1,
+            phase2=self.phase2,
             rules=self.rules,
         )
 

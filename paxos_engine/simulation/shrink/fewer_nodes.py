@@ -27,12 +27,12 @@ def fewer_nodes(
     leaders, acceptors, clients = config.leader_names, config.acceptor_names, config.client_names
     for count in (2, 1):
         if count < config.acceptors:
-            smaller = replace(config, acceptors=config.acceptors - count)
+            smaller = config.with_acceptors(config.acceptors - count)
             for removed in combinations(acceptors, count):
                 yield smaller, _without(removed, acceptors, steps)
     if config.acceptors > 1:
         yield (
-            replace(config, acceptors=1),
+            config.with_acceptors(1),
             rename_nodes(steps, dict.fromkeys(acceptors, acceptors[0])),
         )
     if config.leaders > 1:

@@ -107,7 +107,8 @@ class _PlanShrinker:
 def _with_nodes(plan: SimulationPlan, counts: dict[str, int]) -> SimulationPlan:
     """Resize the cluster; drop faults of removed nodes, and move their commands to C1."""
     changes: dict[str, Any] = dict(counts)
-    config = replace(plan.shape, **changes)
+    acceptors = changes.pop("acceptors", plan.shape.acceptors)
+    config = replace(plan.shape.with_acceptors(acceptors), **changes)
     names = {*config.leader_names, *config.acceptor_names, *config.client_names}
     acts = []
     for fault in plan.acts:

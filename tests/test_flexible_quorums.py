@@ -1,0 +1,83 @@
+"""Quorum sizes as options of a cluster, of its data directory and of `explore`."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig, StorageError
+from tests.tui.command import call
+
+FLEXIBLE = ("--acceptors", "4", "--phase1", "3", "--phase2", "2")
+
+
+def test_a_primary_needs_only_the_phase_2_quorum() -> None:
+    config = ClusterConfig(leaders=1, phase1=4, phase2=2)
+    assert config.explain().endswith("1 may fail (3 while the primary stays)")
+    with Cluster(config) as cluster:
+        cluster.submit("incr n").result()
+        for name in ("A1", "A2", "A3"):
+            cluster.fail(name)
+        assert cluster.submit("incr n").result().result == "2"
+    assert cluster.violation is None
+
+
+@pytest.mark.parametrize(
+    ("arguments", "reason"),
+    [
+        ("run --phase2 2", "could miss a chosen value: make them add up to at least 6"),
+        ("run --phase1 6", "--phase1 is 6: give a whole number from 1 to 5"),
+        ("run --phase1 0", "0 is less than 1"),
+        ("explore --phase1 2", "--phase1 needs --acceptors"),
+        ("explore --acceptors 4 --phase1 2 --phase2 2", "need not overlap"),
+        ("explore --exhaustive --phase2 1", "need not overlap"),
+    ],
+)
+def test_bad_sizes_are_refused_with_the_reason(arguments: str, reason: str) -> None:
+    code, _, error = call(*arguments.split())
+    assert (code, error.count("\n")) == (2, 1)
+    assert reason in error
+
+
+@pytest.mark.parametrize(("first", "other", "version"), [((3, 1), (0, 0), 2), ((2, 2), (1, 3), 1)])
+def test_a_data_directory_keeps_its_sizes(
+    tmp_path: Path, first: tuple[int, int], other: tuple[int, int], version: int
+) -> None:
+    def increment(phase1: int, phase2: int) -> object:
+        config = ClusterConfig(1, 3, data_dir=tmp_path, phase1=phase1, phase2=phase2)
+        with Cluster(config) as cluster:
+            return cluster.submit("incr n").result().result
+
+    increment(*first)
+    with pytest.raises(StorageError, match=f"--phase1 {first[0]} --phase2 {first[1]}"):
+        increment(*other)
+    assert increment(*first) == "2"
+    # Older versions know only format 1 and majorities.
+    assert json.loads((tmp_path / "cluster.json").read_text())["format"] == version
+
+
+def test_a_simulated_run_has_the_sizes_and_its_command_repeats_it(tmp_path: Path) -> None:
+    first, again = tmp_path / "first.jsonl", tmp_path / "again.jsonl"
+    assert call("explore", "--runs", "1", *FLEXIBLE, "--record", str(first)).returncode == 0
+    header = json.loads(first.read_text().partition("\n")[0])
+    assert header["quorum"] == {"phase1": 3, "phase2": 2}
+    call(*shlex.split(header["command"])[1:], "--record", str(again))
+    assert again.read_bytes() == first.read_bytes()
+
+
+def test_shrinking_keeps_the_quorums_intersecting(tmp_path: Path) -> None:
+    file = str(tmp_path / "small.jsonl")
+    run = ("--runs", "1", "--seed", "0", "--rule", "no-duplicates", "--shrunk", "--record", file)
+    assert call("explore", *run, *FLEXIBLE).returncode == 1
+    assert "1 acceptor, quorums of 1 and 1" in call("check", file).stdout
+
+
+def test_the_exhaustive_search_uses_the_sizes() -> None:
+    search = ("explore", "--exhaustive", "--rounds", "1", "--json")
+    usual = json.loads(call(*search).stdout)
+    flexible = json.loads(call(*search, "--phase1", "3", "--phase2", "1").stdout)
+    assert flexible["verdict"] == "safe"
+    assert flexible["states"] != usual["states"]
