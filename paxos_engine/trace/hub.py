@@ -9,7 +9,8 @@ from __future__ import annotations
 import itertools
 import threading
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Final
 
 from paxos_engine.roles.events import Entry, Event, Header, Skipped
@@ -133,6 +134,7 @@ class Trace:
         self._seq_counter = itertools.count(1)
         self._readers: tuple[TraceReader, ...] = ()
         self._sinks: tuple[Callable[[Entry], None], ...] = ()
+        self._hooks: tuple[Callable[[Entry], None], ...] = ()
         self._has_published = False
         self._readers_lock = threading.Lock()  # guards attach and detach, not publish
 
@@ -178,6 +180,23 @@ class Trace:
         with self._readers_lock:
             self._set_readers(tuple(r for r in self._readers if r is not reader))
 
+    @contextmanager
+    def hooked(self, hook: Callable[[Entry], None]) -> Iterator[None]:
+        """Call `hook` with each entry, on the thread that publishes it, during a `with` block.
+
+        The node waits meanwhile, so a hook can inject a fault before the node's messages leave.
+        It must be quick and must not raise.
+        """
+        with self._readers_lock:
+            self._hooks = (*self._hooks, hook)
+            self._set_readers(self._readers)
+        try:
+            yield
+        finally:
+            with self._readers_lock:
+                self._hooks = tuple(other for other in self._hooks if other is not hook)
+                self._set_readers(self._readers)
+
     @property
     def next_seq(self) -> int:
         """The next sequence number, read without consuming it.
@@ -189,7 +208,7 @@ class Trace:
 
     def _set_readers(self, readers: tuple[TraceReader, ...]) -> None:
         self._readers = readers
-        self._sinks = tuple(reader.offer for reader in readers)
+        self._sinks = (*(reader.offer for reader in readers), *self._hooks)
 
 
 class CountingTrace(Trace):

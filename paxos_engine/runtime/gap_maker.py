@@ -1,0 +1,258 @@
+"""Makes a real gap in the log of a running cluster, with partitions and a node failure.
+
+1. The primary is cut off while it proposes a command. If the value is to be found, one acceptor
+   (the witness) stays on its side.
+2. The network heals for the next command, which is chosen in a higher instance.
+3. The primary fails. The next primary finds the gap, and fills it by the ordinary protocol.
+
+A primary retransmits after 50 ms, so the faults cannot be timed from another thread. They are
+injected from a trace hook, after the event that calls for them and before its messages leave.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, Final
+
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.faults.profiles import LinkFaults
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.flow import MIN_WINDOW
+from paxos_engine.roles.values import MAX_COMMAND_BYTES, commands_of
+from paxos_engine.runtime.cluster import Cluster
+from paxos_engine.trace.level import TraceLevel
+
+GAP_VALUE: Final = "X"
+LATER_VALUE: Final = "Y"
+
+MAX_ATTEMPTS: Final = 4
+"""An election or a delayed message from earlier faults can spoil an attempt."""
+
+POLL_INTERVAL: Final = 0.02
+
+
+class GapError(RuntimeError):
+    """No gap was made; the text gives the reason in one line."""
+
+
+def check_can_make_gap(cluster: Cluster) -> None:
+    """Raise `GapError` if the configuration, or the nodes that are down, rule out a gap."""
+    if cluster.config.pipeline == 1:
+        raise GapError("--pipeline 1 leaves no gaps: each instance waits for the one before it")
+    if cluster.config.trace_level is TraceLevel.COUNTERS:
+        raise GapError("gaps cannot be seen at trace level counters")
+    if not _up(cluster, cluster.leaders):
+        raise GapError("a gap needs a leader that is up: recover one first")
+    up = len(_up(cluster, cluster.acceptors))
+    needed = max(cluster.quorums.phase1, cluster.quorums.phase2)
+    if up < needed:
+        raise GapError(f"a gap needs a quorum of acceptors: {up} up, {needed} needed")
+
+
+def make_gap(
+    cluster: Cluster, *, found: bool = False, cancelled: Callable[[], bool] = lambda: False
+) -> ev.GapFilled:
+    """Make a gap and wait until it is filled. Afterwards nodes and faults are as they were.
+
+    Args:
+        cluster: a running cluster.
+        found: let one acceptor accept the value, so that it fills the gap instead of a no-op.
+        cancelled: polled while waiting; True ends the attempt.
+
+    Raises:
+        GapError: it is impossible, was cancelled, or did not succeed.
+    """
+    check_can_make_gap(cluster)
+    with _suspended(cluster.faults):
+        for _ in range(MAX_ATTEMPTS):
+            filled = _Attempt(cluster, found, cancelled).run()
+            if filled is not None and filled.outcome == ("found" if found else "no-op"):
+                return filled
+    raise GapError(f"elections got in the way of the gap {MAX_ATTEMPTS} times: try again")
+
+
+class _Attempt:
+    """One run of the three steps. The `_on_` methods run on the threads of the nodes."""
+
+    def __init__(self, cluster: Cluster, found: bool, cancelled: Callable[[], bool]) -> None:
+        self._cluster = cluster
+        self._found = found
+        self._cancelled = cancelled
+        self._lock = threading.RLock()
+        self._primary = ""
+        self._instance = 0  # of the gap
+        self._witnesses: tuple[str, ...] = ()
+        self._isolated = False
+        self._later_submitted = False
+        self._stopped_primary = False
+        self._primary_is_down = False
+        self._finished = False
+        self._filled: ev.GapFilled | None = None
+
+    def run(self) -> ev.GapFilled | None:
+        """Return the event that filled the gap, or None if the instance never became a gap."""
+        cluster = self._cluster
+        room = min(cluster.config.pipeline, MIN_WINDOW) // 2
+        self._wait(lambda: cluster.unanswered < room, "too many commands are waiting")
+        try:
+            with cluster.trace.hooked(self._on_entry):
+                answer = cluster.submit(GAP_VALUE)
+                self._wait(lambda: self._primary_is_down or answer.done(), "nothing was chosen")
+                if self._primary_is_down and cluster.status(self._primary) == "crashed":
+                    self._recover_primary()
+                self._wait(answer.done, "no leader took over")
+        finally:
+            with self._lock:
+                self._finished = True
+                self._heal()
+            self._recover_primary()
+        return self._filled
+
+    def _wait(self, condition: Callable[[], bool], failure: str) -> None:
+        seconds = 10 + 10 * self._cluster.config.election_timeout
+        deadline = time.monotonic() + seconds
+        while not condition():
+            if self._cancelled():
+                raise GapError("the gap was cancelled")
+            if time.monotonic() > deadline:
+                raise GapError(f"there is no gap after {seconds:g} s: {failure}")
+            time.sleep(POLL_INTERVAL)
+
+    def _recover_primary(self) -> None:
+        if self._stopped_primary:
+            try:
+                self._cluster.recover(self._primary)
+            except ValueError as error:  # it was wiped in the meantime
+                raise GapError(str(error)) from error
+
+    def _on_entry(self, entry: ev.Entry) -> None:
+        event = entry.event
+        if isinstance(event, ev.FaultsChanged):
+            return  # published under the fault plan's lock, so taking ours could deadlock
+        with self._lock:
+            if self._finished:
+                return
+            if not self._instance:
+                if isinstance(event, ev.Proposed):
+                    self._on_first_proposal(entry.node, event)
+            elif isinstance(event, ev.GapFilled) and event.instance == self._instance:
+                if event.outcome in ("found", "no-op"):
+                    self._filled = event
+            elif not self._primary_is_down:
+                if entry.node == self._primary:
+                    self._on_primary_event(event)
+                else:
+                    self._on_other_event(event)
+
+    def _on_first_proposal(self, leader: str, event: ev.Proposed) -> None:
+        if all(command.value != GAP_VALUE for command in commands_of(event.value)):
+            return
+        cluster = self._cluster
+        self._primary, self._instance = leader, event.instance
+        if self._found:
+            # A thrifty primary sends the accept to these acceptors only.
+            asked = cluster.quorums.pick_phase2(event.instance, _up(cluster, cluster.acceptors))
+            self._witnesses = asked[:1]
+        self._isolate()
+        if not self._found:
+            self._submit_later_value()
+
+    def _on_primary_event(self, event: ev.Event) -> None:
+        match event:
+            case ev.Proposed(instance=instance) | ev.Prepared(to_instance=int(instance)):
+                if instance > self._instance and self._later_submitted:
+                    self._heal()
+            case ev.TimerRanOut(due) if "retransmission" in due and not self._isolated:
+                self._isolate()
+                if not self._stopped_primary:
+                    self._submit_later_value()  # the last one may be lost with the retransmission
+            case ev.Failed() | ev.Crashed():
+                self._primary_is_down = True
+                self._heal()
+                self._force_witness_into_quorum()
+            case ev.Yielded() | ev.Prepared():
+                self._finished = True
+                self._heal()
+
+    def _on_other_event(self, event: ev.Event) -> None:
+        match event:
+            case ev.AcceptedValue(instance=self._instance) if not self._later_submitted:
+                self._submit_later_value()
+            case ev.ValueChosen(instance) if instance > self._instance:
+                self._stop_primary()
+
+    def _submit_later_value(self) -> None:
+        """Submit a full batch, by count or by size: a partial one would wait for the gap."""
+        self._later_submitted = True
+        batch = self._cluster.config.batch
+        if batch <= MIN_WINDOW // 4:
+            values = [LATER_VALUE] * batch
+        else:
+            values = [LATER_VALUE * (MAX_COMMAND_BYTES // 2)] * 2
+        for value in values:
+            self._cluster.submit(value)
+
+    def _stop_primary(self) -> None:
+        cluster = self._cluster
+        if self._stopped_primary or cluster.is_failed(self._primary):
+            return
+        self._stopped_primary = True
+        if len(_up(cluster, cluster.leaders)) > 1:
+            cluster.fail(self._primary)
+        else:  # it must succeed itself, so it has to forget what it proposed
+            cluster.crash(self._primary)
+
+    def _isolate(self) -> None:
+        self._isolated = True
+        self._cluster.faults.partition([(self._primary, *self._witnesses)])
+        if self._cluster.quorums.phase2 == 1:  # one vote would tell the primary what is chosen
+            for witness in self._witnesses:
+                self._cluster.faults.cut(witness, self._primary)
+
+    def _heal(self) -> None:
+        self._isolated = False
+        if self._cluster.faults.is_partitioned:
+            self._cluster.faults.heal()
+
+    def _force_witness_into_quorum(self) -> None:
+        cluster = self._cluster
+        others = [name for name in _up(cluster, cluster.acceptors) if name not in self._witnesses]
+        if self._witnesses and (spare := others[cluster.quorums.phase1 - 1 :]):
+            cluster.faults.partition([spare])
+
+
+def _up(cluster: Cluster, nodes: list[str]) -> list[str]:
+    return [name for name in nodes if not cluster.is_failed(name)]
+
+
+@contextlib.contextmanager
+def _suspended(faults: FaultPlan) -> Iterator[None]:
+    """End all faults during a `with` block. A fault that is set meanwhile replaces the old one."""
+    before, calm = faults.to_dict(), FaultPlan(faults.seed).to_dict()
+    if before != calm:
+        faults.clear()
+    try:
+        yield
+    finally:
+        now = faults.to_dict()
+        _set_faults(faults, {k: v for k, v in before.items() if v != calm.get(k) == now.get(k)})
+
+
+def _set_faults(faults: FaultPlan, fields: dict[str, Any]) -> None:
+    """Apply some of the fields of `FaultPlan.to_dict`."""
+    if "everywhere" in fields:
+        faults.set_everywhere(LinkFaults.from_dict(fields["everywhere"]))
+    for link, link_faults in fields.get("links", {}).items():
+        sender, to = link.split("->")
+        faults.set_link(sender, to, LinkFaults.from_dict(link_faults))
+    if "groups" in fields:
+        faults.partition(fields["groups"])
+    for sender, to in fields.get("cuts", ()):
+        faults.cut(sender, to)
+    if "disk_delay" in fields:
+        faults.set_disk_delay(fields["disk_delay"])
+    for node, seconds in fields.get("disk_delays", {}).items():
+        faults.set_disk_delay(seconds, [node])

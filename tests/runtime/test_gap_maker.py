@@ -1,0 +1,92 @@
+"""Real gaps in a running cluster."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig, TraceLevel
+from paxos_engine.faults.profiles import LinkFaults
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.values import NOOP
+from paxos_engine.runtime.gap_maker import GapError, make_gap
+from tests.work_budget import one_in
+
+OPTIONS = [
+    {},
+    {"leaders": 1},
+    {"acceptors": 1},
+    {"acceptors": 2},
+    {"leaders": 5, "acceptors": 15},
+    {"mode": "classic", "threads": "each"},
+    {"thrifty": True, "distinguished": True},
+    {"batch": 8},
+    {"batch": 1024},
+    {"pipeline": 2},
+    {"leaders": 1, "acceptors": 1},
+    {"election": "port"},
+    {"trace_level": TraceLevel.PROTOCOL},
+    {"data_dir": True},
+    {"profile": "hostile"},
+]
+
+
+@pytest.mark.parametrize("options", one_in(5, OPTIONS), ids=str)
+def test_a_gap_is_filled_with_a_no_op_and_another_with_its_value(options, tmp_path):
+    if "data_dir" in options:
+        options = {"data_dir": tmp_path}
+    with Cluster(ClusterConfig(**options)) as cluster:
+        reader, faults = cluster.trace.reader(), cluster.faults.to_dict()
+        empty, found = make_gap(cluster), make_gap(cluster, found=True)
+        assert cluster.faults.to_dict() == faults
+        assert not any(map(cluster.is_failed, cluster.nodes))
+        cluster.submit("afterwards").result(30)
+    assert (empty.outcome, empty.value) == ("no-op", NOOP)
+    assert (found.outcome, found.value.value) == ("found", "X")
+    chosen = [e.event.instance for e in reader.drain() if isinstance(e.event, ev.ValueChosen)]
+    assert max(chosen[: chosen.index(empty.instance)]) > empty.instance
+    assert cluster.violation is None
+    assert not cluster.failures
+
+
+def test_earlier_faults_and_failures_are_there_afterwards():
+    with Cluster() as cluster:
+        cluster.fail("A1")
+        cluster.fail("L1")
+        cluster.faults.set_profile("lossy")
+        cluster.faults.set_link("A2", "L2", LinkFaults(delay=0.01))
+        cluster.faults.partition([["A2", "A3"]])
+        cluster.faults.cut("L2", "A4")
+        cluster.faults.set_disk_delay(0.2)
+        cluster.faults.set_disk_delay(0.1, ["A5"])
+        before = cluster.faults.to_dict()
+        assert make_gap(cluster, found=True).outcome == "found"
+        assert cluster.faults.to_dict() == before
+        assert [*filter(cluster.is_failed, cluster.nodes)] == ["L1", "A1"]
+
+
+def test_cancelling_recovers_the_primary_and_heals_the_network():
+    with Cluster() as cluster:
+        with pytest.raises(GapError, match="cancelled"):
+            make_gap(
+                cluster, found=True, cancelled=lambda: any(map(cluster.is_failed, cluster.leaders))
+            )
+        assert not cluster.faults.is_partitioned
+        assert not any(map(cluster.is_failed, cluster.nodes))
+
+
+@pytest.mark.parametrize(
+    ("options", "down", "reason"),
+    [
+        ({"pipeline": 1}, [], "--pipeline 1 leaves no gaps"),
+        ({"trace_level": TraceLevel.COUNTERS}, [], "trace level counters"),
+        ({}, ["L1", "L2"], "needs a leader"),
+        ({}, ["A1", "A2", "A3"], "2 up, 3 needed"),
+    ],
+)
+def test_an_impossible_gap_is_refused_with_the_reason(options, down, reason):
+    with Cluster(ClusterConfig(**options)) as cluster:
+        for node in down:
+            cluster.fail(node)
+        with pytest.raises(GapError, match=reason):
+            make_gap(cluster)
+        assert cluster.unanswered == 0
