@@ -68,11 +68,13 @@ def test_a_simulated_run_has_the_sizes_and_its_command_repeats_it(tmp_path: Path
     assert again.read_bytes() == first.read_bytes()
 
 
-def test_shrinking_keeps_the_quorums_intersecting(tmp_path: Path) -> None:
+@pytest.mark.parametrize(("rule", "seed"), [("no-duplicates", "0"), ("own-value", "5")])
+def test_shrinking_keeps_the_quorums_intersecting(tmp_path: Path, rule: str, seed: str) -> None:
     file = str(tmp_path / "small.jsonl")
-    run = ("--runs", "1", "--seed", "0", "--rule", "no-duplicates", "--shrunk", "--record", file)
+    run = ("--runs", "1", "--seed", seed, "--rule", rule, "--shrunk", "--record", file)
     assert call("explore", *run, *FLEXIBLE).returncode == 1
-    assert "1 acceptor, quorums of 1 and 1" in call("check", file).stdout
+    header = json.loads(Path(file).read_text().partition("\n")[0])
+    assert len(header["acceptors"]) < min(4, sum(header["quorum"].values()))
 
 
 def test_the_exhaustive_search_uses_the_sizes() -> None:
