@@ -164,12 +164,18 @@ class AgreementChecker(InvariantCheck):
             case Crashed(kind=kind) if kind == WIPE:
                 # With an empty disk, the acceptor can vote in compacted instances again.
                 self._dropped.pop(entry.node, None)
-            case Skipped(count=count):
-                self.unchecked = self.unchecked or f"{count} entries of the trace were missed"
+            case Skipped() as skipped:
+                self.miss(skipped.summary)
         found = None
         for vote in self._votes.observe(entry):
             found = self._count(entry.node, vote) or found
         return found
+
+    def miss(self, reason: str) -> None:
+        """Note that entries are missing here, and why."""
+        self.unchecked = self.unchecked or reason
+        # A missed power cut may have taken back the unsynced votes, and their marks are used again.
+        self._votes = DurabilityTracker()
 
     def _count(self, node: str, vote: _Vote) -> Violation | None:
         if node not in self._acceptors:

@@ -131,8 +131,8 @@ class ClientHistory:
                 if entry.node not in self._seen:
                     self.inherited = self.inherited or applied > 0 or accepted > 0
                 self._applied.on_restart(entry.node, applied)
-            case Skipped(count):
-                self.mark_incomplete(f"{count} entries of the trace were missed")
+            case Skipped():
+                self.mark_incomplete(event.summary)
         self._seen.add(entry.node)
 
     def _submit(self, event: Submitted, seq: int) -> None:

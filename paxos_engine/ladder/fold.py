@@ -668,7 +668,7 @@ class Ladder:
 
     def _on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         self._votes.observe(entry.node, event)
-        self._add_event_row(entry, "missing", count=event.count)
+        self._add_event_row(entry, "missing", count=event.count, why=event.reason)
 
 
 def _put_bounded(table: OrderedDict[K, V], key: K, value: V, max_size: int) -> None:

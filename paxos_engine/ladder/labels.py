@@ -467,7 +467,7 @@ def _event(row: Row) -> Iterator[LabelPart]:
             yield _chosen(row, 1)
             yield LabelPart(f"{row.node} goes down before it can tell anybody", "wrong")
         case "missing":
-            yield LabelPart(f"{row.count:,} events are missing here", "wrong")
+            yield LabelPart(row.why or f"{row.count:,} events are missing here", "wrong")
         case "overflows":
             yield LabelPart(f"{row.node} loses {row.count:,} datagrams", "wrong")
             yield LabelPart(row.why, "why")

@@ -487,10 +487,19 @@ class WrittenOff(Event, frozen=True):
 
 
 class Skipped(Event, frozen=True):
-    """`count` entries are missing here, because this reader was slower than the cluster."""
+    """`count` entries are missing here, because this reader was slower than the cluster.
+
+    If there is a `reason`, such as an unreachable node, the number is unknown and `count` is 1.
+    """
 
     name: ClassVar[str] = "skipped"
     count: int
+    reason: str = ""
+
+    @property
+    def summary(self) -> str:
+        """Why the trace is incomplete, in one line."""
+        return self.reason or f"{self.count} entries of the trace were missed"
 
 
 class TurnsTaken(Event, frozen=True):
