@@ -41,7 +41,7 @@ class GapError(RuntimeError):
 def check_can_make_gap(cluster: Cluster) -> None:
     """Raise `GapError` if the configuration, or the nodes that are down, rule out a gap."""
     if cluster.config.pipeline == 1:
-        raise GapError("--pipeline 1 leaves no gaps: each instance waits for the one before it")
+        raise GapError("a pipeline of 1 leaves no gaps: each instance waits for the one before it")
     if cluster.config.trace_level is TraceLevel.COUNTERS:
         raise GapError("gaps cannot be seen at trace level counters")
     if not _up(cluster, cluster.leaders):
@@ -109,6 +109,8 @@ class _Attempt:
                 self._finished = True
                 self._heal()
             self._recover_primary()
+        if error := answer.exception():  # the user gave up, or the cluster stopped
+            raise GapError(f"no gap was made: {error}")
         return self._filled
 
     def _wait(self, condition: Callable[[], bool], failure: str) -> None:

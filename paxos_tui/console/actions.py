@@ -256,6 +256,20 @@ _DISPLAY: Final = (
 ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_DISPLAY)
 """All actions, in the order of the help screen."""
 
+PALETTE_ACTIONS: Final = (
+    Action(
+        *("network.make_gap", "", "", "make a gap: no-op chosen"),
+        "Lose every accept of X, get Y chosen after it, and fail the primary",
+        ("no-op",),
+    ),
+    Action(
+        *("network.make_gap", "", "", "make a gap: value found"),
+        "Let one acceptor accept X, get Y chosen after it, and fail the primary",
+        ("found",),
+    ),
+)
+"""Actions without a key, which only the command palette offers."""
+
 SECTIONS: Final = {
     "submit": "submit",
     "nodes": "fail and recover nodes",

@@ -16,7 +16,7 @@ from textual.theme import Theme
 from textual.widgets import Input
 
 from paxos_engine import Cluster
-from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
+from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
 from paxos_tui.console.handlers.display import DisplayHandler
@@ -255,11 +255,12 @@ class PaxosApp(PaintingApp):
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """Offer every action in the command palette, every scenario and every theme by name."""
         nodes = [*self.timeline.view.nodes]
-        for action in ACTIONS:
+        for action in (*ACTIONS, *PALETTE_ACTIONS):
             exists = action.name != "nodes.toggle" or action.args[0] in nodes
             if action.name.partition(".")[0] in self.handlers and exists:
                 callback = partial(self.call_later, self.action_do, action.name, *action.args)
-                yield SystemCommand(action.title, f"{action.help} ({action.key_label})", callback)
+                key = f" ({action.key_label})" if action.keys else ""
+                yield SystemCommand(action.title, action.help + key, callback)
         for name in self.theme_names:
             yield SystemCommand(
                 f"theme {name}", "Change to this theme", partial(self._select_theme, name)

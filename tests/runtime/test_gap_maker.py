@@ -77,7 +77,7 @@ def test_cancelling_recovers_the_primary_and_heals_the_network():
 @pytest.mark.parametrize(
     ("options", "down", "reason"),
     [
-        ({"pipeline": 1}, [], "--pipeline 1 leaves no gaps"),
+        ({"pipeline": 1}, [], "a pipeline of 1 leaves no gaps"),
         ({"trace_level": TraceLevel.COUNTERS}, [], "trace level counters"),
         ({}, ["L1", "L2"], "needs a leader"),
         ({}, ["A1", "A2", "A3"], "2 up, 3 needed"),

@@ -259,3 +259,20 @@ async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still
         await console.press("q")
         await console.until(lambda: not console.app.is_running)
     assert console.cluster.submit("late").done()
+
+
+async def test_g_points_to_two_commands_that_make_real_gaps() -> None:
+    async with open_console((80, 24)) as console:
+        app = console.app
+        await console.press("g")
+        await console.wait_for_status("press : and type make a gap")
+        no_op, found = (c for c in app.get_system_commands(app.screen) if "make a gap" in c.title)
+        no_op.callback()
+        await console.wait_for_status("so a no-op was chosen")
+        await console.wait_for_text("no-op chosen")
+        found.callback()
+        await console.wait_for_status("so it was found and chosen")
+        await console.wait_for_text("X, found under")
+        await console.press("1", "2", "3")
+        no_op.callback()
+        await console.wait_for_status("A gap needs a quorum of acceptors: 2 up, 3 needed.")

@@ -1,14 +1,20 @@
-"""Actions that inject and heal network faults, and fill gaps in the log."""
+"""Actions that inject and heal network faults, and make and fill gaps in the log."""
 
 from __future__ import annotations
 
+import asyncio
+import threading
+
 from paxos_engine import PROFILES
+from paxos_engine.runtime.gap_maker import GAP_VALUE, GapError, check_can_make_gap, make_gap
 from paxos_tui.console.handlers.base import ClusterHandler
-from paxos_tui.text import counted, visible
+from paxos_tui.text import counted, sentence, visible
 
 
 class NetworkHandler(ClusterHandler):
     """Handles the "network" actions."""
+
+    _making_gap = False
 
     def adversary(self) -> None:
         """Switch between a calm and a hostile network."""
@@ -82,8 +88,39 @@ class NetworkHandler(ClusterHandler):
         self.cluster.fill_gaps()
         count = len(self.view.open_gaps)
         self.dialogs.show_status(
-            f"Filling {counted(count, 'gap')}." if count else "There is no gap."
+            f"Filling {counted(count, 'gap')}."
+            if count
+            else "There is no gap. To see one, press : and type make a gap."
         )
+
+    def make_gap(self, outcome: str) -> None:
+        """Make a real gap that ends with `outcome`, "no-op" or "found", and show the gap pane."""
+        if self._making_gap:
+            self.dialogs.show_status("A gap is being made already.", warning=True)
+            return
+        self._making_gap = True
+        self.main.run_worker(self._make_gap(found=outcome == "found"))
+
+    async def _make_gap(self, *, found: bool) -> None:
+        who = "one acceptor" if found else "no acceptor"
+        ended = threading.Event()
+        try:
+            check_can_make_gap(self.cluster)
+            self.main.activate("gaps")
+            self.dialogs.show_status(
+                f"Making a gap: {who} gets {GAP_VALUE}, and the primary fails."
+            )
+            filled = await asyncio.to_thread(
+                make_gap, self.cluster, found=found, cancelled=ended.is_set
+            )
+        except GapError as error:
+            self.dialogs.show_status(sentence(error), warning=True)
+        else:
+            result = "it was found and chosen" if found else "a no-op was chosen"
+            self.dialogs.show_status(f"Gap #{filled.instance}: {who} had {GAP_VALUE}, so {result}.")
+        finally:
+            ended.set()  # stops the thread if the console quits
+            self._making_gap = False
 
 
 def parse_groups(text: str) -> list[set[str]]:
