@@ -1,8 +1,8 @@
 """Reduces a role to a hashable state that determines its future behaviour.
 
 Timers, jitter, record counters and message ids are ignored. They affect only timing and trace
-labels, and the search tries every order of events anyway. Every attribute that is not listed here
-is included, so new role state is covered by default.
+labels, and the search tries every order of events anyway. The ignored attributes are listed per
+class. Every other attribute is included, and a listed one that does not exist is an error.
 """
 
 from __future__ import annotations
@@ -10,76 +10,70 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Hashable, Mapping
 from enum import Enum
+from functools import cache
 from typing import Any, Final
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Role
-from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.election import Election, LeaderState
+from paxos_engine.roles.instance_record import InstanceRecord
 from paxos_engine.roles.leader import PaxosLeader
-from paxos_engine.roles.leader_protocol import ProposalState
+from paxos_engine.roles.leader_protocol import (
+    PaxosLeaderProtocol,
+    PromiseReceived,
+    ProposalState,
+    VoteReceived,
+)
+from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.messages import Promise
 from paxos_engine.roles.phase_one import PhaseOne
+from paxos_engine.roles.proposer import Proposals
+from paxos_engine.roles.requests import DeferredRequests, RequestHandler
 from paxos_engine.roles.values import ZERO
 
-TIMER_FIELDS: Final = {
-    "suspect_at",
-    "ask_at",
-    "retransmit_at",
-    "_heartbeats",
-    "_failure_detector",
-    "_last_chunk_at",
-    "_gaps",
-    "retransmit_timers",
-    "_first_sent",
-    "_next_check_at",
-    "attempts",
-    "_failed_claims",
-    "_heard_at",
-    "_pre_vote",
-    "_turn",
+TIMER_FIELDS: Final[dict[type, set[str]]] = {
+    PaxosLeader: {"_gaps", "_heartbeats", "_pre_vote"},
+    Election: {"suspect_at", "_failed_claims", "_failure_detector", "_heard_at"},
+    Learner: {"ask_at", "_last_chunk_at", "_turn"},
+    Proposals: {"retransmit_timers", "_first_sent", "_next_check_at"},
+    PhaseOne: {"attempts", "retransmit_at"},
 }
 """Timer state, ignored because the search lets any timer fire at any time."""
 
-CONSTANT_FIELDS: Final = {
-    "rng",
-    "_rng",
-    "timing",
-    "_timing",
-    "quorums",
-    "_quorums",
-    "peers",
-    "leaders",
+CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
+    PaxosLeader: {"peers", "quorums", "timing", "_rng"},
+    PaxosAcceptor: {"leaders"},
+    PaxosClient: {"leaders", "_rng"},
+    PaxosLeaderProtocol: {"quorums"},
+    Election: {"timing", "_rng"},
+    Learner: {"_quorums", "_timing"},
+    InstanceRecord: {"_quorums"},
+    PhaseOne: {"_quorums"},
 }
 """Constants, and random generators that only affect timing."""
 
-BOOKKEEPING_FIELDS: Final = {
-    "_mark",
-    "_bound",
-    "_round_mark",
-    "_round_used",
-    "_filling",
-    "messages",
-    "message",
+BOOKKEEPING_FIELDS: Final[dict[type, set[str]]] = {
+    PaxosLeader: {"_bound", "_filling", "_mark", "_round_mark", "_round_used"},
+    PaxosAcceptor: {"_mark"},
+    PromiseReceived: {"messages"},
+    VoteReceived: {"message"},
 }
 """State that only reaches the trace or the disk; the search tracks the disk separately."""
 
-HINT_FIELDS: Final = {
-    "primary",
-    "primary_number",
-    "_last_heartbeat",
-    "_instances",
-    "_rounds",
-    "_target",
-    "_asked_from",
+HINT_FIELDS: Final[dict[type, set[str]]] = {
+    PaxosAcceptor: {"_instances", "_last_heartbeat", "_rounds"},
+    Election: {"primary", "primary_number"},
+    Learner: {"_asked_from", "_instances", "_target"},
+    DeferredRequests: {"primary_number"},
 }
 """Routing hints and plausibility limits; the limits are never reached within small bounds."""
 
-DERIVED_FIELDS: Final = {"_default_promises", "_history", "_proposer"}
+DERIVED_FIELDS: Final[dict[type, set[str]]] = {
+    PhaseOne: {"_default_promises"},
+    RequestHandler: {"_history", "_proposer"},
+}
 """State that is derived from, or an alias of, other state."""
-
-IGNORED_FIELDS: Final = (
-    TIMER_FIELDS | CONSTANT_FIELDS | BOOKKEEPING_FIELDS | HINT_FIELDS | DERIVED_FIELDS
-)
 
 
 def frozen(obj: Any) -> Hashable:
@@ -95,14 +89,28 @@ def frozen(obj: Any) -> Hashable:
             return frozenset((frozen(key), frozen(value)) for key, value in obj.items())
         case _ if callable(obj):
             return None  # a rule, the same in every state
-    fields = ((n, v) for n, v in _attributes(obj) if n not in IGNORED_FIELDS)
-    return (type(obj).__name__, *((name, frozen(value)) for name, value in fields))
+    kind: type = type(obj)
+    attributes, ignored = _attributes(obj), _ignored_fields(kind)
+    if missing := ignored.difference(attributes):
+        names = ", ".join(sorted(missing))
+        raise AttributeError(f"{kind.__name__} has no {names}: update the tables in {__name__}")
+    fields = ((name, value) for name, value in attributes.items() if name not in ignored)
+    return (kind.__name__, *((name, frozen(value)) for name, value in fields))
 
 
-def _attributes(obj: object) -> list[tuple[str, Any]]:
+@cache
+def _ignored_fields(kind: type) -> frozenset[str]:
+    """Return the attributes that are listed for `kind` or one of its base classes."""
+    tables = (TIMER_FIELDS, CONSTANT_FIELDS, BOOKKEEPING_FIELDS, HINT_FIELDS, DERIVED_FIELDS)
+    return frozenset(
+        name for table in tables for base in kind.__mro__ for name in table.get(base, ())
+    )
+
+
+def _attributes(obj: object) -> dict[str, Any]:
     names = [name for kind in type(obj).__mro__ for name in getattr(kind, "__slots__", ())]
     names += getattr(obj, "__dict__", ())
-    return [(name, getattr(obj, name)) for name in names]
+    return {name: getattr(obj, name) for name in names}
 
 
 def renamed(state: Hashable, names: Mapping[str, str]) -> Hashable:
