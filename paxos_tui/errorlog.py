@@ -8,6 +8,7 @@ import sys
 from collections.abc import Iterator
 from typing import Final
 
+from paxos_engine import StorageError
 from paxos_tui.text import display_character
 
 MAX_RECORDS: Final = 20
@@ -21,10 +22,15 @@ class _Buffer(logging.Handler):
         self.count = 0
 
     def emit(self, record: logging.LogRecord) -> None:
-        if record.exc_info and isinstance(record.exc_info[1], OSError):
+        error = record.exc_info[1] if record.exc_info else None
+        if isinstance(error, OSError):
             return  # a full disk is no bug: the screen and the report name it in a line
         self.count += 1
-        if self.count <= MAX_RECORDS:
+        if self.count > MAX_RECORDS:
+            return
+        if isinstance(error, StorageError):
+            self.lines.append(f"paxos-tui: {record.getMessage()}")
+        else:
             self.lines += self.format(record).split("\n")
 
 

@@ -132,6 +132,11 @@ class PaxosLeader(Role):
     # --- the three inputs ----------------------------------------------------------------
 
     @property
+    def history_needed(self) -> int:
+        """The last instance that promises of the running phase 1 report as compacted, or 0."""
+        return 0 if self._phase_one is None else self._phase_one.compacted
+
+    @property
     def timers(self) -> dict[str, float | None]:
         """The expiry time of each timer; None if it is not set."""
         leads, follows = LeaderState.PRIMARY, LeaderState.FOLLOWING

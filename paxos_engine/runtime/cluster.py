@@ -260,6 +260,8 @@ class Cluster:
             raise ValueError(f"there is no crash {kind!r}: choose one of {', '.join(CRASHES)}")
         is_down = self.status(node) in ("crashed", "broken")
         self._node(node).crash(kind)
+        if kind == "wipe" and not is_down and not self.config.allow_empty_disk:
+            self._failures.node_wiped(node)
         wiped = kind == "wipe" and node in self.leaders and not is_down
         if wiped and self._write_offs.remaining_without(node):
             self._write_offs.add(node, f"{node} was wiped")
@@ -465,10 +467,7 @@ class Cluster:
 
     def _after_leader_turn(self, name: str) -> None:
         self._histories.notify()
-        log = self._log(name)
-        if log.restore_error is not None:
-            self._failures.report(f"{name} refused a snapshot from a peer", log.restore_error)
-            log.restore_error = None
+        self._failures.check_leader(self._histories.leader(name))
 
     def _node(self, name: str) -> RunningNode:
         if name not in self.nodes:

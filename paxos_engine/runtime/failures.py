@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import logging
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from paxos_engine.node import Node
 from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.machine import error_text
 from paxos_engine.storage.disk import StorageError
 
@@ -33,17 +34,20 @@ class Failures:
     """The failures of one cluster. Any thread may report one.
 
     Args:
-        shape: the nodes and quorums.
+        config: the nodes and quorums.
         on_fatal: called after each breakdown that leaves too few nodes, once `fatal` is set.
     """
 
-    def __init__(self, shape: ProtocolConfig, on_fatal: Callable[[], None]) -> None:
+    def __init__(self, config: ProtocolConfig, on_fatal: Callable[[], None]) -> None:
         self.messages: tuple[str, ...] = ()
         self.fatal: Callable[[], ClusterFailed] | None = None  # makes the waiters' exception
-        self._shape = shape
+        self._config = config
         self._on_fatal = on_fatal
         self._reported: set[str] = set()
-        self._broken: set[str] = set()
+        self._lost: dict[str, str] = {}  # node -> why it cannot help to answer
+        self._history_needed: dict[str, int] = {}  # leader -> the instance that it must fetch
+        self._cause: tuple[str, BaseException | None] | None = None  # of the latest breakdown
+        self._refusals: dict[str, BaseException] = {}  # leader -> why it refused a snapshot
         self._lock = threading.Lock()
 
     def report(self, summary: str, error: BaseException) -> None:
@@ -60,17 +64,41 @@ class Failures:
         """Report a node that has stopped for good."""
         if node.error is None or isinstance(node.error, StorageError):
             # A failed disk is no bug: Paxos is there to survive it.
-            _log.warning("%s is broken: %s", node.name, node.defect)
+            _log.warning("%s is broken: %s", node.name, node.defect, exc_info=node.error)
         else:
             self.report(f"{node.name} is broken", node.error)
         with self._lock:
-            self._broken.add(node.name)
-            if self.fatal is None and (lack := self._lack()):
-                message = f"{lack} ({node.name}: {node.defect})"
-                self.fatal = lambda: _cluster_failed(node.error, message)
-                self.messages += (message,)
-        if self.fatal is not None:
-            self._on_fatal()
+            self._lost[node.name] = "broken"
+            self._cause = (f"{node.name}: {node.defect}", node.error)
+        self._check_fatal()
+
+    def node_wiped(self, name: str) -> None:
+        """Note that a node has lost its disk and may not rejoin. That alone is no failure."""
+        with self._lock:
+            self._lost.setdefault(name, "wiped")
+        self._check_fatal()
+
+    def check_leader(self, leader: PaxosLeader) -> None:
+        """Report a refused snapshot, and note whether `leader` depends on a peer's history.
+
+        Call it on the leader's thread, after each turn.
+        """
+        name, log = leader.name, leader.log
+        if (error := log.restore_error) is not None:
+            log.restore_error = None
+            self._refusals[name] = error
+            self.report(f"{name} refused a snapshot from a peer", error)
+        known = self._history_needed.get(name, 0)
+        needed = max(known, leader.history_needed)
+        if needed > log.chosen_up_to:
+            if needed != known or error is not None:
+                with self._lock:
+                    self._history_needed[name] = needed
+                self._check_fatal()
+        elif known:
+            with self._lock:
+                del self._history_needed[name]
+                self._refusals.pop(name, None)
 
     def guard_clock(self, clock: Callable[[], float]) -> Callable[[], float]:
         """Return a clock for the trace, which stands still while `clock` raises.
@@ -89,11 +117,31 @@ class Failures:
 
         return guarded
 
-    def _lack(self) -> str:
+    def _check_fatal(self) -> None:
+        """End the waiters if something has failed and too few nodes are left."""
+        with self._lock:
+            cause = self._cause
+            for name in self._history_needed:
+                if (refusal := self._refusals.get(name)) is not None:
+                    cause = (f"{name}: {error_text(refusal)}", refusal)
+            if self.fatal is None and cause is not None and (reason := self._why_unavailable()):
+                detail, error = cause
+                message = f"{reason} ({detail})"
+                self.fatal = lambda: _cluster_failed(error, message)
+                self.messages += (message,)
+        if self.fatal is not None:
+            self._on_fatal()
+
+    def _why_unavailable(self) -> str:
         """Return why no command can be answered any more; empty while one can."""
-        shape = self._shape
-        if self._broken.issuperset(shape.leader_names):
-            return "every leader is broken"
-        if len({*shape.acceptor_names} - self._broken) < shape.quorums.phase2:
-            return "too many acceptors are broken"
-        return "the client is broken" if self._broken.issuperset(shape.client_names) else ""
+        config = self._config
+        lost = dict.fromkeys(self._history_needed, "unable to catch up") | self._lost
+
+        def states(names: Iterable[str]) -> str:
+            return " or ".join(sorted({lost[name] for name in names if name in lost}))
+
+        if all(name in lost for name in config.leader_names):
+            return f"every leader is {states(config.leader_names)}"
+        if sum(name not in lost for name in config.acceptor_names) < config.quorums.phase2:
+            return f"too many acceptors are {states(config.acceptor_names)}"
+        return "the client is broken" if all(name in lost for name in config.client_names) else ""

@@ -31,10 +31,14 @@ class LeaderLogs:
 
     def log(self, leader: str) -> ReplicatedLog:
         """Return the log of a leader. KeyError if there is none of that name."""
-        role = self._role_of(leader) if leader in self._leaders else None
+        return self.leader(leader).log
+
+    def leader(self, name: str) -> PaxosLeader:
+        """Return the current role of a leader. KeyError if there is none of that name."""
+        role = self._role_of(name) if name in self._leaders else None
         if not isinstance(role, PaxosLeader):
-            raise KeyError(f"{leader} is not a leader")
-        return role.log
+            raise KeyError(f"{name} is not a leader")
+        return role
 
     def values(self, leader: str) -> list[tuple[int, str | bytes | None]]:
         """Return (instance, value) for a leader's uncompacted commands; None is the no-op."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import re
 from collections.abc import Callable, Iterator, Sequence
@@ -15,6 +16,8 @@ from paxos_engine.storage.disk import DamagedLog, DiskFailure, StorageError
 from paxos_engine.storage.record_codec import pack, unpack
 from paxos_engine.storage.wal_format import ADVICE, FileHeader, LogContents, pack_batch, read_log
 
+_log = logging.getLogger(__name__)
+
 PREALLOCATE_BYTES: Final = 1 << 20
 """Bytes preallocated at a time, so that most fsyncs need not update the file size."""
 
@@ -22,6 +25,7 @@ SEAL: Final = b"sealed"
 """The body of the frame that marks a clean shutdown."""
 
 _LOG_NAME: Final = re.compile(r"log-\d{8}")
+
 _TEMP_NAME: Final = re.compile(r"log-\d{8}\.new")
 
 
@@ -192,15 +196,17 @@ class DurableDisk:
     def close(self) -> None:
         """Seal the WAL and unlock the directory; idempotent.
 
-        If sealing fails, the next start treats the tail of the WAL as after a crash.
+        A failure to seal is logged. The next start then treats the tail as after a crash.
         """
         try:
             if self._file >= 0 and not self.refusal:
-                with contextlib.suppress(DiskFailure), self._fail_stop("seal"):
+                with self._fail_stop("seal"):
                     self.sync()
                     self._write([SEAL])
                     self._device.truncate(self._file, self._end)
                     self._device.sync(self._file)
+        except DiskFailure as error:
+            _log.error("a log was not closed cleanly: %s", error, exc_info=error)
         finally:
             self._release()
 
@@ -316,6 +322,6 @@ class DurableDisk:
         except OSError as error:
             self.refusal = (
                 f"{operation} failed on {self._path(self._number)}: {error.strerror or error};"
-                " this log is not written again until the program is started anew"
+                " this log is not written again until the program is restarted"
             )
             raise DiskFailure(self.refusal) from error

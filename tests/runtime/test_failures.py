@@ -142,6 +142,33 @@ def test_a_refused_snapshot_of_a_peer_is_logged_once(caplog: pytest.LogCaptureFi
     assert "in bug" in caplog.text
 
 
+def test_a_refused_snapshot_reaches_the_waiters_once_no_other_leader_is_left() -> None:
+    cluster = small(machine=sum_with(restore=bug), leaders=3, snapshot_every=2)
+    cluster.fail("L1")
+    with cluster:
+        until(lambda: ask(cluster, "1") and all(cluster._log(n).compacted for n in ("L2", "L3")))
+        until(lambda: cluster._running["A1"].role.dropped_up_to)
+        cluster.recover("L1")
+        until(lambda: cluster.failures)
+        for leader in ("L2", "L3"):
+            cluster.crash(leader, "wipe")
+        with pytest.raises(ClusterFailed, match=r"unable to catch up .*L1: restore.* a bug"):
+            ask(cluster, "1")
+
+
+@pytest.mark.parametrize("wipe_first", [True, False])
+def test_commands_end_when_one_leader_is_broken_and_the_other_wiped(wipe_first: bool) -> None:
+    with small(machine=Sum) as cluster:
+        cluster.fail("L1")
+        if wipe_first:
+            cluster.crash("L1", "wipe")
+        waiting = cluster.submit("seven")
+        until(lambda: cluster.failures)
+        cluster.crash("L1", "wipe")
+        with pytest.raises(ClusterFailed, match=r"every leader is broken or wiped .*seven"):
+            waiting.result(WAIT_TIMEOUT)
+
+
 def test_failed_disks_end_commands_only_when_no_quorum_is_left(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -152,6 +179,7 @@ def test_failed_disks_end_commands_only_when_no_quorum_is_left(
         monkeypatch.setattr(cluster._disks["A1"], "sync", full)
         assert ask(cluster, "x") == "ok"
         until(lambda: "A1 is broken" in caplog.text)
+        assert "in full" in caplog.text
         assert cluster.failures == ()
         monkeypatch.setattr(cluster._disks["A2"], "sync", full)
         with pytest.raises(ClusterFailed, match=r"too many acceptors .*A2: disk: no space"):

@@ -336,7 +336,9 @@ def test_after_a_failed_write_or_sync_the_log_is_never_written_again(
 
 
 @pytest.mark.parametrize("call", ["write", "sync"])
-def test_a_log_that_cannot_be_sealed_is_closed_all_the_same(tmp_path: Path, call: str) -> None:
+def test_a_log_that_cannot_be_sealed_is_closed_and_reported(
+    tmp_path: Path, call: str, caplog: pytest.LogCaptureFixture
+) -> None:
     device = BrokenDevice(call, errno.EIO)
     before = len(os.listdir("/proc/self/fd"))
     disk = open_disk(tmp_path, device=device)
@@ -345,6 +347,8 @@ def test_a_log_that_cannot_be_sealed_is_closed_all_the_same(tmp_path: Path, call
     device.on = True
     disk.close()
     disk.close()
+    (record,) = caplog.records
+    assert record.exc_info[1].__cause__.errno == errno.EIO
     assert len(os.listdir("/proc/self/fd")) == before
     again = open_disk(tmp_path)
     assert again.records() == RECORDS[:2]

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import sys
+from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from paxos_engine import SafetyChecker
+from paxos_engine.storage.wal import SEAL, DurableDisk
+from paxos_tui.cli import cli
 from paxos_tui.commands.run import run_demo
 from tests.runtime.test_cluster import WAIT_TIMEOUT
 from tests.runtime.test_failures import Sum, bug, small
@@ -46,3 +50,20 @@ def test_a_run_whose_checker_failed_is_not_good(monkeypatch: pytest.MonkeyPatch)
     report = run_demo(small(), 3, [], WAIT_TIMEOUT)
     assert (report.chosen, report.good) == (3, False)
     assert report.failures == ("the checker stopped: ValueError: a bug",)
+
+
+def test_run_names_a_failed_seal_in_one_line(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write = DurableDisk._write
+
+    def refuse_seal(disk: DurableDisk, frames: list[bytes]) -> object:
+        if frames == [SEAL] and disk.directory.name == "A1":
+            raise OSError("no space")
+        return write(disk, frames)
+
+    monkeypatch.setattr(DurableDisk, "_write", refuse_seal)
+    arguments = ["run", "--commands", "1", "--acceptors", "1", "--data-dir", str(tmp_path)]
+    (line,) = CliRunner().invoke(cli, arguments).stderr.splitlines()
+    assert "not closed cleanly" in line
+    assert "no space" in line
