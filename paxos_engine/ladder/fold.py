@@ -571,7 +571,7 @@ class Ladder:
         else:
             self._add_event_row(
                 entry,
-                "stops heartbeats to leaders",
+                "has lost its quorum",
                 why=f"hears {heard}, needs {event.needed} acceptors",
             )
 

@@ -127,9 +127,10 @@ def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart
         if any(message.late and message.fate_at(at) for message in row.letters):
             yield LabelPart("some arrive later", "why", "")  # others on the same links hide them
         return
+    receivers = {message.to for message in flying}
     if len(flying) == len(links):
         yield LabelPart("in flight", "why")
-    elif len({message.sender for message in links}) == 1:
+    elif len(flying) == sum(message.to in receivers for message in links):
         yield LabelPart(f"in flight to {_names(message.to for message in flying)}", "why", "")
     else:
         yield LabelPart(f"in flight from {_names(message.sender for message in flying)}", "why", "")

@@ -7,9 +7,11 @@ import re
 import pytest
 
 from paxos_engine import MessageLog
+from paxos_engine.ladder.labels import row_label
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept
 from paxos_engine.trace.event_text import event_sentence
+from paxos_tui.picture.plain import rows_of
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 
@@ -59,3 +61,22 @@ def test_the_event_line_names_messages_by_their_kind() -> None:
         lines.append(f"{entry.node} {event_sentence(entry.event, log)}")
     assert "A5 has not received a prepare from L3 yet: it is held back" in lines
     assert not [line for line in lines if re.search(r"[ALC]\d\.\d|0\.L0", line)]
+
+
+def labels(name: str, wrong: bool) -> list[str]:
+    return [part.text for row in rows_of(played(name, wrong).entries) for part in row_label(row)]
+
+
+def test_no_torn_record_is_narrated_when_nothing_is_written() -> None:
+    for wrong in (False, True):
+        text = " ".join(line.text for line in played("S11", wrong).narration)
+        assert bool(re.search("half a record|checksum|begins to write", text)) != wrong
+
+
+def test_a_primary_that_keeps_sending_heartbeats_is_not_shown_to_stop() -> None:
+    assert any("has lost its quorum" in label for label in labels("S15", True))
+    assert not any("stops heartbeats" in label for label in labels("S15", True))
+
+
+def test_votes_that_reach_the_primary_are_in_flight_only_to_the_other_leader() -> None:
+    assert "in flight to L2" in labels("S10a", False)
