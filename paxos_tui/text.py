@@ -10,7 +10,6 @@ from typing import Final
 from rich.cells import cell_len, get_character_cell_size, set_cell_size
 
 from paxos_engine import SafetyChecker
-from paxos_engine.trace.event_text import event_sentence as event_sentence  # noqa: PLC0414
 from paxos_engine.trace.wording import counted as counted  # noqa: PLC0414 - re-exported
 
 MAX_VALUE_LENGTH: Final = 300

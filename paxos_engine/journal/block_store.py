@@ -50,11 +50,11 @@ class BlockStore:
         Raises:
             OSError: it could not be written. It keeps its number, so that readers notice the loss.
         """
-        place = None
+        location = None
         try:
-            place = self._write(block)
+            location = self._write(block)
         finally:
-            self._locations.append(place)
+            self._locations.append(location)
 
     def _write(self, block: bytes) -> _BlockLocation:
         if not self._files or (
@@ -76,11 +76,11 @@ class BlockStore:
     def read(self, number: int) -> bytes:
         """Return a block. LookupError if it was dropped or lost, or is not there yet."""
         index = number - self.first
-        place = self._locations[index] if 0 <= index < len(self._locations) else None
-        if place is None:
+        location = self._locations[index] if 0 <= index < len(self._locations) else None
+        if location is None:
             raise LookupError(f"no block {number}")
-        place.file.seek(place.start)
-        return place.file.read(place.length)
+        location.file.seek(location.start)
+        return location.file.read(location.length)
 
     def close(self) -> None:
         """Close and delete the files; idempotent."""
@@ -92,6 +92,6 @@ class BlockStore:
         file.close()
         _, first = self._files[0]
         for _ in range(first - self.first):
-            if place := self._locations.popleft():
-                self._total_bytes -= place.length
+            if location := self._locations.popleft():
+                self._total_bytes -= location.length
         self.first = first

@@ -93,8 +93,8 @@ MAX_NODES: Final = 99
 _REQUIRED: Final = ("leaders", "acceptors", "clients")
 
 # A field that an older recording lacks gets its default, which must keep the old behaviour.
-_ShapeForm: Final = msgspec.defstruct(
-    "_ShapeForm",
+_ProtocolForm: Final = msgspec.defstruct(
+    "_ProtocolForm",
     [
         (name, hint) if name in _REQUIRED else (name, hint, getattr(ProtocolConfig(), name))
         for name, hint in get_type_hints(ProtocolConfig).items()
@@ -104,7 +104,7 @@ _ShapeForm: Final = msgspec.defstruct(
 
 
 class _RunConfigSchema(msgspec.Struct):
-    shape: _ShapeForm  # type: ignore[valid-type]
+    shape: _ProtocolForm  # type: ignore[valid-type]
     disks: str = "memory"
     coalesce_bytes: int | None = COALESCE_BYTES
     allow_empty: bool = False

@@ -322,18 +322,18 @@ class Ladder:
         fits = row is not None and self._may_send(row, message, cause)
         return self._merge(new_row, row if fits else None)
 
-    def _merge(self, rung: Row, row: Row | None) -> Row:
+    def _merge(self, new_row: Row, row: Row | None) -> Row:
         """Merge a new round into `row`, or else append it; return the row that has it."""
         if row is None:
-            self._times.append(rung.t)
-            return self._add(rung)
-        row.add(rung.instances)
-        row.count += rung.count
-        row.seconds = max(row.seconds, rung.seconds)
+            self._times.append(new_row.t)
+            return self._add(new_row)
+        row.add(new_row.instances)
+        row.count += new_row.count
+        row.seconds = max(row.seconds, new_row.seconds)
         # Values are named only if all are known, and in the order of their instances.
-        in_order = not rung.instances or rung.instances[-1][1] == row.instances[-1][1]
-        named = row.count <= MAX_LISTED and row.subject and rung.subject and in_order
-        row.subject = f"{text_of(row.subject)}, {text_of(rung.subject)}" if named else ""
+        in_order = not new_row.instances or new_row.instances[-1][1] == row.instances[-1][1]
+        named = row.count <= MAX_LISTED and row.subject and new_row.subject and in_order
+        row.subject = f"{text_of(row.subject)}, {text_of(new_row.subject)}" if named else ""
         return row
 
     def _merge_target(self, new_row: Row) -> Row | None:
@@ -428,11 +428,16 @@ class Ladder:
             or entry.t > row.t + MAX_MESSAGE_GAP
             or self._is_late(row.seq, message, entry.t)
         ):
-            rung = start_row(message, self._fault_state)
-            rung.what, rung.t, rung.sent, rung.again = "arrival", entry.t, sent.seq, again
-            row = self._merge_target(rung)
+            new_row = start_row(message, self._fault_state)
+            new_row.what, new_row.t, new_row.sent, new_row.again = (
+                "arrival",
+                entry.t,
+                sent.seq,
+                again,
+            )
+            row = self._merge_target(new_row)
             fits = row is not None and not self._is_late(row.seq, message, entry.t)
-            row = self._merge(rung, row if fits else None)
+            row = self._merge(new_row, row if fits else None)
             round_ = Round(row.seq)
         _put_bounded(self._rounds, topic, round_.add(row, message), MAX_TOPICS)
         self._receive(row, message)

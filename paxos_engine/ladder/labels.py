@@ -121,7 +121,7 @@ def _names(nodes: Iterable[str]) -> str:
 
 
 def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart]:
-    """Say which messages do not arrive in their row, once they are known to be delayed."""
+    """Label the messages that do not arrive in their row, once they are known to be delayed."""
     flying = [message for message in links if not message.fate_in_row(at)]
     if not any(0 < message.delayed <= at or message.fate_at(at) for message in flying):
         if any(message.late and message.fate_at(at) for message in row.letters):
@@ -144,7 +144,7 @@ _NOUNS: Final = {
     "catch-up-request": "request for",
     "catch-up-reply": "catch-up",
 }
-"""What an arrival calls a message, if not by its kind."""
+"""Message kind -> its noun in an arrival row, where the two differ."""
 
 
 def _arrival(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
@@ -180,7 +180,7 @@ def _range(first: int, last: int | None) -> str:
 
 
 def _lost(links: list[RowMessage], at: int) -> Iterator[LabelPart]:
-    """Say which message was lost, or how many, unless all were."""
+    """Label the lost message, or the number lost, unless all were lost."""
     lost = [message for message in links if message.fate_at(at) == "lost"]
     if 0 < len(lost) < len(links):
         one = f"{lost[0].sender} to {lost[0].to} lost"
@@ -337,7 +337,7 @@ def _promise(row: Row, messages: list[RowMessage], acceptors: int, at: int) -> I
 def _reported(
     messages: list[RowMessage], promises: list[Promise], start: int
 ) -> Iterator[LabelPart]:
-    """Say what acceptors had accepted from `start` on, preferring an instance with two values."""
+    """Label the reported votes from `start` on, preferring an instance with two values."""
     reports: dict[int, dict[str, AcceptedReport]] = {}
     for message in messages:
         for report in message.body.reported if isinstance(message.body, Promise) else ():
@@ -452,7 +452,7 @@ def _other(row: Row) -> Iterator[LabelPart]:
 _DETAILS: Final = re.compile(
     r"C\d+#\d+ (?=')| in its promise of \d+\.L\d+| under \d+\.L\d+| a proposal numbered"
 )
-"""What a narrow row leaves out of a violation, so that the contradiction at its end still fits."""
+"""The parts of a violation that a narrow row omits, so that the contradiction still fits."""
 
 
 def _event(row: Row) -> Iterator[LabelPart]:

@@ -37,8 +37,8 @@ class OpenRows(dict[int, Row]):
                 return
             yield later
 
-    def overtaken(self, row: Row, nodes: Set[str], letter: RowMessage, now: float) -> bool:
-        """Return whether drawing `letter` in `row` would disorder a column of `nodes`."""
+    def overtaken(self, row: Row, nodes: Set[str], message: RowMessage, now: float) -> bool:
+        """Return whether drawing `message` in `row` would disorder a column of `nodes`."""
         if row.seq not in self:
             return True
         for later in self.below(row):
@@ -46,14 +46,14 @@ class OpenRows(dict[int, Row]):
                 continue
             if later.goes_down or later.what == "is back":
                 return True
-            if later.what == "violation" and isinstance(letter.body, Accepted | Promise):
+            if later.what == "violation" and isinstance(message.body, Accepted | Promise):
                 return True  # the leader may have acted on too few
             # The answers beyond a quorum follow at once, and are not worth a row of their own.
             if later.what in LEADERSHIP and now > later.t + MAX_MESSAGE_GAP:
                 return True
-            at_sender = letter.sender in nodes and letter.sender in later.active
-            if _concerns(later, letter.body) and (
-                at_sender or not _is_harmless(row, letter, later, now)
+            at_sender = message.sender in nodes and message.sender in later.active
+            if _concerns(later, message.body) and (
+                at_sender or not _is_harmless(row, message, later, now)
             ):
                 return True
         return False
@@ -65,51 +65,51 @@ class OpenRows(dict[int, Row]):
             for later in self.below(row)
         )
 
-    def is_late(self, row: Row, letter: RowMessage, now: float, *, held: bool) -> bool:
+    def is_late(self, row: Row, message: RowMessage, now: float, *, held: bool) -> bool:
         """Return whether a message that arrives `now` cannot be drawn as arriving in `row`.
 
         A message that was `held` is also overtaken by anything else at its receiver, by its
         sender's next message about the instance, and by any failure, takeover or network change.
         """
-        if self.overtaken(row, {letter.to}, letter, now):
+        if self.overtaken(row, {message.to}, message, now):
             return True
         for later in self.below(row):
-            if later.what == "leads" and later.node == letter.to and _reports_more(row, letter):
+            if later.what == "leads" and later.node == message.to and _reports_more(row, message):
                 return True
             if held and (
-                letter.to in later.active
+                message.to in later.active
                 or later.goes_down
                 or later.what in ("network", "is back", "prepare")
-                or (letter.sender == later.node and _concerns(later, letter.body))
+                or (message.sender == later.node and _concerns(later, message.body))
             ):
                 return True
         return False
 
 
-def _is_harmless(row: Row, letter: RowMessage, later: Row, now: float) -> bool:
+def _is_harmless(row: Row, message: RowMessage, later: Row, now: float) -> bool:
     """Return whether `later` overtakes a punctual message in a race that healthy rounds have too.
 
     Votes and promises beyond the quorum trail the leader's reaction to it, and a backup's copy of
     an accept may trail the votes for it. Neither changes the outcome.
     """
-    if letter.delayed or now > letter.t + MAX_MESSAGE_GAP:
+    if message.delayed or now > message.t + MAX_MESSAGE_GAP:
         return False
-    if isinstance(letter.body, Accepted):
+    if isinstance(message.body, Accepted):
         return later.what in ("reply", "decision")
-    if isinstance(letter.body, Accept | Accepts):
+    if isinstance(message.body, Accept | Accepts):
         votes = later.what == "accepted" and later.number == row.number and not row.again
-        return votes and any(vote.to == letter.to for vote in later.letters)
+        return votes and any(vote.to == message.to for vote in later.letters)
     reacts = later.what == "accept" and later.number == row.number
-    return reacts and isinstance(letter.body, Promise) and not _reports_more(row, letter)
+    return reacts and isinstance(message.body, Promise) and not _reports_more(row, message)
 
 
-def _reports_more(row: Row, letter: RowMessage) -> bool:
+def _reports_more(row: Row, message: RowMessage) -> bool:
     """Return whether a promise reports a vote that none of those received in `row` did."""
-    if not isinstance(letter.body, Promise):
+    if not isinstance(message.body, Promise):
         return False
     received = (each.body for each in row.letters if each.fate == "delivered" and not each.late)
     known = {each[:2] for body in received if isinstance(body, Promise) for each in body.reported}
-    return any(report[:2] not in known for report in letter.body.reported)
+    return any(report[:2] not in known for report in message.body.reported)
 
 
 def _concerns(row: Row, body: Message) -> bool:

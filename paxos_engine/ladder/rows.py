@@ -28,16 +28,16 @@ class RowMessage(Struct, gc=False):  # thousands per second: spare the garbage c
     """One message in a row, with its fate.
 
     Args:
-        seq: the entry by which it left.
+        seq: the `seq` of its `Sent` entry.
         t: when that was, in seconds.
         ident: the id of the message.
-        sender: who sent it.
-        to: to whom.
-        body: what it says.
-        end: the entry by which its fate was decided; 0 while it is under way.
+        sender: the sending node.
+        to: the receiving node.
+        body: the message.
+        end: the entry by which its fate was decided; 0 while it is in flight.
         ended: when that was.
-        fate: delivered, lost or refused; empty while it is under way.
-        why: what took it, or kept it back, or why it was refused.
+        fate: delivered, lost or refused; empty while it is in flight.
+        why: the reason for its loss, delay or refusal.
         twice: whether the network sent it a second time.
         late: whether it was overtaken, so that its arrival has a row of its own.
         delayed: the entry by which the network or a script held it back; 0 if none did.
@@ -104,23 +104,23 @@ class Row:
         t: when that was, in seconds.
         what: what happens: a kind of message (accept, accepted, request, ...), or a word for what
             happens to a node or the network. `arrival` is the late arrival of messages that an
-            earlier row sent; the `seq` of its letters is the entry by which they arrived.
-        setting: how everything stands.
-        node: to whom it happens, where it is no message.
+            earlier row sent; the `seq` of its messages is the entry by which they arrived.
+        setting: the faults in effect at this row.
+        node: the affected node, for a row without messages.
         letters: the messages, in order.
-        instances: those that it is about, as ascending pairs of first and last.
+        instances: the instances concerned, as ascending pairs of first and last.
         number: the proposal number that it is about.
-        subject: the value, or what else it is about, in the words of whoever submitted it.
-        why: what it was said for, in a few words.
-        wrong: whether `why` tells of a broken rule.
-        again: whether it was said before.
-        count: how many commands, or how many rounds that came faster than anybody reads.
-        seconds: how long somebody waited for it.
+        subject: the value as submitted, or another subject of the row.
+        why: the reason for the messages, in a few words.
+        wrong: whether `why` describes a broken rule.
+        again: whether it is a retransmission.
+        count: the number of commands, or of rounds merged during a burst.
+        seconds: the waiting time that the label shows.
         tallies: the votes for its instances (of many, the first and the last), or the promises.
-        choices: what it first tells to be chosen: the vote that did it, and the instance.
+        choices: the deciding vote and the instance of each value that is chosen in this row.
         second: whether there is a second value for an instance among them.
-        told: the entry of the last message that is in it.
-        violation: the broken invariant that it tells of.
+        told: the `seq` of its last message.
+        violation: the violation that this row shows.
         active: the nodes that send, receive or act in this row.
         kind: the kind of its messages, which differs from `what` in an arrival.
         sent: for an arrival, the entry by which its first message left.

@@ -259,7 +259,7 @@ class PaxosAcceptor(Role):
         self.highest = max(self.highest, prepare.number)
         protocol = self._load(prepare.first)
         succeeded = protocol.transition(prepare)
-        assert succeeded, "a promise is given only after may_promise said so"
+        assert succeeded, "a promise is given only if may_promise allows it"
         self._store(protocol)
 
     def _promise_is_new(self, number: ProposalNumber, first: int, last: int | None) -> bool:
@@ -344,7 +344,7 @@ class PaxosAcceptor(Role):
         if accept.number > self.highest:
             self.highest = accept.number
         succeeded = protocol.transition(accept)
-        assert succeeded, "a vote is cast only after may_accept said so"
+        assert succeeded, "a vote is cast only if may_accept allows it"
         self._store(protocol)
 
     # --- compaction ----------------------------------------------------------------------

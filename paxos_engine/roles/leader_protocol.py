@@ -160,7 +160,7 @@ class PaxosLeaderProtocol:
 
     def _check_chosen(self) -> None:
         # Votes alone decide, whoever proposed the value and whether or not that leader still leads.
-        # They may overtake the accept that tells the value; without it nothing is known yet.
+        # They may overtake the accept that carries the value; without it nothing is known yet.
         if self.value is not None and (
             self.decision is not None or self.is_quorum(self.voters, self.quorums.phase2)
         ):

@@ -542,5 +542,5 @@ class Cluster:
     def _admits(self) -> bool:
         keeps_up = self._observers.keeping_up
         if not keeps_up:
-            self._submissions.report_blocked("what is recorded and checked is far behind")
+            self._submissions.report_blocked("the recorder or the checker is far behind")
         return keeps_up

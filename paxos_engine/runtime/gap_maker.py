@@ -95,8 +95,8 @@ class _Attempt:
     def run(self) -> ev.GapFilled | None:
         """Return the event that filled the gap, or None if the instance never became a gap."""
         cluster = self._cluster
-        room = min(cluster.config.pipeline, MIN_WINDOW) // 2
-        self._wait(lambda: cluster.unanswered < room, "too many commands are waiting")
+        capacity = min(cluster.config.pipeline, MIN_WINDOW) // 2
+        self._wait(lambda: cluster.unanswered < capacity, "too many commands are waiting")
         try:
             with cluster.trace.hooked(self._on_entry):
                 answer = cluster.submit(GAP_VALUE)

@@ -25,8 +25,8 @@ class Lifecycle:
     Args:
         begin: starts everything.
         end: stops everything, and waits for all threads; also without a start. Must not raise.
-        loops: have the threads on which answers are told.
-        histories: has those on which subscribers are.
+        loops: the node loops, whose threads run the reply callbacks.
+        histories: the subscriptions, whose threads run the subscriber callbacks.
     """
 
     def __init__(

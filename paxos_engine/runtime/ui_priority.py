@@ -31,7 +31,7 @@ class UiPriority:
         self._released = threading.Event()
 
     def take(self) -> None:
-        """Pause the nodes until `release` is called, or for at most `MAX_PAUSE`.
+        """Pause the nodes until `leave` is called, or for at most `MAX_PAUSE`.
 
         This has no effect during a pause, or during the minimum running time after one.
         """

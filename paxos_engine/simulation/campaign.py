@@ -221,7 +221,7 @@ def play_campaign(
                 tally.add(future.result())
             watch(tally)
     except (BrokenExecutor, CancelledError) as error:
-        raise CampaignBroken("what plays the runs is gone", tally) from error
+        raise CampaignBroken("a worker died or was cancelled", tally) from error
     except Exception as error:  # an executor error: failed runs do not raise
         raise CampaignBroken(format_error(error), tally) from error
     for future in in_flight:

@@ -38,7 +38,7 @@ class Cell(NamedTuple):
     On an acceptor PROMISED means promised and nothing accepted, ACCEPTED that it voted, CHOSEN
     (or NOOP) that its vote is for the value that a quorum chose. On a leader PROPOSED means that
     it proposed the value, CHOSEN or NOOP that it has learned it, GAP that it found a hole.
-    UNSEEN means that the events which would tell are missing, or older than the trace.
+    UNSEEN means that the relevant events are missing, or older than the trace.
     """
 
     state: CellState

@@ -83,7 +83,7 @@ class EntryReader:
 
     @property
     def omissions(self) -> list[str]:
-        """What was not seen so far, as phrases that follow the name of the file."""
+        """The missing parts found so far, as phrases that follow the name of the file."""
         found = []
         if self.damage:
             found.append(f"is {self.damage}; the rest was not read")

@@ -30,7 +30,7 @@ class TraceWriter:
 
     Args:
         path: the file. A name that ends in `.gz` or `.zst` compresses it. An existing one is
-            replaced by a new one, and stays whole for whoever has it open.
+            replaced by a new one, and stays intact for readers that have it open.
 
     Raises:
         RecorderError: the file cannot be opened, or another recording is being written to it.

@@ -231,7 +231,7 @@ def _size_from_environment(name: str) -> int:
 
 
 def is_background(descriptor: int) -> bool:
-    """Say whether another job owns the terminal, so that using it would stop this process."""
+    """Return whether another job owns the terminal, so that using it would stop this process."""
     try:
         return os.tcgetpgrp(descriptor) not in (0, os.getpgrp())
     except OSError:  # not our controlling terminal, so there is no job control

@@ -60,8 +60,8 @@ def draw(
         _messages(canvas, row, at, columns, glyphs)
     elif row.node in columns.positions:
         mark = glyphs.leads if row.what == "leads" else glyphs.other
-        sign = (glyphs.fails, "down") if row.goes_down else (mark, "primary")
-        canvas.put(columns.positions[row.node], *sign)
+        styled_glyph = (glyphs.fails, "down") if row.goes_down else (mark, "primary")
+        canvas.put(columns.positions[row.node], *styled_glyph)
     _time(canvas, row.t, columns)
     label = row_label(row, acceptors, at)
     return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x, paint)]
@@ -117,18 +117,18 @@ def fit_label(pieces: Sequence[LabelPart], width: int, paint: str) -> list[Part]
     return parts
 
 
-def _shortened(pieces: Sequence[LabelPart], room: int) -> list[LabelPart]:
+def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
     """Leave out optional pieces, then shorten others, until they fit; restore what fits again."""
     full = [piece._replace(text=visible(piece.text)) for piece in pieces]
     shown, changed = [*full], []
     for drop in (True, False):
         for at, piece in reversed([*enumerate(full)]):
-            if piece.short is not None and (not piece.short) is drop and _cells(shown) > room:
+            if piece.short is not None and (not piece.short) is drop and _cells(shown) > max_width:
                 shown[at] = piece._replace(text=piece.short and visible(piece.short))
                 changed.append(at)
     for at in sorted(changed):
         longer = [*shown[:at], full[at], *shown[at + 1 :]]
-        if _cells(longer) <= room:
+        if _cells(longer) <= max_width:
             shown = longer
     return shown
 

@@ -25,7 +25,7 @@ class Span(NamedTuple):
         return str(self.first) if self.first == self.last else f"{self.first}-{self.last}"
 
     def overlaps(self, first: int, last: int | None) -> bool:
-        """Say whether another range, which may have no end, has a number in common with this."""
+        """Return whether another range, which may have no end, has a number in common with this."""
         return first <= self.last and (last is None or self.first <= last)
 
 

@@ -186,8 +186,8 @@ class FailingExecutor(ManualExecutor):
 @pytest.mark.parametrize(
     ("error", "words"),
     [
-        (BrokenExecutor("a pool says so at length"), "what plays the runs is gone"),
-        (CancelledError(), "what plays the runs is gone"),
+        (BrokenExecutor("a pool says so at length"), "a worker died or was cancelled"),
+        (CancelledError(), "a worker died or was cancelled"),
         (ModuleNotFoundError("No module named 'x'"), "ModuleNotFoundError: No module named 'x'"),
     ],
 )

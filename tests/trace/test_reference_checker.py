@@ -1,4 +1,4 @@
-"""Differential tests of the engine's checker against the independent one in `stranger.py`.
+"""Differential tests of the engine's checker against the independent one in `reference_checker.py`.
 
 Where they differ, `docs/trace-format.md` decides.
 """
@@ -36,7 +36,7 @@ from tests.trace.reference_checker import judge
 from tests.trace.staged import TracedStage, run_randomly
 from tests.work_budget import one_in
 
-STRANGER = Path(__file__).parent / "stranger.py"
+STRANGER = Path(__file__).parent / "reference_checker.py"
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
 REAL = sorted(path for path in TRACES if path.stem != "durable")
 """All recorded traces except the one that starts from existing disks."""

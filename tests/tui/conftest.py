@@ -18,7 +18,7 @@ from paxos_engine import Cluster
 from tests.tui.clock import Clock
 
 WITH_A_CLUSTER = {
-    "test_breaking.py": "nodes that break under load, with real disks",
+    "test_node_faults.py": "nodes that break under load, with real disks",
     "test_check.py": "a recording of the demo",
     "test_cli.py": "paxos-tui run, and signals",
     "test_explore.py": "processes that play",

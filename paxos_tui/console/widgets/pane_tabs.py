@@ -16,7 +16,7 @@ class PaneTabs(Line):
 
     Args:
         names: the title of each pane.
-        short: shorter titles for some of them, for where there is little room.
+        short: shorter titles for some of them, for narrow terminals.
     """
 
     class Picked(Message):

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
+from paxos_engine.trace.event_text import event_sentence
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part, width_of
-from paxos_tui.text import event_sentence, shorten_sentence, visible
+from paxos_tui.text import shorten_sentence, visible
 from paxos_tui.timeline.timeline import Timeline
 
 MIN_BAR, MAX_BAR = 8, 30
