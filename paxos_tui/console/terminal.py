@@ -29,8 +29,14 @@ from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
+from paxos_engine.roles.machine import error_text
+from paxos_tui.text import visible
+
 EXIT_TIMEOUT: Final = 5.0
 """Seconds allowed for a clean exit before the watchdog forces one."""
+
+REPORT_TIMEOUT: Final = 1.0
+"""Seconds allowed for printing an error before a forced exit."""
 
 HUNG_UP: Final = 128 + signal.SIGHUP
 """The exit code when the terminal is gone, with or without a signal."""
@@ -312,10 +318,30 @@ class ExitWatchdog:
         code = self._exit_codes.get()
         if code is None or self._closed.wait(self._timeout):
             return
-        helper = threading.Thread(target=self._stop, name="paxos-stop", daemon=True)
-        helper.start()
-        helper.join(self._timeout)
+        problem = _call_with_timeout(self._stop, self._timeout)
         if self._attributes is not None and not is_background(0):
             with contextlib.suppress(termios.error, OSError):
                 termios.tcsetattr(0, termios.TCSANOW, self._attributes)
-        os._exit(code)
+        if problem:
+            line = f"paxos-tui: the cluster did not stop cleanly: {visible(problem)}\n"
+            # A terminal that reads nothing would block this write.
+            _call_with_timeout(lambda: os.write(2, line.encode()), REPORT_TIMEOUT)
+        os._exit(code or (1 if problem else 0))
+
+
+def _call_with_timeout(function: Callable[[], object], timeout: float) -> str:
+    """Call `function` on a daemon thread; return why it failed or did not finish, or ""."""
+    problem = f"it took more than {timeout:g} s"
+
+    def call() -> None:
+        nonlocal problem
+        try:
+            function()
+            problem = ""
+        except Exception as error:
+            problem = error_text(error)
+
+    thread = threading.Thread(target=call, name="paxos-stop", daemon=True)
+    thread.start()
+    thread.join(timeout)
+    return problem

@@ -1,0 +1,32 @@
+"""A forced exit does not pass for a clean one when the cluster could not be stopped."""
+
+from __future__ import annotations
+
+import os
+import queue
+import threading
+
+import pytest
+
+from paxos_tui.console.terminal import ExitWatchdog
+
+
+@pytest.mark.parametrize(("hangs", "cause"), [(True, "more than 0.3 s"), (False, "a bug")])
+def test_a_failed_stop_is_named_and_changes_the_exit_code(
+    hangs: bool, cause: str, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    codes, finished = queue.SimpleQueue(), threading.Event()
+
+    def stop() -> None:
+        if hangs:
+            finished.wait()
+        raise ValueError("a bug")
+
+    monkeypatch.setattr(os, "_exit", codes.put)
+    watchdog = ExitWatchdog(stop, timeout=0.3)
+    watchdog.arm(0)
+    code = codes.get()
+    finished.set()
+    watchdog.close()
+    assert code == 1
+    assert cause in capfd.readouterr().err
