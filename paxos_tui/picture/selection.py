@@ -76,7 +76,7 @@ def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
             return row.number in numbers or first <= row.seq <= last
         if not row.letters:
             return first <= row.seq <= last
-        return any(commands.intersection(requested_keys(letter.body)) for letter in row.letters)
+        return any(commands.intersection(requested_keys(message.body)) for message in row.letters)
 
     return [row for row in rows if is_about(row) or explains(row)]
 
@@ -84,11 +84,11 @@ def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
 def _proposed_commands(row: Row, instances: Span) -> Iterator[tuple[str, int]]:
     """Yield client and sequence number of the commands that a row proposes for these instances."""
     values: dict[int, Value] = {}
-    for letter in row.letters:
-        if isinstance(letter.body, Accept):
-            values[letter.body.instance] = letter.body.value
-        elif isinstance(letter.body, Accepts):
-            values.update(enumerate(letter.body.values, letter.body.first))
+    for message in row.letters:
+        if isinstance(message.body, Accept):
+            values[message.body.instance] = message.body.value
+        elif isinstance(message.body, Accepts):
+            values.update(enumerate(message.body.values, message.body.first))
     for instance, value in values.items():
         for command in value.commands if isinstance(value, Batch) else (value,):
             if isinstance(command, Command) and instances.overlaps(instance, instance):
