@@ -8,7 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, StorageError
+from paxos_engine import Cluster, ClusterConfig, ClusterView, StorageError
+from paxos_engine.roles.events import FaultsChanged
+from paxos_engine.why.event import explain_event
+from paxos_engine.why.evidence import Evidence
+from paxos_engine.why.instance import explain_instance
+from paxos_tui.picture.columns import lay_out
+from paxos_tui.picture.heads import heads
+from paxos_tui.picture.parts import text_of
 from tests.tui.command import call
 
 FLEXIBLE = ("--acceptors", "4", "--phase1", "3", "--phase2", "2")
@@ -23,6 +30,23 @@ def test_a_primary_needs_only_the_phase_2_quorum() -> None:
             cluster.fail(name)
         assert cluster.submit("incr n").result().result == "2"
     assert cluster.violation is None
+
+
+def test_the_screen_and_the_explanations_tell_the_phases_apart() -> None:
+    cluster = Cluster(ClusterConfig(leaders=1, phase1=4, phase2=2))
+    reader = cluster.trace.reader()
+    with cluster:
+        instance = cluster.submit("x").result().instance
+        cluster.faults.partition([{"L1", "A1", "A2"}, {"A3", "A4", "A5"}])
+    entries, view = reader.drain(), ClusterView()
+    view.apply_all(entries)
+    evidence = Evidence(view, entries)
+    partition = [entry for entry in entries if isinstance(entry.event, FaultsChanged)][-1]
+    assert "a new one needs 4" in explain_event(evidence, partition).lines[1].text
+    reasons = explain_instance(evidence, instance).lines
+    assert any("Every phase 1 quorum includes" in reason.text for reason in reasons)
+    lines = [text_of(line).lower().split() for line in heads(view, lay_out(["A1", "A3"], 120))]
+    assert ["side", "quorum", "cut", "off"] in lines
 
 
 @pytest.mark.parametrize(

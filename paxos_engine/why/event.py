@@ -152,14 +152,18 @@ def _partition_quorums(evidence: Evidence, plan: dict[str, Any]) -> Iterator[Rea
     view = evidence.view
     acceptors = {node.name for node in view.acceptors}
     leaders = {node.name for node in view.leaders}
-    needed = max(evidence.quorum)
+    phase1, phase2 = evidence.quorum
     if not plan.get("groups"):
         cuts = len(plan.get("cuts") or ())
         yield because("links are cut", count=cuts) if cuts else because("no partition")
         return
     for side in sides(plan, [node.name for node in (*view.leaders, *view.acceptors)]):
         count = len(acceptors.intersection(side))
-        able = "can choose" if leaders.intersection(side) else "no leader there"
-        kind = able if count >= needed else "cannot choose"
+        if count < phase2:
+            kind, needed = "cannot choose", phase2
+        elif leaders.isdisjoint(side):
+            kind, needed = "no leader there", phase2
+        else:
+            kind, needed = "cannot elect" if count < phase1 else "can choose", phase1
         votes = counted(count, "acceptor")
         yield because(kind, nodes=tuple(side), acceptors=votes, needed=needed)

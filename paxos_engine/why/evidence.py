@@ -132,6 +132,10 @@ class Evidence:
         """The quorum sizes of phase 1 and phase 2."""
         return self.view.header.quorum if self.view.header is not None else (1, 1)
 
+    def quorum_name(self, phase: int) -> str:
+        """Return the word for a quorum of `phase`, which names the phase if the sizes differ."""
+        return "quorum" if self.quorum[0] == self.quorum[1] else f"phase {phase} quorum"
+
     def about(self, instance: int, kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:
         """Yield (entry, event) for each event of type `kind` in `instance`, in order."""
         yield from _of_kind(self._by_instance.get((instance, kind), ()), kind)

@@ -71,7 +71,9 @@ def _why_final(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
     """Explain why the choice is final, citing a later leader's re-proposal if there is one."""
-    yield because("for ever", instance=instance, value=value, number=number)
+    yield because(
+        "for ever", instance=instance, value=value, number=number, quorum=evidence.quorum_name(1)
+    )
     later = [found for found in evidence.proposals(instance) if found[1].number > number]
     for again in later[:1]:
         yield from why_reproposed(evidence, again)

@@ -61,7 +61,7 @@ def why_proposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
     if reports:
         yield from _why_forced(evidence, proposal, reports, fields["acceptors"])
     elif isinstance(proposed.value, NoOp):
-        yield because("no-op is safe", promises, **fields)
+        yield because("no-op is safe", promises, quorum=evidence.quorum_name(2), **fields)
         yield because("no older one", promises, **fields)
         yield because("why a no-op", [entry], **fields)
     else:

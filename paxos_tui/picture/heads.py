@@ -9,6 +9,7 @@ from typing import Final
 
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
+from paxos_engine.why.reachability import required_quorum
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.text import counted
@@ -146,16 +147,20 @@ def _median_interval(beats: Iterable[float]) -> float:
     return statistics.median(gaps) if gaps else 0.0
 
 
+def _has_quorum(view: ClusterView, side: list[str]) -> bool:
+    """Return whether a side of a partition has enough acceptors to choose values."""
+    primary = next((node for node in view.leaders if node.is_primary and node.name in side), None)
+    return sum(node.name in side for node in view.acceptors) >= required_quorum(view, primary)
+
+
 def _sides(view: ClusterView, columns: Columns) -> Canvas | None:
     sides = partition_sides(view)
     if not sides:
         return None
-    line, majority_side = _line("side", columns), sides[0]
-    here = sum(acceptor.name in majority_side for acceptor in view.acceptors)
-    if view.header is not None and here < max(view.header.quorum):
-        majority_side = []  # no side has a quorum
+    line = _line("side", columns)
+    with_quorum = {name for side in sides if _has_quorum(view, side) for name in side}
     for name, x in columns.positions.items():
-        if name in majority_side:
+        if name in with_quorum:
             line.centre(x, _fitting(columns, *MAJORITY_LABELS), "plain")
         elif any(name in side for side in sides):
             line.centre(x, _fitting(columns, *CUT_OFF[0]), CUT_OFF[1])

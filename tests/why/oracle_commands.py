@@ -372,7 +372,13 @@ def _can_choose(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("cannot choose")
 def _cannot_choose(moment: TracePrefix, given: SentenceFields) -> bool:
     header = moment.header
-    return len({*given["nodes"]} & {*header.acceptors}) < max(header.quorum)
+    return len({*given["nodes"]} & {*header.acceptors}) < header.quorum[1]
+
+
+@confirms("cannot elect")
+def _cannot_elect(moment: TracePrefix, given: SentenceFields) -> bool:
+    phase1, phase2 = moment.header.quorum
+    return phase2 <= len({*given["nodes"]} & {*moment.header.acceptors}) < phase1
 
 
 @confirms("rule broken", "what broke")

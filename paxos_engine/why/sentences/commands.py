@@ -112,6 +112,10 @@ SENTENCES: Final = {
     "no leader there": (
         "The side with {nodes} has {acceptors}, enough to choose values, but no leader."
     ),
+    "cannot elect": (
+        "The side with {nodes} has {acceptors}: enough for a leader that is primary already, but a"
+        " new one needs {needed}."
+    ),
     "cannot choose": "The side with {nodes} has {acceptors}, but needs {needed} to choose a value.",
     "rule broken": "An invariant is violated: {rule}.",
     "what broke": "{text}.",

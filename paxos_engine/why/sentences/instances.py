@@ -48,8 +48,8 @@ SENTENCES: Final = {
     "not chosen then": "In fact it got only {count} of {needed} votes under {number}.",
     # --- why a no-op is safe -------------------------------------------------------------
     "no-op is safe": (
-        "They had accepted nothing for #{instance}. Every quorum includes one of them, so no value"
-        " had been chosen there."
+        "They had accepted nothing for #{instance}. Every {quorum} includes one of them, so no"
+        " value had been chosen there."
     ),
     "no older one": (
         "They have promised to refuse every number below {number}. So no older proposal can be"
@@ -65,7 +65,7 @@ SENTENCES: Final = {
         " of {total} had it on disk."
     ),
     "for ever": (
-        "Every quorum includes one of them, so any later leader finds {value} and has to propose"
+        "Every {quorum} includes one of them, so any later leader finds {value} and has to propose"
         " it again."
     ),
     "so did": "{leader} did that under {number}, after {acceptors} reported {value}.",

@@ -187,4 +187,6 @@ def availability_text(cluster: Cluster, node: str) -> str:
         return f"{up} of {len(cluster.leaders)} leaders are up."
     up = sum(not cluster.is_failed(name) for name in cluster.acceptors)
     count, needed = len(cluster.acceptors), cluster.quorums.phase2
-    return f"{up} of {count} acceptors are up, {needed} needed."
+    phase1 = cluster.quorums.phase1
+    takeover = f" ({phase1} for a takeover)" if phase1 > needed else ""
+    return f"{up} of {count} acceptors are up, {needed} needed{takeover}."

@@ -123,7 +123,8 @@ def _quoted(sentence: Part) -> Part:
 
 def _cluster_summary(header: Header) -> str:
     leaders, acceptors = len(header.leaders), len(header.acceptors)
-    agree = f"{max(header.quorum)} must agree"
+    phase1, phase2 = header.quorum
+    agree = f"{phase2} must agree" if phase1 == phase2 else f"{phase1} promise, {phase2} accept"
     return f"{counted(leaders, 'leader')}  {counted(acceptors, 'acceptor')}  {agree}"
 
 
