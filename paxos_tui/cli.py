@@ -351,6 +351,8 @@ def scenarios(as_json: bool) -> None:
 @click.option("--headless", is_flag=True, help="Print it as text, without a console.")
 @click.option("--wrong", is_flag=True, help="Play it under its wrong rule.")
 @click.option("--all", "every", is_flag=True, help="Play every scenario, under both rules.")
+@click.option("--ladder", is_flag=True, help="Print its messages and narration as text.")
+@click.option("--mermaid", is_flag=True, help="Print them as a Mermaid sequence diagram.")
 @record_option("Record it to this file.")
 @console_options
 def play(
@@ -358,6 +360,8 @@ def play(
     headless: bool,
     wrong: bool,
     every: bool,
+    ladder: bool,
+    mermaid: bool,
     record: Path | None,
     theme: str,
     no_mouse: bool,
@@ -379,6 +383,8 @@ def play(
         run_and_record,
     )
 
+    if headless + ladder + mermaid > 1:
+        fail("choose one of --headless, --ladder and --mermaid")
     if every and not headless:
         fail("--all plays without a console: add --headless")
     if every and (name or wrong or record):
@@ -393,6 +399,10 @@ def play(
             fail(f"{scenario.id} has no wrong rule: leave out --wrong")
         if headless:
             sys.exit(0 if play_one(scenario, wrong, record) else 1)
+        if ladder or mermaid:
+            from paxos_tui.commands.ladder import show_scenario  # noqa: PLC0415 - as above
+
+            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
         require_terminal(f"paxos-tui play {name} --headless")
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:

@@ -10,6 +10,19 @@ from paxos_engine.scenarios.parser import parse_scenario
 
 SUFFIX: Final = ".toml"
 
+TOPICS: Final = {
+    "Start here": ("S01", "S04", "S08", "S10b"),
+    "Majorities": ("S02", "S17", "S18"),
+    "Which value a leader must propose": ("S06", "S05", "S05b", "S20"),
+    "Late, lost and repeated messages": ("S21", "S13", "S19", "S23", "S30"),
+    "Crashes and disks": ("S10a", "S11", "S12", "S31"),
+    "Leaders and partitions": ("S03", "S22", "S14", "S15", "S16", "S16b", "S16c"),
+    "Gaps and snapshots": ("S07", "S24"),
+    "Clients, retries and reads": ("S09", "S29", "S26", "S28"),
+    "Bugs of 2009": ("M01", "M02"),
+}
+"""The ids of all built-in scenarios, in the order in which to watch them."""
+
 
 def shipped_scenarios() -> list[Scenario]:
     """Return all built-in scenarios, sorted by id, with the museum (M) scenarios last."""
@@ -26,3 +39,15 @@ def _order(name: str) -> tuple[bool, str]:
 def shipped_scenario(name: str) -> Scenario | None:
     """Return the built-in scenario with the id `name`, ignoring case, or None."""
     return next((s for s in shipped_scenarios() if s.id.lower() == name.lower()), None)
+
+
+def scenarios_by_topic() -> dict[str, list[Scenario]]:
+    """Return the built-in scenarios, grouped as in `TOPICS`."""
+    by_id = {scenario.id: scenario for scenario in shipped_scenarios()}
+    return {topic: [by_id[name] for name in names] for topic, names in TOPICS.items()}
+
+
+def next_scenario_id(scenario: Scenario) -> str:
+    """Return the id that follows a built-in scenario in `TOPICS`, or "" if none does."""
+    ids = [name for names in TOPICS.values() for name in names]
+    return ids[ids.index(scenario.file) + 1] if scenario.file in ids[:-1] else ""

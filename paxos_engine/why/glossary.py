@@ -24,7 +24,7 @@ GLOSSARY: Final = {
     "primary": "The leader that leads at the moment. It proposes what clients submit.",
     "promise": "An acceptor agrees to refuse every lower number, and reports what it has accepted.",
     "proposal": "A value for an instance, under a number. Acceptors vote on it.",
-    "quorum": "Enough acceptors to decide: any two quorums share at least one. Usually a majority.",
+    "quorum": "Enough acceptors, usually a majority. Those that promise overlap those that vote.",
     "session": "Each client opens one first, so that a command that is sent twice is applied once.",
     "snapshot": "The state after an instance. It replaces the history before that.",
     "vote": "An acceptor's yes to a proposal. It counts once it is on the acceptor's disk.",

@@ -1,4 +1,4 @@
-"""`paxos-tui replay FILE --ladder` and `--mermaid`: prints a recording's message diagram."""
+"""`--ladder` and `--mermaid`: prints the message diagram of a recording or a scenario."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ from typing import Final
 
 import click
 
-from paxos_engine import read_trace
+from paxos_engine import Header, read_trace
+from paxos_engine.scenarios import Performance
 from paxos_tui.picture.mermaid import diagram, length_warning
+from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
 from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
+from paxos_tui.timeline.story import NarratedScenario
 
 WIDTH: Final = 120
 """The line width if neither `--width` nor the terminal gives one."""
@@ -65,3 +68,22 @@ def show(
             click.echo(line)
     for omission in recording.omissions:
         click.echo(f"paxos-tui: {file} {omission}", err=True)
+
+
+def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:
+    """Print the ladder rows of a scenario with its narration; return the exit code."""
+    header = performance.entries[0].event
+    assert isinstance(header, Header), "a trace begins with its header"
+    rows = [*rows_of(performance.entries)]
+    notes = attach_notes(rows, NarratedScenario(performance).transcript)
+    if mermaid:
+        text = "\n".join(diagram(header, rows, notes))
+        if warning := length_warning(text):
+            click.echo(f"paxos-tui: {warning}", err=True)
+    else:
+        width = max(40, shutil.get_terminal_size((WIDTH, 0)).columns)
+        text = "\n".join(lines(header, rows, width, glyphs_for(plain=plain), notes=notes))
+    click.echo(text)
+    if not performance.good:
+        click.echo(f"paxos-tui: {performance.verdict}", err=True)
+    return 0 if performance.good else 1

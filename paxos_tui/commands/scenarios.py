@@ -21,6 +21,7 @@ from paxos_engine.scenarios import (
     shipped_scenario,
     shipped_scenarios,
 )
+from paxos_engine.scenarios.shipped import scenarios_by_topic
 from paxos_tui.commands.files import source
 from paxos_tui.text import counted
 
@@ -54,12 +55,17 @@ def find_scenario(name: str) -> Scenario:
 
 def list_scenarios(*, as_json: bool) -> None:
     """Print the id, title, question and wrong rule of every built-in scenario."""
-    scenarios = shipped_scenarios()
     if as_json:
         keys = ("id", "title", "question", "answer", "wrong_rule")
-        rows = [{key: getattr(scenario, key) for key in keys} for scenario in scenarios]
+        rows = [{key: getattr(scenario, key) for key in keys} for scenario in shipped_scenarios()]
         click.echo(json.dumps(rows))
         return
+    for position, (topic, group) in enumerate(scenarios_by_topic().items()):
+        click.echo(("\n" if position else "") + topic.upper())
+        _print_scenarios(group)
+
+
+def _print_scenarios(scenarios: list[Scenario]) -> None:
     for scenario in scenarios:
         click.echo(f"{scenario.id:6}{scenario.title}")
         for line in _wrapped(scenario.question, 6):

@@ -209,6 +209,7 @@ _DISPLAY: Final = (
         "Choose a scenario; escape returns from it",
         *((), 11, 7),
     ),
+    Action("look.next_story", "J", "J", "next scenario", "Jump to the next scenario"),
     Action(
         *("look.about", "i", "i", "about"),
         "Describe what is running; for a scenario: its question, its answer and what was expected",
@@ -235,6 +236,10 @@ _DISPLAY: Final = (
     Action(
         *("look.save_range", "Y", "Y", "save a range"),
         "Save only the rows of one instance, or of a range of instances or events",
+    ),
+    Action(
+        *("look.copy", "ctrl+y", "ctrl+y", "copy"),
+        "Copy the open explanation, or the row under the cursor, to the clipboard",
     ),
     Action("look.screenshot", "P", "P", "screenshot", "Save the screen as an SVG file"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
@@ -286,7 +291,7 @@ QUIT_BINDING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, 
 NAVIGATION_KEYS: Final = (
     ("up down j k", "Go back and forward in time, row by row; in a list: move the cursor"),
     ("pgup pgdn", "The same, a screen at a time"),
-    ("tab", "Go to the next list: instances, a node, single messages, gaps, disks and others"),
+    ("tab", "Go to the next list: instances, a node, gap filling, heartbeats and others"),
     ("escape", "Close what is open; return from a scenario to the cluster"),
     ("ctrl+z", "Return to the shell; fg continues"),
     ("mouse", "Click a node, a row, a tab, or a word of the footer"),

@@ -67,7 +67,13 @@ class Dialogs:
 
     def open(self, screen: Screen[T], callback: Callable[[T | None], None] | None = None) -> None:
         """Cover the main screen with `screen`, and pass its result to `callback`."""
-        self._app.push_screen(screen, callback)
+
+        def closed(result: T | None) -> None:
+            if callback is not None:
+                callback(result)
+            self._app.call_later(self._keyboard.drain)
+
+        self._app.push_screen(screen, closed)
 
     def ask(
         self,
@@ -86,10 +92,9 @@ class Dialogs:
         def answered(text: str | None) -> None:
             if text is not None:
                 callback(text)
-            self._app.call_later(self._keyboard.drain)
 
         self.clear_status()
-        self._app.push_screen(PromptScreen(question, list(history), initial, validate), answered)
+        self.open(PromptScreen(question, list(history), initial, validate), answered)
 
     def confirm(self, describe: Callable[[], str], callback: Callable[[], None]) -> None:
         """Show the continually updated text of `describe`; call `callback` if confirmed."""
@@ -97,10 +102,9 @@ class Dialogs:
         def answered(yes: bool | None) -> None:
             if yes:
                 callback()
-            self._app.call_later(self._keyboard.drain)
 
         self.clear_status()
-        self._app.push_screen(ConfirmScreen(describe), answered)
+        self.open(ConfirmScreen(describe), answered)
 
     def clear_status(self) -> None:
         """Clear the status message.

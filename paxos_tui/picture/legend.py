@@ -38,8 +38,8 @@ NOTATION: Final = {
     "#4": "the fourth instance of the history",
     "1.L2": "a proposal number: round 1 of leader L2. The higher one wins",
     "3 of 5": "how many acceptors had accepted or promised it by then",
-    "[CHOSEN]": "a majority has accepted it: no other value can be chosen any more",
-    "X?": "X is accepted, but not by a majority yet: another value may be chosen",
+    "[CHOSEN]": "a quorum has accepted it: no other value can be chosen any more",
+    "X?": "X is accepted, but not by a quorum yet: another value may be chosen",
     "no-op": "a value that does nothing, and fills a gap",
     "open session": (
         "the first command of each client: with a session, a command that is sent twice is applied"

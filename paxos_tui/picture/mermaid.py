@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
+import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine import Header
 from paxos_engine.ladder.labels import LabelPart, row_label
 from paxos_engine.ladder.rows import Row, RowMessage
+from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.plain import nodes_of
 from paxos_tui.text import visible
 
@@ -31,16 +33,22 @@ MULTI_SENDER_KINDS: Final = frozenset(
 ARROWS: Final = {"delivered": "->>", "refused": "->>", "lost": "-x"}
 IN_FLIGHT: Final = "--)"
 
+NOTE_WIDTH: Final = 80
+"""Characters per line of narration: Mermaid does not wrap notes."""
 
-def diagram(header: Header, rows: Sequence[Row]) -> Iterator[str]:
-    """Yield the lines of a diagram of these rows."""
+
+def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Iterator[str]:
+    """Yield the lines of a diagram of these rows, with their narration."""
     nodes = nodes_of(header, rows)
     yield "sequenceDiagram"
     for name in nodes:
         alias = "" if _id(name) == name else f" as {_escaped(name)}"
         yield f"    participant {_id(name)}{alias}"
     omitted: set[str] = set()  # messages without an arrow, whose arrivals are left out too
+    previous = OPENING
     for row in rows:
+        yield from _narration(notes.get(previous, ()), nodes)
+        previous = row.seq
         pieces = row_label(row, len(header.acceptors))
         # Each arrow says for itself whether it is in flight.
         pieces = [it for it in pieces if not (it.tone == "why" and it.text.startswith("in flight"))]
@@ -65,6 +73,13 @@ def diagram(header: Header, rows: Sequence[Row]) -> Iterator[str]:
             yield f"    {_id(message.sender)}{arrow}{_id(message.to)}: {label}"
         if messages and row.what in MULTI_SENDER_KINDS:
             yield f"    Note over {_id(messages[0].to)}: {text}"
+    yield from _narration(notes.get(previous, ()), nodes)
+
+
+def _narration(notes: Sequence[str], nodes: Sequence[str]) -> Iterator[str]:
+    for note in notes:
+        text = "<br/>".join(map(_escaped, textwrap.wrap(note, NOTE_WIDTH)))
+        yield f"    Note over {_id(nodes[0])},{_id(nodes[-1])}: {text}"
 
 
 def _arrivals(letters: Sequence[RowMessage], text: str) -> Iterator[str]:

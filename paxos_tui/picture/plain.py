@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Collection, Iterable, Iterator
 from itertools import chain, islice
 from typing import Final
@@ -10,8 +11,10 @@ from paxos_engine import Entry, Header, Ladder, Recording, SafetyChecker
 from paxos_engine.ladder.rows import Row
 from paxos_tui.picture.ascii import to_ascii
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
+from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.parts import ASCII, GLYPHS, Canvas, Glyphs, text_of
 from paxos_tui.picture.rows import draw, draw_message
+from paxos_tui.text import visible
 
 BUFFERED_ROWS: Final = 1_000
 """A row is considered final once this many newer rows exist."""
@@ -52,6 +55,7 @@ def lines(
     width: int,
     glyphs: Glyphs = GLYPHS,
     expanded: Collection[int] = (),
+    notes: Notes = NO_NOTES,
 ) -> Iterator[str]:
     """Yield a heading with the node names, then the rows as lines of text.
 
@@ -63,12 +67,14 @@ def lines(
         width: the line width, in cells.
         glyphs: the glyph set to draw with.
         expanded: the `seq` of each row whose messages are listed individually.
+        notes: the narration to print between the rows.
     """
     rest = iter(rows)
     first = [*islice(rest, BUFFERED_ROWS)]
     nodes = nodes_of(header, first)
     columns = lay_out(nodes, width, active_nodes(first, nodes))
     convert = to_ascii if glyphs is ASCII else str
+    yield from _quoted(notes.get(OPENING, ()), width)
     yield convert(heading(columns))
     for row in chain(first, rest):
         drawn = [draw(row, columns, len(header.acceptors), glyphs=glyphs)]
@@ -76,3 +82,9 @@ def lines(
             drawn += [draw_message(row, message, columns, glyphs=glyphs) for message in row.letters]
         for parts in drawn:
             yield "".join(convert(part.text) for part in parts).rstrip()
+        yield from _quoted(notes.get(row.seq, ()), width)
+
+
+def _quoted(notes: Iterable[str], width: int) -> Iterator[str]:
+    for note in notes:
+        yield from (f"> {line}" for line in textwrap.wrap(visible(note, full=True), width - 2))

@@ -52,6 +52,15 @@ class NarratedScenario:
             ]
         )
 
+    @property
+    def transcript(self) -> list[tuple[int, str]]:
+        """Question, narration and answer, each with the `seq` that it follows; for exports."""
+        return [
+            (-1, f"{self.title} ({self.rules}). {self.scenario.question}"),
+            *((line.seq, line.text) for line in self.narration.lines),
+            (self.performance.entries[-1].seq, f"The answer: {self.scenario.answer}"),
+        ]
+
     def _vote_sent_seq(self, seq: int) -> int:
         """Return the last `seq` of the turn if entry `seq` is a vote, else `seq` itself."""
         entries = self.performance.entries

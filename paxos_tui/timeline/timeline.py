@@ -185,6 +185,11 @@ class Timeline:
         return notes
 
     @property
+    def transcript(self) -> list[tuple[int, str]]:
+        """The narration for an export: each line with the `seq` of the event that it follows."""
+        return self.story.transcript if self.story is not None else []
+
+    @property
     def has_all_rows(self) -> bool:
         """Whether `ladder` returns the rows of the whole run."""
         ladder = self.ladder()

@@ -62,7 +62,7 @@ async def test_without_messages_the_screen_shows_what_nodes_do_and_what_its_safe
     call("run", "--commands", "5", "--trace", "protocol", "--record", str(path))
     async with open_trace([*read_trace(path)]) as console:
         assert console.top().endswith(f" SAFE: 22 of {ALL} invariants ")
-        assert "messages: not recorded at this trace level" in console.screen()
+        assert "message log: not recorded at this trace level" in console.screen()
         shown = " ".join(console.rows("instances"))
         assert all(f"command-{number}" in shown for number in range(1, 6))
         assert not console.rows("log")

@@ -121,7 +121,7 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
         terminal.resize(40, 10)
         terminal.expect("paxos-tui needs 60x16.")
         terminal.resize(100, 30)
-        terminal.expect("── messages")
+        terminal.expect("── message log")
         terminal.child.send_signal(signal.SIGSTOP)
         terminal.child.send_signal(signal.SIGCONT)
         terminal.type("sgoes on\r")
@@ -137,13 +137,13 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
 def test_ctrl_z_gives_the_shell_back_and_fg_returns_to_the_console() -> None:
     with Terminal(["sh", "-i"], size=(120, 36)) as terminal:
         terminal.type(f"{shlex.join([*PROGRAM, 'play', 'S04'])}\n")
-        terminal.expect("── messages")
+        terminal.expect("── message log")
         terminal.type("\x1a")
         terminal.expect("Stopped")
         terminal.type("echo shell $((40 + 2))\n")
         terminal.expect("shell 42")
         terminal.type("fg; exit\n")
-        terminal.expect("── messages")
+        terminal.expect("── message log")
         terminal.type("q")
         assert terminal.read_until_exit() == 0
 
@@ -189,7 +189,7 @@ def test_the_console_works_with_redirected_output_and_survives_bad_input(tmp_pat
         terminal.resize(40, 10)
         terminal.expect("The terminal is 40x10.")
         terminal.resize(0, 0)
-        terminal.expect("── messages")
+        terminal.expect("── message log")
         terminal.type("\x11")
         assert terminal.read_until_exit() == 0
 
@@ -212,7 +212,7 @@ def test_in_a_locale_without_these_signs_the_console_draws_letters_and_quotes_wh
 ):
     command = [*PROGRAM, "play", "S04"]
     with Terminal(command, size=(120, 36), environment=OLD_LOCALE) as terminal:
-        terminal.expect("messages", "o---")
+        terminal.expect("message log", "o---")
         terminal.type("#Zoë ★\r")
         terminal.expect("'Zoë ★' is not an instance")
         terminal.type("\x11")

@@ -113,21 +113,22 @@ async def test_a_far_moment_is_reached_though_textual_loses_timers_on_a_busy_mac
 
 
 async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_there_was() -> None:
-    second = shipped_scenarios()[1]
+    second = next(each for each in shipped_scenarios() if each.id == "S04")
     async with open_run("gap") as console:
         await console.press("down", "down")
         there = console.position
         await console.press("o")
         await console.until(lambda: console.app.screen.query(ScenarioList))
         listed = console.app.screen.query_one(ScenarioList)
-        assert [option.id for option in listed.options] == [s.id for s in shipped_scenarios()]
+        ids = sorted(option.id for option in listed.options if option.id)
+        assert ids == sorted(each.id for each in shipped_scenarios())
         await console.press("escape")
         assert console.app.screen is console.app.main
-        await console.press("o", "down", "k", "j", "enter")
+        await console.press("o", "down", "up", "down", "enter")
         await console.until(lambda: second.title in console.narration())
         await console.press("o")
         await console.until(lambda: console.app.screen.query(ScenarioList))
-        assert console.app.screen.query_one(ScenarioList).highlighted == 1, "where one was"
+        assert console.app.screen.query_one(ScenarioList).highlighted == 2, "where one was"
         await console.press("escape")
         await console.press("end", "escape")
         assert console.position == there
@@ -238,3 +239,11 @@ def test_a_moment_is_no_later_than_its_last_event_whenever_one_looked() -> None:
 def go_to(timeline: LiveTimeline, seq: int) -> None:
     timeline.cursor.go_to_event(seq)
     assert timeline.cursor.finish_seek()
+
+
+async def test_an_empty_console_says_what_to_press_until_a_value_is_submitted() -> None:
+    async with open_console((80, 24)) as console:
+        for offer in ("Press s to submit", "Press U for the course", "Press O for the lab"):
+            await console.wait_for_text(offer)
+        await console.submit("set x 1")
+        await console.until(lambda: "Press U" not in console.screen())

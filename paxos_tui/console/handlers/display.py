@@ -7,9 +7,11 @@ import re
 from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
+from typing import Final
 
 from paxos_engine.ladder.rows import Row
 from paxos_engine.scenarios import Scenario, perform
+from paxos_engine.scenarios.shipped import next_scenario_id, shipped_scenario
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.about import AboutScreen
@@ -20,11 +22,16 @@ from paxos_tui.console.screens.scenarios import ScenariosScreen
 from paxos_tui.console.screenshot import screenshot
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.picture.mermaid import diagram, length_warning
+from paxos_tui.picture.notes import attach_notes
+from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import ScenarioTimeline
+
+EXPORT_WIDTH: Final = 160
+"""Minimum width of exported rows, so that a small screen does not truncate their labels."""
 
 
 class DisplayHandler(Handler):
@@ -80,6 +87,37 @@ class DisplayHandler(Handler):
         if scenario is not None:
             self.viewer.switch(ScenarioTimeline(NarratedScenario(perform(scenario))))
 
+    def next_story(self) -> None:
+        """Play the next scenario; open the list if there is none."""
+        story = self.timeline.story
+        if story is not None and (following := next_scenario_id(story.scenario)):
+            self._play(shipped_scenario(following))
+        else:
+            self.scenarios()
+
+    def copy(self) -> None:
+        """Copy the open explanation, or else the row under the cursor."""
+        if self.main.has_class("-why"):
+            what, text = "explanation", "\n".join(self.main.why.sentences) or self.main.why.text
+        else:
+            what, text = "row", self._row_text()
+        if text:
+            self.main.app.copy_to_clipboard(text)
+            self.dialogs.show_status(f"Copied the {what}, if your terminal allows it.")
+        else:
+            self.dialogs.show_status("There is no row to copy.", warning=True)
+
+    def _row_text(self) -> str:
+        """Return the row under the cursor, or "" if there is none."""
+        if (table := self.main.table()) is not None:
+            parts = table.row(table.cursor, EXPORT_WIDTH) if table.row_count() else []
+            return text_of(parts).rstrip()
+        rows = self.main.ladder.rows(self.timeline)
+        at = self.timeline.selected_row(rows)
+        if at < 0:
+            return ""
+        return "\n".join(lines(self.timeline.header, [rows[at]], EXPORT_WIDTH, self.main.glyphs))
+
     def about(self) -> None:
         """Open the screen that describes the run or scenario."""
         self.dialogs.open(AboutScreen(self.timeline))
@@ -116,14 +154,14 @@ class DisplayHandler(Handler):
 
     def _save_rows(self, rows: list[Row], name: str) -> None:
         header = self.timeline.header
-        # Export at least 160 columns, so that a small screen does not truncate the labels.
-        width, signs = max(160, self.main.app.size.width), self.main.glyphs
+        notes = attach_notes([*self.timeline.ladder().rungs], self.timeline.transcript)
+        width, signs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
         opened = self.main.ladder.expanded_rows
-        text = "\n".join(lines(header, rows, width, signs, opened)) + "\n"
+        text = "\n".join(lines(header, rows, width, signs, opened, notes)) + "\n"
         stem = _folder() / f"paxos-tui-ladder-{name}"
         try:
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
-            drawn = "\n".join(diagram(header, rows)) + "\n"
+            drawn = "\n".join(diagram(header, rows, notes)) + "\n"
             stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
         except OSError as error:
             self.dialogs.show_status(f"The rows cannot be saved: {error.strerror}.", warning=True)

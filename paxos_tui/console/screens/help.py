@@ -26,10 +26,14 @@ SIDE_BY_SIDE: Final = 104
 """Minimum terminal width for showing glyphs and keys side by side."""
 
 INTRO: Final = (
-    "Clients (C) submit values to leaders (L), leaders propose them, and acceptors (A) vote. A"
-    " value is chosen for an instance of the history (#1, #2, ...) once a majority of the acceptors"
-    " has accepted it under one number. Whatever you break, all leaders apply the same history."
+    "Nodes must agree on one value for each instance: #1, #2, and so on.",
+    "Clients (C) submit values, leaders (L) propose, acceptors (A) vote.",
+    "Phase 1: a leader sends prepare with a new number: 1.L2, L2's round 1.",
+    "Acceptors promise to refuse lower numbers, and report their last vote.",
+    "Phase 2: it proposes the highest-numbered value reported, or its own.",
+    "A majority of votes chooses it, for good: any two majorities overlap.",
 )
+"""Paxos in six lines, each of which fits an 80-column terminal."""
 
 
 class HelpText(Painter, Static):
@@ -49,15 +53,16 @@ class HelpText(Painter, Static):
 
     def text(self, width: int) -> Group:
         """Return the glyph legend and the keys, side by side if `width` allows."""
+        intro = Group(self._head("Paxos in six lines"), *map(Text, INTRO))
         glyphs = Group(self._head("signs"), self._legend(), Text(), self._colours())
         keys = Group(*self._keys())
         if width < SIDE_BY_SIDE:
-            return Group(Text(INTRO), Text(), glyphs, Text(), keys)
+            return Group(intro, Text(), glyphs, Text(), keys)
         table = Table.grid(padding=(0, 3), expand=True)
         table.add_column(ratio=1)
         table.add_column(ratio=1)
         table.add_row(glyphs, keys)
-        return Group(Text(INTRO), Text(), table)
+        return Group(intro, Text(), table)
 
     def _head(self, words: str) -> Text:
         return Text(words, self.paint("head"))

@@ -32,6 +32,7 @@ from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.console.widgets.progress import Progress
 from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
+from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.heads import partition_sides
@@ -51,7 +52,7 @@ CONTEXT_ROWS: Final = 40
 SIDE: Final = {
     "node": "node",
     "log": "single messages",
-    "gaps": "gaps",
+    "gaps": "gap filling",
     "disks": "disks",
     "clients": "clients",
     "state": "state",
@@ -59,8 +60,11 @@ SIDE: Final = {
 }
 """Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
 
-SHORT: Final = {"log": "log", "hearts": "beats"}
+SHORT: Final = {"log": "log", "gaps": "gaps", "hearts": "beats"}
 """Short tab titles for narrow terminals."""
+
+PINNED: Final = ("gaps", "hearts")
+"""The side panes that stay visible below the others in a large terminal."""
 
 PANES: Final = ("ladder", "instances", *SIDE)
 """All panes, in tab order."""
@@ -129,10 +133,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 yield self.ladder
             with Vertical(id="side"):
                 yield self._tabs
-                for name in SIDE:
+                for name in sorted(SIDE, key=lambda name: name in PINNED):
                     yield self._lists[name]
             yield self.why
         yield Field(placeholder="words that a row must have: A1 accept, #4, pay Ann", id="filter")
+        yield WelcomePane()
         yield self._narration
         yield self._progress
         yield self._status
@@ -142,6 +147,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Hide the filter and focus the ladder."""
         self.query_one("#filter").display = False
         self._instances.glyphs = self._node.glyphs = self.ladder.glyphs = self.glyphs
+        for name in PINNED:
+            self._lists[name].add_class("-pinned").set_titles(SIDE[name], "")
         self._mark_active("ladder")
         self.ladder.focus()
         self.ready = True
@@ -198,6 +205,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._update_titles(view)
         self.set_class(not timeline.is_live, "-recorded")
         self.set_class(timeline.story is not None, "-told")
+        self.set_class(is_untouched(timeline), "-untouched")
         self.set_class(bool(partition_sides(view)), "-split")
         if not timeline.is_live:
             self._progress.show(timeline)

@@ -1,4 +1,4 @@
-"""The scenario picker."""
+"""The scenario picker: grouped by topic, and filtered as the user types."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
-from textual.screen import ModalScreen
-from textual.widgets import OptionList
+from textual.widgets import Input, OptionList
 from textual.widgets.option_list import Option
 
-from paxos_engine.scenarios import Scenario, shipped_scenarios
-from paxos_tui.console.screens.closing import ClosesOnce
+from paxos_engine.scenarios import Scenario
+from paxos_engine.scenarios.shipped import scenarios_by_topic, shipped_scenario
+from paxos_tui.console.screens.prompt import DialogScreen, ValueInput
 from paxos_tui.console.widgets.paint import Painter
 
 INDENT: Final = 5
 """Cells for the id of a scenario."""
 
 
-class ScenarioList(OptionList, Painter):
+class ScenarioList(OptionList, Painter, can_focus=False):
     """The list of built-in scenarios, each with its title and question.
 
     Args:
@@ -32,22 +32,42 @@ class ScenarioList(OptionList, Painter):
 
     def __init__(self, playing: str = "") -> None:
         super().__init__(markup=False)
-        self.scenarios = shipped_scenarios()
+        self._topics = scenarios_by_topic()
         self._playing = playing
+        self._words: list[str] | None = None
 
     def on_mount(self) -> None:
-        """Add an option for each scenario."""
-        for scenario in self.scenarios:
-            title = Text(f"{scenario.id:{INDENT}}", self.paint("primary"))
-            title.append(scenario.title, self.paint("strong"))
-            question = Text(" ".join(scenario.question.split()), self.paint("dim"))
-            lines = Group(title, Padding(question, (0, 0, 0, INDENT)))
-            self.add_option(Option(lines, id=scenario.id))
-        ids = [scenario.id for scenario in self.scenarios]
-        self.highlighted = ids.index(self._playing) if self._playing in ids else 0
+        """List all scenarios."""
+        self.filter("")
+
+    def filter(self, text: str) -> None:
+        """List the scenarios that contain every word of `text`, below their topics."""
+        words = text.lower().split()
+        if words == self._words:
+            return
+        self._words = words
+        options: list[Option] = []
+        for topic, scenarios in self._topics.items():
+            if found := [each for each in scenarios if _matches(each, topic, words)]:
+                heading = Text(("\n" if options else "") + topic.upper(), self.paint("key"))
+                options += [Option(heading, disabled=True), *map(self._option, found)]
+        self.set_options(options or [Option("No scenario has these words.", disabled=True)])
+        if ids := [option.id for option in options]:
+            self.highlighted = ids.index(self._playing) if self._playing in ids and not words else 1
+
+    def _option(self, scenario: Scenario) -> Option:
+        title = Text(f"{scenario.id:{INDENT}}", self.paint("primary"))
+        title.append(scenario.title, self.paint("strong"))
+        question = Text(scenario.question, self.paint("dim"))
+        return Option(Group(title, Padding(question, (0, 0, 0, INDENT))), id=scenario.id)
 
 
-class ScenariosScreen(ClosesOnce, ModalScreen[Scenario | None]):
+def _matches(scenario: Scenario, topic: str, words: list[str]) -> bool:
+    text = f"{topic} {scenario.id} {scenario.title} {scenario.question} {scenario.wrong_rule}"
+    return all(word in text.lower() for word in words)
+
+
+class ScenariosScreen(DialogScreen[Scenario | None]):
     """A dialog for choosing a scenario; escape returns None.
 
     Args:
@@ -55,27 +75,44 @@ class ScenariosScreen(ClosesOnce, ModalScreen[Scenario | None]):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape,o,q", "dismiss(None)", "Close"),
-        Binding("j", "move(1)", show=False),
-        Binding("k", "move(-1)", show=False),
+        Binding("escape", "dismiss(None)", "Close"),
+        Binding("down", "move('cursor_down')", priority=True),
+        Binding("up", "move('cursor_up')", priority=True),
+        Binding("pagedown", "move('page_down')", priority=True),
+        Binding("pageup", "move('page_up')", priority=True),
     ]
 
     def __init__(self, playing: str = "") -> None:
         super().__init__()
-        self._playing = playing
+        self._list = ScenarioList(playing)
+        self.is_busy = True
 
     def compose(self) -> ComposeResult:
-        """Show the list."""
+        """Show the filter and the list."""
         with Vertical(id="scenarios") as frame:
             frame.border_title = "scenarios: situations that show why each rule matters"
-            frame.border_subtitle = "enter: play   escape: back"
-            yield ScenarioList(self._playing)
+            frame.border_subtitle = "up down: choose   enter: play   escape: back"
+            yield ValueInput(placeholder="Type to filter: highest, no-op, disk, S04", compact=True)
+            yield self._list
 
-    def action_move(self, rows: int) -> None:
-        """Move in the list."""
-        found = self.query_one(ScenarioList)
-        (found.action_cursor_down if rows > 0 else found.action_cursor_up)()
+    def on_mount(self) -> None:
+        """Focus the filter, then accept the input that was queued while mounting."""
+        self.set_focus(self.query_one(Input))
+        self.resume_input()
 
+    async def action_move(self, action: str) -> None:
+        """Move in the list, while the filter keeps the focus."""
+        await self._list.run_action(action)
+
+    @on(Input.Changed)
+    def _filter(self, event: Input.Changed) -> None:
+        self._list.filter(event.value)
+
+    @on(Input.Submitted)
     @on(OptionList.OptionSelected)
-    def _pick(self, event: OptionList.OptionSelected) -> None:
-        self.dismiss(self.query_one(ScenarioList).scenarios[event.option_index])
+    def _pick(self) -> None:
+        option = self._list.highlighted_option
+        if option is not None and option.id is not None:
+            self.dismiss(shipped_scenario(option.id))
+        else:
+            self.resume_input()

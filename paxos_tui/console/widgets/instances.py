@@ -89,10 +89,10 @@ class Instances(InstanceTable):
         if width < 100:
             legend = f"{glyphs.knows} chosen  {glyphs.accepted} accepted"
         legend += f"  {glyphs.differs} another value"
-        line = "─" * max(1, width - len(legend) - len("instances") - 7)
+        line = "─" * max(1, width - len(legend) - len("instance table") - 7)
         return [
             Part("── ", "dim"),
-            Part("instances", "strong"),
+            Part("instance table", "strong"),
             Part(f" {line} ", "dim"),
             Part(legend, "dim"),
         ]

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 MAX_EXPANDED_MESSAGES: Final = 12
 """Maximum number of messages listed under an expanded row."""
 
-NO_MESSAGES: Final = "messages: not recorded at this trace level"
+NO_MESSAGES: Final = "message log: not recorded at this trace level"
 
 MAX_CACHED_TEXTS: Final = 5_000
 
@@ -110,7 +110,7 @@ class LadderPane(Drawn, can_focus=True):
         else:
             rows = self.rows(timeline)
             lines = self._around(painter, rows, timeline.selected_row(rows), height)
-        title = "messages" if timeline.view.tells_messages else NO_MESSAGES
+        title = "message log" if timeline.view.tells_messages else NO_MESSAGES
         self._shown = [LadderLine(0, tuple(_heading(self, title, columns))), *lines]
         if not lines and self.filter_text:
             text = f"No row has {visible(self.filter_text, 40)}. Press escape to show all."
@@ -259,8 +259,12 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         legend, hint = f"only rows with: {visible(pane.filter_text, 30)}", "escape shows all"
     elif pane.cleared_seq:
         legend, hint = "cleared", "escape shows all"
-    elif columns.width < 100:
-        legend = ""
+    else:
+        for parts in ((legend, hint), (legend, "enter explains"), (legend,), (hint,), ()):
+            right = "  ".join((*parts, "tab: gap filling, heartbeats"))
+            if cell_len(title + right) + 9 <= columns.width:
+                break
+        return _rule(title, columns, right)
     return _rule(title, columns, "  ".join(word for word in (legend, hint) if word))
 
 

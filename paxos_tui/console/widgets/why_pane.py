@@ -69,6 +69,11 @@ class WhyPane(VerticalScroll, can_focus=True):
         """The pane as plain text."""
         return "\n".join(str(each.content) for each in self.children if isinstance(each, Static))
 
+    @property
+    def sentences(self) -> list[str]:
+        """The explanation itself, without the glossary and the legend."""
+        return [visible(line.reason.text, full=True) for line in self._lines]
+
     async def show_explanation(
         self, explanation: Explanation | None, more: Sequence[Static], legend: Legend, remedy: str
     ) -> None:

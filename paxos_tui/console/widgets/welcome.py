@@ -1,0 +1,34 @@
+"""The hint that an empty console shows until the first value is submitted."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.picture.parts import Part
+from paxos_tui.timeline.timeline import Timeline
+
+OFFERS: Final = (
+    ("s", "to submit a value, and watch the nodes agree."),
+    ("U", "for the course: learn Paxos in half an hour."),
+    ("O", "for the lab: deliver each message yourself."),
+)
+
+
+def is_untouched(timeline: Timeline) -> bool:
+    """Return whether this is a running cluster to which nothing was submitted yet."""
+    view = timeline.latest
+    return timeline.is_live and not (view.pending or view.answered or view.unknown)
+
+
+class WelcomePane(Drawn):
+    """Says what to press first."""
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one offer."""
+        if y >= len(OFFERS):
+            return DrawnLine()
+        key, text = OFFERS[y]
+        return DrawnLine(
+            (Part("┃ ", "primary"), Part("Press "), Part(key, "key"), Part(f" {text}"))
+        )

@@ -1,0 +1,70 @@
+"""What helps a newcomer and a lecturer: names of panes, the scenario list, narrated exports."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from paxos_tui.console.screens.help import INTRO
+from paxos_tui.console.screens.scenarios import ScenarioList
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import played
+from tests.tui.command import call
+from tests.tui.driving import open_run, open_trace
+from tests.tui.test_picture import painted
+
+
+async def test_the_four_panes_are_named_at_every_size_and_shown_where_there_is_room() -> None:
+    async with open_trace("gap") as console:
+        for size in ((60, 16), (80, 24), (120, 36), (160, 30), (200, 50)):
+            await console.pilot.resize_terminal(*size)
+            await console.settle()
+            for name in ("instance table", "heartbeats", "message log", "gap filling"):
+                assert name in painted(console), size
+        await console.wait_for_text("outcome")
+        assert all(console.pane(name).size for name in ("instances", "node", "gaps", "hearts"))
+
+
+async def test_help_begins_with_paxos_in_six_lines() -> None:
+    async with open_run("fresh", (80, 24)) as console:
+        await console.press("question_mark")
+        await console.until(lambda: "Paxos in six lines" in painted(console))
+        assert [line in painted(console) for line in INTRO] == [True] * 6
+
+
+async def test_typing_filters_the_scenarios_and_a_finished_one_offers_the_next() -> None:
+    async with open_run("fresh", (80, 24)) as console:
+        await console.press("o")
+        await console.until(lambda: "START HERE" in painted(console))
+        await console.press("q", "q", "enter")
+        assert not any(each.id for each in console.app.screen.query_one(ScenarioList).options)
+        await console.close()
+        console.press_at_once("oADOPT lead\r")
+        await console.wait_for_text("S04  A leader must adopt")
+        assert "next" not in console.narration()
+        await console.press("end")
+        await console.wait_for_text("J plays the next: S08")
+        await console.press("J")
+        await console.wait_for_text("S08  A gap")
+
+
+async def test_exports_are_narrated_and_rows_and_explanations_are_copied(tmp_path: Path) -> None:
+    async with open_run(NarratedScenario(played("S04"))) as console:
+        await console.press("end", "y")
+        for suffix in ("txt", "mmd"):
+            assert "One report is enough" in next(tmp_path.glob(f"*.{suffix}")).read_text()
+        await console.go_up_to("had accepted")
+        await console.press("ctrl+y")
+        assert "had accepted" in console.app.clipboard.splitlines()[-1]
+        explanation = await console.why("enter")
+        await console.press("ctrl+y")
+        assert explanation.startswith(console.app.clipboard)
+
+
+@pytest.mark.parametrize("form", ["--ladder", "--mermaid"])
+def test_narration_is_printed_between_the_rows_that_it_describes(form: str) -> None:
+    text = call("play", "S04", form).stdout
+    order = ("S04", "prepare 1.L1", "X 2.L2", "The command of L2", "The answer")
+    positions = [text.index(words) for words in order]
+    assert positions == sorted(positions)
