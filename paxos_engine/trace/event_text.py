@@ -253,6 +253,6 @@ def _worded_fields(event: ev.Event) -> dict[str, str]:
             return {"instances": instance_range(first, last)}
         case ev.Waiting(count=count):
             return {"commands": counted(count, "command")}
-        case ev.Skipped(count=count):
-            return {"events": counted(count, "event")}
+        case ev.Skipped(count, reason):
+            return {"events": f"events ({reason})" if reason else counted(count, "event")}
     return {}

@@ -9,7 +9,7 @@ from __future__ import annotations
 import itertools
 import threading
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Final
 
@@ -103,7 +103,7 @@ class TraceReader:
             entry = buffer.pop(self._next_seq, None)
             if entry is None:
                 return
-            self._next_seq += 1
+            self._next_seq = seq_after(entry) if type(entry.event) is Skipped else entry.seq + 1
             released.append(entry)
 
     def _skip(self) -> Entry:
@@ -227,3 +227,36 @@ class CountingTrace(Trace):
         counts = self.counts[node]
         for event in events:
             counts[event.name] += 1
+
+
+class MergedTrace(Trace):
+    """A trace whose entries are already numbered, by the merge of a cluster of processes."""
+
+    def __init__(self, header: Header, clock: Callable[[], float]) -> None:
+        super().__init__(header, clock)
+        self._end = 1
+
+    @property
+    def next_seq(self) -> int:
+        """The number of the next entry."""
+        return self._end
+
+    @property
+    def backlog(self) -> int:
+        """How many entries the slowest reader has not drained yet."""
+        return max((reader.backlog for reader in self._readers), default=0)
+
+    def extend(self, entries: Iterable[Entry]) -> None:
+        """Queue the next entries for every reader."""
+        with self._readers_lock:
+            self._has_published = True
+            for entry in entries:
+                self._end = seq_after(entry)
+                for sink in self._sinks:
+                    sink(entry)
+
+
+def seq_after(entry: Entry) -> int:
+    """Return the `seq` that follows `entry`; a `Skipped` uses as many numbers as it counts."""
+    event = entry.event
+    return entry.seq + (max(1, event.count) if type(event) is Skipped else 1)

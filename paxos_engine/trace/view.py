@@ -119,6 +119,7 @@ class ClusterView(HistoryView):
         self.faults_at = 0  # `seq` of the last `FaultsChanged` entry
         self.written_off: tuple[str, ...] = ()  # leaders that compaction does not wait for
         self.skipped = 0
+        self.is_skipped_exact = True  # False after a hole of unknown size
         self.skipped_at = -1  # the number of the last `Skipped` entry
         self.violation: ev.Violation | None = None
         self._handlers: dict[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
@@ -485,6 +486,7 @@ class ClusterView(HistoryView):
 
     def _skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         self.skipped += event.count
+        self.is_skipped_exact &= not event.reason
         if not event.count:
             return
         # The skipped entries may include replies and deliveries, so `pending` and the backlogs are

@@ -28,6 +28,8 @@ def noting_missing_events(explain: Callable[P, Explanation]) -> Callable[P, Expl
         if not count or found.lines[-1].kind == "events missing":
             return found
         events = "1 event was" if count == 1 else f"{count:,} events were"
+        if not evidence.view.is_skipped_exact:
+            events = "some events were"
         return found._replace(reasons=(*found.reasons, because("events missing", events=events)))
 
     return noting

@@ -36,7 +36,8 @@ def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Pa
     if view.written_off:
         yield Part(f"{names(view.written_off)} {_are(view.written_off)} written off.", "dim")
     if view.skipped:
-        yield Part(f"This screen has missed {counted(view.skipped, 'event')}.", "fault")
+        events = counted(view.skipped, "event") if view.is_skipped_exact else "some events"
+        yield Part(f"This screen has missed {events}.", "fault")
 
 
 def active_faults(view: ClusterView) -> Iterator[str]:

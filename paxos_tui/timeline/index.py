@@ -9,7 +9,6 @@ from array import array
 from typing import Final, NamedTuple
 
 from paxos_engine import (
-    Cluster,
     ClusterView,
     Damage,
     Entry,
@@ -25,6 +24,7 @@ from paxos_engine import (
 )
 from paxos_engine.journal.checkpoints import Checkpoints
 from paxos_engine.journal.throttle import Throttle
+from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.sources import LiveSource, Source
 
 INSTANCES_KEPT: Final = 2_000
@@ -207,7 +207,7 @@ class LiveIndex(TraceIndex):
         cluster: not started yet, so that nothing is missed.
     """
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ObservedCluster) -> None:
         self._cluster = cluster
         self._reader = cluster.trace.reader(limit=MAX_BACKLOG)
         (header,) = self._reader.drain(1)

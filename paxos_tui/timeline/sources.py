@@ -8,7 +8,9 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, Protocol
 
-from paxos_engine import Damage, Entry, Header, Past, Place, Skipped
+from paxos_engine import Damage, Entry, Header, Place, Skipped
+from paxos_engine.trace.hub import seq_after
+from paxos_tui.live_cluster import PastEntries
 
 RECENT: Final = 16_384
 """Number of a live cluster's entries that are cached; older ones come from its journal."""
@@ -85,7 +87,7 @@ class LiveSource:
 
     is_growing = True
 
-    def __init__(self, header: Entry, past: Past | None) -> None:
+    def __init__(self, header: Entry, past: PastEntries | None) -> None:
         assert isinstance(header.event, Header), "a trace begins with its header"
         self.header = header.event
         self.start = Place(1, header)
@@ -104,7 +106,7 @@ class LiveSource:
 
     def read(self, place: Place) -> SourceReader:
         """Return the entries that follow `place`."""
-        return _SparseReader(self._after(_last_seq(place.entry)), place.line)
+        return _SparseReader(self._after(seq_after(place.entry) - 1), place.line)
 
     def _after(self, seq: int) -> Iterator[Entry]:
         """Yield the entries after `seq`; `extend` may be called during the iteration."""
@@ -114,7 +116,7 @@ class LiveSource:
             if seq < last:
                 for entry in self._past.entries(seq + 1, last) if self._past is not None else ():
                     yield entry
-                    seq = _last_seq(entry)
+                    seq = seq_after(entry) - 1
                 if seq < last:
                     yield Entry(seq + 1, recent[0].t, "trace", Skipped(last - seq))
                 seq = last
@@ -122,7 +124,7 @@ class LiveSource:
                 at = bisect_right(recent, seq, key=lambda entry: entry.seq)
                 for entry in [*islice(recent, at, None)]:
                     yield entry
-                    seq = _last_seq(entry)
+                    seq = seq_after(entry) - 1
 
 
 class _SequentialReader:
@@ -148,9 +150,3 @@ class _SparseReader(_SequentialReader):
         entry = next(self._entries)
         self.line = entry.seq + 1
         return entry
-
-
-def _last_seq(entry: Entry) -> int:
-    """Return the last `seq` that `entry` covers; a `Skipped` event covers several."""
-    event = entry.event
-    return entry.seq + (max(0, event.count - 1) if isinstance(event, Skipped) else 0)

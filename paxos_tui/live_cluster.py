@@ -1,0 +1,113 @@
+"""What the console needs of a running cluster, whether it is in this process or attached."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from concurrent.futures import Future
+from typing import Protocol
+
+from paxos_engine import ClusterConfig, ClusterView, Entry, FaultPlan, Reply, Violation
+from paxos_engine.checks.base import Invariant
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.runtime.ui_priority import UiPriority
+from paxos_engine.trace.hub import Trace
+
+
+class PastEntries(Protocol):
+    """The earlier entries of a live trace."""
+
+    def entries(self, first: int, last: int) -> Iterator[Entry]:
+        """Yield the entries numbered `first` to `last`, with a `Skipped` for missing ones."""
+
+
+class ObservedCluster(Protocol):
+    """What a timeline reads: the trace of a running cluster, and its checker's verdict."""
+
+    @property
+    def trace(self) -> Trace:
+        """The stream of events."""
+
+    @property
+    def past(self) -> PastEntries | None:
+        """The earlier entries, if they are kept."""
+
+    @property
+    def now(self) -> float:
+        """The present time on the trace's clock."""
+
+    @property
+    def checked(self) -> str:
+        """Why the checker cannot confirm safety; empty while it sees every event."""
+
+    @property
+    def checked_rules(self) -> tuple[Invariant, ...]:
+        """The rules that are checked."""
+
+    @property
+    def checked_events(self) -> int:
+        """How many entries have been checked."""
+
+    @property
+    def violation(self) -> Violation | None:
+        """The first violation."""
+
+    @property
+    def explanation(self) -> list[str]:
+        """The first violation in plain words."""
+
+    def new_view(self, kept: int | None = None) -> ClusterView:
+        """Return an empty view that keeps at least `kept` instances."""
+
+
+class LiveCluster(ObservedCluster, Protocol):
+    """What the application and its handlers use. Only `stop` may block."""
+
+    config: ClusterConfig
+    leaders: list[str]
+    acceptors: list[str]
+    nodes: list[str]
+    quorums: Quorums
+    faults: FaultPlan
+    right_of_way: UiPriority
+
+    @property
+    def unanswered(self) -> int:
+        """How many of the console's commands have no answer yet."""
+
+    @property
+    def failures(self) -> tuple[str, ...]:
+        """The exceptions that stopped a thread, one line each."""
+
+    @property
+    def recording_error(self) -> str:
+        """Why the recording is incomplete, or ""."""
+
+    def start(self) -> object:
+        """Start the background threads."""
+
+    def stop(self) -> None:
+        """Stop the background threads and complete the recording. Idempotent."""
+
+    def submit(self, value: str | bytes) -> Future[Reply]:
+        """Submit a value."""
+
+    def give_up(self) -> None:
+        """Stop waiting for the console's unanswered commands."""
+
+    def fill_gaps(self) -> None:
+        """Make the leaders fill their gaps now."""
+
+    def status(self, node: str) -> str:
+        """Return the last known status of a node, such as "up"."""
+
+    def is_failed(self, node: str) -> bool:
+        """Return whether a node is not known to be up."""
+
+    def fail(self, node: str) -> None:
+        """Stop a node's sending and receiving."""
+
+    def pause(self, node: str) -> None:
+        """Pause a node."""
+
+    def recover(self, node: str) -> None:
+        """Bring a node back, or raise ValueError with the reason."""
