@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import random
 from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, Future
+from functools import partial
 from typing import ParamSpec, TypeVar
 
 import pytest
@@ -205,3 +207,11 @@ def test_portions_are_the_whole_range_and_the_last_ones_are_short(runs: int) -> 
     assert [len(piece) for piece in pieces] == sorted(map(len, pieces), reverse=True)
     assert all(len(piece) <= campaigns.SEEDS_PER_TASK for piece in pieces)
     assert not pieces or len(pieces[-1]) == 1
+
+
+def test_a_worker_process_that_dies_ends_the_campaign_with_an_error() -> None:
+    with (
+        local_players(1, partial(os._exit, 1)) as pool,
+        pytest.raises(CampaignBroken, match="died"),
+    ):
+        play_campaign(range(3), pool.executor, pool.workers)
