@@ -58,7 +58,7 @@ class Submissions:
     def submit(self, value: str | bytes) -> Future[Reply]:
         """Queue a value as `submit_then` does, and return a future of its outcome."""
         future: Future[Reply] = Future()
-        self.submit_then(value, partial(_settle, future))
+        self.submit_then(value, partial(settle_future, future))
         return future
 
     def submit_then(self, value: str | bytes, callback: OutcomeCallback) -> None:
@@ -75,7 +75,7 @@ class Submissions:
                 self._queued.append((value, callback))
             is_first = len(self._queued) == 1
         if refusal is not None:
-            _notify(callback, refusal())
+            deliver_outcome(callback, refusal())
         elif is_first:
             self._wake()
 
@@ -114,7 +114,7 @@ class Submissions:
         commands already passed to it.
         """
         for callback in self._drain_queued():
-            _notify(callback, OutcomeUnknown("given up before it was asked for"))
+            deliver_outcome(callback, OutcomeUnknown("given up before it was asked for"))
 
     def on_answered(self, event: Answered) -> None:
         """Deliver a command's outcome to its callback."""
@@ -122,9 +122,11 @@ class Submissions:
         if callback is None:
             return
         if event.outcome == "chosen":
-            _notify(callback, Reply(event.client, event.sequence, event.instance, event.result))
+            deliver_outcome(
+                callback, Reply(event.client, event.sequence, event.instance, event.result)
+            )
         else:
-            _notify(callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
+            deliver_outcome(callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
 
     def close(self, make_error: Callable[[], OutcomeUnknown] | None = None) -> None:
         """End all unanswered and all later commands; `make_error` replaces the usual exception.
@@ -136,7 +138,7 @@ class Submissions:
             waiting, self._callbacks = self._callbacks, {}  # so that no callback runs twice
         make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
         for callback in [*waiting.values(), *self._drain_queued()]:
-            _notify(callback, make_error())
+            deliver_outcome(callback, make_error())
 
     def _drain_queued(self) -> list[OutcomeCallback]:
         """Empty the queue, and return the callbacks of the removed commands."""
@@ -146,7 +148,7 @@ class Submissions:
         return waiting
 
 
-def _notify(callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) -> None:
+def deliver_outcome(callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) -> None:
     """Call `callback`, and log its exceptions so that they cannot break the shared client."""
     try:
         callback(outcome)
@@ -157,7 +159,7 @@ def _notify(callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) -> None:
         _log.exception("the callback of a command failed")
 
 
-def _settle(future: Future[Reply], outcome: Reply | OutcomeUnknown) -> None:
+def settle_future(future: Future[Reply], outcome: Reply | OutcomeUnknown) -> None:
     """Complete a future with `outcome`, unless it was cancelled."""
     try:
         if isinstance(outcome, Reply):

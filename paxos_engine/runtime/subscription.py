@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 import threading
 import time
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -29,41 +30,18 @@ class StateReached(NamedTuple):
     state: bytes
 
 
-class Subscription:
-    """The chosen commands, in order: it neither blocks the cluster nor skips a command.
+class BaseSubscription(ABC):
+    """The reader's side of a subscription; subclasses supply the commands in `_advance`."""
 
-    Iterate over it, or call `get`. No-ops and duplicates of retried commands are left out. Where
-    the history has been dropped, it returns a `StateReached`, and continues from there. When the
-    cluster stops, the remaining commands are still delivered.
-
-    Args:
-        logs: returns the leaders' histories; the longest one is read.
-        from_instance: the instance to begin with.
-        callback: called with each command, in order. It runs on a thread of its own, so it may
-            block. What it raises is logged, and the next command follows.
-    """
-
-    def __init__(
-        self,
-        logs: Callable[[], list[ReplicatedLog]],
-        from_instance: int = 1,
-        callback: Callable[[ChosenCommand | StateReached], None] | None = None,
-    ) -> None:
+    def __init__(self, from_instance: int) -> None:
         if from_instance < 1:
             raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
-        self._logs = logs
         self._next = (from_instance, 0)  # instance, and index within its batch
         self._changed = threading.Condition()
         self._closed = False
         self._finished = False  # the history will not grow any more
         self._make_error: Callable[[], ClusterFailed] | None = None
-        self._longest = max(logs(), key=_length)
         self._thread: threading.Thread | None = None
-        if callback is not None:
-            self._thread = threading.Thread(
-                target=self._run_callback, args=(callback,), name="paxos-subscription", daemon=True
-            )
-            self._thread.start()
 
     def get(self, timeout: float | None = None) -> ChosenCommand | StateReached | None:
         """Return the next command; None after `timeout` seconds without one, or at the end.
@@ -96,13 +74,6 @@ class Subscription:
         """Whether this is the thread on which the callback is called."""
         return self._thread is threading.current_thread()
 
-    def notify(self) -> None:
-        """Wake the waiting readers, because a log may have grown."""
-        with self._changed:
-            if not self._closed:
-                self._follow_longest()
-                self._changed.notify_all()
-
     def close(self) -> None:
         """End the subscription and drop the unread commands; waiting readers return."""
         with self._changed:
@@ -111,7 +82,7 @@ class Subscription:
         self._join()
 
     def _finish(self, make_error: Callable[[], ClusterFailed] | None) -> None:
-        """End after the last command, with an error if one is given; called by `LeaderLogs`."""
+        """End after the last command, with an error if one is given."""
         with self._changed:
             self._finished, self._make_error = True, make_error
             self._changed.notify_all()
@@ -120,25 +91,18 @@ class Subscription:
         if self._thread is not None and not self.is_calling:
             self._thread.join()
 
-    def _follow_longest(self) -> ReplicatedLog:
-        # A crash empties a leader's log. Keeping the old one saves the commands not yet read.
-        self._longest = max(*self._logs(), self._longest, key=_length)
-        return self._longest
-
+    @abstractmethod
     def _advance(self) -> ChosenCommand | StateReached | None:
-        log = self._follow_longest()
-        while self._next[0] <= log.applied_up_to:
-            base, rows, skipped = log.tail
-            instance, index = position = self._next
-            if instance <= base and log.snapshot is not None:
-                snapshot = log.snapshot
-                self._next = (snapshot.applied + 1, 0)
-                return StateReached(snapshot.applied, snapshot.machine)
-            commands = commands_of(rows[instance - base - 1].value)
-            self._next = (instance, index + 1) if index + 1 < len(commands) else (instance + 1, 0)
-            if commands and position not in skipped:
-                return ChosenCommand(instance, commands[index].value)
-        return None
+        """Return the next command if there is one; the caller holds the lock."""
+
+    def _start_callback(
+        self, callback: Callable[[ChosenCommand | StateReached], None] | None
+    ) -> None:
+        if callback is not None:
+            self._thread = threading.Thread(
+                target=self._run_callback, args=(callback,), name="paxos-subscription", daemon=True
+            )
+            self._thread.start()
 
     def _run_callback(self, callback: Callable[[ChosenCommand | StateReached], None]) -> None:
         try:
@@ -149,6 +113,64 @@ class Subscription:
                     _log.exception("a subscriber has failed at instance %s", command.instance)
         except Exception:
             _log.exception("a subscription ended before instance %s", self._next[0])
+
+
+class Subscription(BaseSubscription):
+    """The chosen commands, in order: it neither blocks the cluster nor skips a command.
+
+    Iterate over it, or call `get`. No-ops and duplicates of retried commands are left out. Where
+    the history has been dropped, it returns a `StateReached`, and continues from there. When the
+    cluster stops, the remaining commands are still delivered.
+
+    Args:
+        logs: returns the leaders' histories; the longest one is read.
+        from_instance: the instance to begin with.
+        callback: called with each command, in order. It runs on a thread of its own, so it may
+            block. What it raises is logged, and the next command follows.
+    """
+
+    def __init__(
+        self,
+        logs: Callable[[], list[ReplicatedLog]],
+        from_instance: int = 1,
+        callback: Callable[[ChosenCommand | StateReached], None] | None = None,
+    ) -> None:
+        super().__init__(from_instance)
+        self._logs = logs
+        self._longest = max(logs(), key=_length)
+        self._start_callback(callback)
+
+    def notify(self) -> None:
+        """Wake the waiting readers, because a log may have grown."""
+        with self._changed:
+            if not self._closed:
+                self._follow_longest()
+                self._changed.notify_all()
+
+    def _follow_longest(self) -> ReplicatedLog:
+        # A crash empties a leader's log. Keeping the old one saves the commands not yet read.
+        self._longest = max(*self._logs(), self._longest, key=_length)
+        return self._longest
+
+    def _advance(self) -> ChosenCommand | StateReached | None:
+        found, self._next = read_next(self._follow_longest(), self._next)
+        return found
+
+
+def read_next(
+    log: ReplicatedLog, position: tuple[int, int]
+) -> tuple[ChosenCommand | StateReached | None, tuple[int, int]]:
+    """Return the first command from `position` (instance, index) on, and the position after it."""
+    while position[0] <= log.applied_up_to:
+        base, rows, skipped = log.tail
+        instance, index = position
+        if instance <= base and (snapshot := log.snapshot) is not None:
+            return StateReached(snapshot.applied, snapshot.machine), (snapshot.applied + 1, 0)
+        commands = commands_of(rows[instance - base - 1].value)
+        position = (instance, index + 1) if index + 1 < len(commands) else (instance + 1, 0)
+        if index < len(commands) and (instance, index) not in skipped:
+            return ChosenCommand(instance, commands[index].value), position
+    return None, position
 
 
 def _length(log: ReplicatedLog) -> int:

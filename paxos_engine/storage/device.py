@@ -100,6 +100,19 @@ def make_directory(path: Path, device: Device) -> None:
     device.sync_directory(path.parent)
 
 
+def write_atomically(path: Path, data: bytes, device: Device, mode: int = 0o644) -> None:
+    """Replace a file durably, through a temporary file whose name ends in `.new`."""
+    temp = path.with_name(f"{path.name}.new")
+    descriptor = os.open(temp, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, mode)
+    try:
+        device.write(descriptor, data, 0)
+        device.sync(descriptor)
+    finally:
+        os.close(descriptor)
+    device.rename(temp, path)
+    device.sync_directory(path.parent)
+
+
 def lock_directory(directory: Path, node: str) -> int:
     """Return a descriptor that holds the lock of a directory until it is closed.
 

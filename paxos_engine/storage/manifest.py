@@ -7,14 +7,13 @@ make a used cluster look like a new one.
 from __future__ import annotations
 
 import json
-import os
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, cast
 from zlib import crc32
 
 from paxos_engine.roles.quorum import majority
-from paxos_engine.storage.device import Device
+from paxos_engine.storage.device import Device, write_atomically
 from paxos_engine.storage.disk import DamagedLog, StorageError
 
 FORMAT: Final = 2
@@ -114,15 +113,7 @@ def write_manifest(directory: Path, manifest: Manifest, device: Device) -> None:
     Raises:
         OSError: a write, fsync or rename failed.
     """
-    temp = directory / TEMP_NAME
-    descriptor = os.open(temp, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o644)
-    try:
-        device.write(descriptor, manifest.pack(), 0)
-        device.sync(descriptor)
-    finally:
-        os.close(descriptor)
-    device.rename(temp, directory / NAME)
-    device.sync_directory(directory)
+    write_atomically(directory / NAME, manifest.pack(), device)
 
 
 def _checksum(fields: dict[str, Any]) -> str:

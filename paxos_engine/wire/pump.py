@@ -146,7 +146,65 @@ def kernel_drops(sock: socket.socket) -> int:
     return int.from_bytes(meminfo[_DROPS], sys.byteorder)
 
 
-class MessagePump(Sender):
+class FaultInjectingSender(Sender):
+    """A sender that obeys its fault `plan`, if it has one; subclasses implement `_transmit`.
+
+    Delayed datagrams wait in a heap until the node's loop calls `tick`; see `deadline`.
+    """
+
+    def __init__(self, name: str, codec: Codec, publish: PublishEvent | None) -> None:
+        super().__init__(name, codec, publish)
+        self.plan: FaultPlanLike | None = None
+        self._delayed: list[tuple[float, int, str, bytes, range]] = []
+        self._tiebreaker = 0
+
+    @property
+    def deadline(self) -> float | None:
+        """When the next delayed datagram is due."""
+        return self._delayed[0][0] if self._delayed else None
+
+    def tick(self, now: float) -> None:
+        """Send the delayed datagrams that are due."""
+        while self._delayed and self._delayed[0][0] <= now:
+            _, _, to, data, ids = heapq.heappop(self._delayed)
+            self._transmit(to, data, ids)
+
+    def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
+        fate = None if self.plan is None else self.plan.fate(self.name, to)
+        if fate is None or fate.untouched:
+            self._transmit(to, data, ids)
+            return
+        if fate.lost:
+            self._lose(to, ids, fate.lost)
+            return
+        for position, copy in enumerate(fate.copies):
+            if position or copy.delay > 0:
+                self._count_copy(to, ids, copy, is_duplicate=position > 0)
+            if copy.delay > 0:
+                self._tiebreaker += 1
+                due = now + copy.delay
+                heapq.heappush(self._delayed, (due, self._tiebreaker, to, data, ids))
+            else:
+                self._transmit(to, data, ids)
+
+    def _count_copy(self, to: str, ids: range, copy: CopyLike, *, is_duplicate: bool) -> None:
+        """Count and trace a duplicated or delayed copy."""
+        self.counts["duplicated"] += len(ids) * is_duplicate
+        self.counts["delayed"] += len(ids) * (copy.delay > 0)
+        if self._publish is None:
+            return
+        for number in ids:
+            message_id = self._id(number)
+            if is_duplicate:
+                self._publish(to, Duplicated(message_id, self.name, "duplicate"))
+            if copy.delay > 0:
+                self._publish(to, Delayed(message_id, self.name, copy.why, copy.delay))
+
+    def _transmit(self, to: str, data: bytes, ids: range) -> None:
+        raise NotImplementedError
+
+
+class MessagePump(FaultInjectingSender):
     """Sends and receives one node's messages on its UDP socket.
 
     Args:
@@ -175,11 +233,6 @@ class MessagePump(Sender):
         self._peers = peers
         self._max_send_bytes = sock.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF)  # per datagram
         self._reassembler = Reassembler()
-
-    @property
-    def deadline(self) -> float | None:
-        """When the next delayed datagram is due: always None, as this pump delays nothing."""
-        return None
 
     def fileno(self) -> int:
         """Return the socket's descriptor, for a selector."""
@@ -219,7 +272,8 @@ class MessagePump(Sender):
         return envelopes
 
     def tick(self, now: float) -> None:
-        """Poll the kernel's drop counter if due, and report new drops."""
+        """Send the delayed datagrams that are due, and report what the kernel has dropped."""
+        super().tick(now)
         if now >= self._next_drop_poll:
             self._next_drop_poll = now + DROP_POLL_INTERVAL
             drops = kernel_drops(self._sock)
@@ -247,9 +301,6 @@ class MessagePump(Sender):
             raise WireError(f"sender {envelopes[0].sender!r} is no member of the cluster")
         return envelopes
 
-    def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
-        self._transmit(to, data, ids)
-
     def _transmit(self, to: str, data: bytes, ids: range) -> None:
         address = self._peers.get(to)
         if address is None:
@@ -265,8 +316,6 @@ class MessagePump(Sender):
 
 class AdversarialMessagePump(MessagePump):
     """A pump that injects faults: it drops, duplicates, delays and reorders datagrams.
-
-    Delayed datagrams wait in a heap until the node's loop calls `tick`; see `deadline`.
 
     Args:
         name: the node id.
@@ -287,49 +336,4 @@ class AdversarialMessagePump(MessagePump):
         plan: FaultPlanLike,
     ) -> None:
         super().__init__(name, sock, codec, peers, publish)
-        self._plan = plan
-        self._delayed: list[tuple[float, int, str, bytes, range]] = []
-        self._tiebreaker = 0
-
-    @property
-    def deadline(self) -> float | None:
-        """When the next delayed datagram is due."""
-        return self._delayed[0][0] if self._delayed else None
-
-    def tick(self, now: float) -> None:
-        """Send the delayed datagrams that are due."""
-        super().tick(now)
-        while self._delayed and self._delayed[0][0] <= now:
-            _, _, to, data, ids = heapq.heappop(self._delayed)
-            self._transmit(to, data, ids)
-
-    def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
-        fate = self._plan.fate(self.name, to)
-        if fate.untouched:
-            self._transmit(to, data, ids)
-            return
-        if fate.lost:
-            self._lose(to, ids, fate.lost)
-            return
-        for position, copy in enumerate(fate.copies):
-            if position or copy.delay > 0:
-                self._count_copy(to, ids, copy, is_duplicate=position > 0)
-            if copy.delay > 0:
-                self._tiebreaker += 1
-                due = now + copy.delay
-                heapq.heappush(self._delayed, (due, self._tiebreaker, to, data, ids))
-            else:
-                self._transmit(to, data, ids)
-
-    def _count_copy(self, to: str, ids: range, copy: CopyLike, *, is_duplicate: bool) -> None:
-        """Count and trace a duplicated or delayed copy."""
-        self.counts["duplicated"] += len(ids) * is_duplicate
-        self.counts["delayed"] += len(ids) * (copy.delay > 0)
-        if self._publish is None:
-            return
-        for number in ids:
-            message_id = self._id(number)
-            if is_duplicate:
-                self._publish(to, Duplicated(message_id, self.name, "duplicate"))
-            if copy.delay > 0:
-                self._publish(to, Delayed(message_id, self.name, copy.why, copy.delay))
+        self.plan = plan
