@@ -20,6 +20,7 @@ from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.offline import Judgement, judge_trace
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.distributed.connection import Connection, connect
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.journal.codec import JournalError
@@ -78,6 +79,7 @@ __all__ = [
     "ClusterView",
     "Command",
     "ConfigError",
+    "Connection",
     "Damage",
     "Entry",
     "EntryReader",
@@ -127,6 +129,7 @@ __all__ = [
     "Waypoints",
     "check_linearizable",
     "check_value",
+    "connect",
     "explain",
     "explain_cell",
     "explain_command",

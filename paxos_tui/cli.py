@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import locale
-import math
 import os
 import shlex
 import signal
@@ -31,9 +30,11 @@ from paxos_engine import (
     relax_collector,
 )
 from paxos_tui.commands.bench import bench
+from paxos_tui.commands.cluster_dir import finite_seconds
 from paxos_tui.commands.explain import explain
 from paxos_tui.commands.files import record_option, trace_argument
 from paxos_tui.commands.help import show_help
+from paxos_tui.commands.init import init
 from paxos_tui.commands.options import (
     EXHAUSTIVE_OPTIONS,
     SHARED_OPTIONS,
@@ -44,6 +45,9 @@ from paxos_tui.commands.options import (
     node_names,
 )
 from paxos_tui.commands.repeats import check_repeats
+from paxos_tui.commands.status import status
+from paxos_tui.commands.submit import submit
+from paxos_tui.commands.up import up
 from paxos_tui.commands.usage_errors import simplify_message, with_flag_name
 from paxos_tui.commands.workloads import WORKLOADS
 from paxos_tui.picture.selection import Span, parse_span
@@ -164,13 +168,6 @@ def _refuse_misplaced(context: click.Context) -> None:
             fail(f"{option} before {command} would be ignored: write paxos-tui {command} {option}")
 
 
-def _finite(context: click.Context, parameter: click.Parameter, seconds: float) -> float:
-    """Reject infinity and NaN; NaN passes every range check."""
-    if not math.isfinite(seconds):
-        raise click.BadParameter(f"{seconds} is not a number of seconds")
-    return seconds
-
-
 def _span(context: click.Context, parameter: click.Parameter, text: str | None) -> Span | None:
     try:
         return None if text is None else parse_span(text)
@@ -208,7 +205,7 @@ def quorum_notice(config: ClusterConfig) -> str:
     show_default=True,
     metavar="SECONDS",
     type=click.FloatRange(0.1),
-    callback=_finite,
+    callback=finite_seconds,
     help="Give up when nothing is answered for this long.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
@@ -454,6 +451,10 @@ def explore(
 
 cli.add_command(bench)
 cli.add_command(explain)
+cli.add_command(init)
+cli.add_command(up)
+cli.add_command(submit)
+cli.add_command(status)
 cli.add_command(show_help)
 
 

@@ -34,6 +34,9 @@ MAY_IMPORT = {
         "journal",
     },
     "scenarios": {"roles", "inputs", "trace", "checks", "faults", "runtime", "simulation", "why"},
+    "distributed": {
+        *("roles", "inputs", "node", "storage", "wire", "faults", "trace", "checks", "runtime"),
+    },
     "runtime": {
         *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
         "journal",
@@ -217,6 +220,7 @@ def test_importing_the_engine_imports_no_textual_opens_nothing_and_starts_nothin
         "import paxos_engine\n"
         "assert not any(m.split('.')[0] in ('textual', 'rich', 'click') for m in sys.modules)\n"
         "assert 'paxos_engine.simulation' not in sys.modules\n"
+        "assert 'zmq' not in sys.modules\n"
         "assert threading.active_count() == 1\n"
         "assert not opened\n"
     )

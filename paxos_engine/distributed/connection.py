@@ -1,0 +1,141 @@
+"""A program's connection to a cluster of processes."""
+
+# ruff: noqa: PLC0415 - importing `paxos_engine` must not import ZeroMQ
+
+from __future__ import annotations
+
+import os
+import threading
+import weakref
+from collections.abc import Callable
+from concurrent.futures import Future
+from functools import partial
+from typing import TYPE_CHECKING
+
+from paxos_engine.roles.messages import Reply
+from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.submissions import settle_future
+from paxos_engine.runtime.subscription import BaseSubscription, ChosenCommand, StateReached
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.keys import ClusterKey
+    from paxos_engine.distributed.remote_subscription import RemoteSubscription
+    from paxos_engine.distributed.spec import ClusterSpec
+
+
+def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connection:
+    """Connect to a cluster that `paxos-tui up` runs, on this machine or others.
+
+    Args:
+        directory: holds cluster.toml and cluster.key.
+        timeout: seconds to wait for a client node, now and whenever none is available later.
+
+    Raises:
+        ConfigError: a file is missing or invalid, or the cluster runs with a different one.
+        ConnectionError: no client node answered in time.
+    """
+    from paxos_engine.distributed.keys import load_key
+    from paxos_engine.distributed.spec import load_spec
+
+    spec = load_spec(directory)
+    connection = Connection(spec, load_key(spec.directory), timeout)
+    try:
+        connection._submitter.wait_for_contact()  # noqa: SLF001 - this is its factory
+    except BaseException:
+        connection.close()
+        raise
+    return connection
+
+
+class Connection:
+    """What `connect` returns. Any thread may use it; close it, or use it as a context manager."""
+
+    def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float = 10.0) -> None:
+        from paxos_engine.distributed.submitter import Submitter
+
+        if not timeout > 0:
+            raise ValueError(f"timeout is {timeout}: give a positive number of seconds")
+        self._spec, self._key, self._timeout = spec, key, timeout
+        self._pid = os.getpid()
+        self._lock = threading.Lock()
+        self._closed = False
+        self._subscriptions: weakref.WeakSet[RemoteSubscription] = weakref.WeakSet()
+        self._submitter = Submitter(spec, key, timeout)
+
+    def __enter__(self) -> Connection:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+    def submit(self, value: str | bytes) -> Future[Reply]:
+        """Submit a value, and return a future of the reply, which comes once it is applied.
+
+        The command takes effect once, or the future raises `OutcomeUnknown`. That happens if the
+        client node which took it is lost; later commands go to another. Without a quorum it waits.
+
+        Callbacks of the future run on the connection's thread, and must not wait for an answer.
+
+        Raises:
+            ValueError: the value is too large.
+            TypeError: it is neither text nor bytes.
+            RuntimeError: this process is a fork of the one that connected.
+        """
+        future: Future[Reply] = Future()
+        self.submit_then(value, partial(settle_future, future))
+        return future
+
+    def submit_then(
+        self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown], None]
+    ) -> None:
+        """Submit a value as `submit` does, and call `told` once, with its outcome."""
+        self._refuse_fork()
+        self._submitter.submit(value, told)
+
+    @property
+    def unanswered(self) -> int:
+        """How many commands of this connection have no outcome yet."""
+        return self._submitter.unanswered
+
+    def subscribe(
+        self,
+        callback: Callable[[ChosenCommand | StateReached], None] | None = None,
+        *,
+        from_instance: int = 1,
+    ) -> BaseSubscription:
+        """Return the chosen commands of all programs in order, as `Cluster.subscribe` does.
+
+        When a leader is lost, the subscription continues at another, without a gap or a repeat.
+        """
+        from paxos_engine.distributed.remote_subscription import RemoteSubscription
+
+        self._refuse_fork()
+        with self._lock:
+            subscription = RemoteSubscription(self._spec, self._key, from_instance, callback)
+            self._subscriptions.add(subscription)
+        if self._closed:
+            subscription.close()
+        return subscription
+
+    def close(self) -> None:
+        """Disconnect, and leave the cluster running; idempotent.
+
+        Unanswered commands end with `OutcomeUnknown`. Subscribers still get the history up to the
+        last command that was answered on this connection.
+        """
+        if os.getpid() != self._pid:
+            return
+        with self._lock:
+            self._closed = True
+            subscriptions = [*self._subscriptions]
+        self._submitter.close()
+        for subscription in subscriptions:
+            subscription.finish_at(self._submitter.last_instance, self._timeout)
+        # A callback that waited here could be waiting for itself.
+        if not (self._submitter.is_calling or any(each.is_calling for each in subscriptions)):
+            for subscription in subscriptions:
+                subscription.join()
+
+    def _refuse_fork(self) -> None:
+        if os.getpid() != self._pid:
+            raise RuntimeError("a connection does not survive a fork: connect in this process")

@@ -1,0 +1,77 @@
+"""The messages of a node's control port, which its supervisor serves."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal, TypeAlias
+
+from msgspec import Meta, Struct
+
+from paxos_engine.node import Status
+from paxos_engine.trace.eventlog import Position
+
+Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps", "give up"]
+
+ProcessStatus: TypeAlias = Status | Literal["starting", "unresponsive", "unreachable", "refused"]
+"""An unresponsive process has stopped reporting. The last two are what a caller concludes."""
+
+
+class NodeStatus(Struct, frozen=True):
+    """What is known about one node.
+
+    Args:
+        name: the node id.
+        status: whether it is up.
+        reason: why it is not.
+        pid: its process, if it has one.
+        incarnation: how often it has been started.
+        leading: whether it is a primary that a quorum has answered lately.
+        applied: the last instance that a leader has applied.
+        log_full: whether a leader refuses commands until other leaders take snapshots.
+        unreachable: the peers to which it cannot send.
+        seen: the peers that it has ever heard from.
+        refusal: why it last refused a datagram, if it ever did.
+    """
+
+    name: str
+    status: ProcessStatus
+    reason: str = ""
+    pid: int | None = None
+    incarnation: int | None = None
+    leading: bool = False
+    applied: int | None = None
+    log_full: bool = False
+    unreachable: tuple[str, ...] = ()
+    seen: tuple[str, ...] = ()
+    refusal: str = ""
+
+
+class GetStatus(Struct, tag=True):
+    """Asks for the `NodeStatus`."""
+
+
+class GetSettings(Struct, tag=True):
+    """Asks for the `ClusterSpec.settings` with which the node runs."""
+
+
+class Control(Struct, tag=True):
+    """Acts on the node. The reply is a `NodeStatus`, which may not show the effect yet."""
+
+    action: Action
+
+
+class SetFaults(Struct, tag=True):
+    """Sets the node's `FaultPlan` for `lease` seconds; the reply is a `NodeStatus`."""
+
+    plan: dict[str, Any]
+    lease: Annotated[float, Meta(gt=0, le=3600)] = 5.0
+    reason: str = ""
+
+
+class ReadEvents(Struct, tag=True):
+    """Asks for the `EventChunk` at a position in the node's event files."""
+
+    position: Position | None = None
+    newest: bool = False
+
+
+ControlRequest: TypeAlias = GetStatus | GetSettings | Control | SetFaults | ReadEvents

@@ -1,0 +1,87 @@
+"""Creates a cluster: assigns addresses to its nodes, and writes the cluster file and the key."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import secrets
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from paxos_engine.distributed.address import PORT_KINDS, Address, parse_host
+from paxos_engine.distributed.keys import KEY_FILE, ClusterKey
+from paxos_engine.distributed.node_store import storage_errors
+from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, Options, check_count
+from paxos_engine.roles.config import node_names
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
+
+LOOPBACK: Final = "127.0.0.1"
+DEFAULT_BASE_PORT: Final = 7400
+
+FREE_PORT_RANGE: Final = range(10_000, 31_000)
+"""Below the ephemeral ports, which any outgoing connection could take while a node is down."""
+
+
+def plan_cluster(
+    directory: Path,
+    *,
+    hosts: Sequence[str] = (),
+    leaders: int | None = None,
+    acceptors: int | None = None,
+    clients: int | None = None,
+    base_port: int | None = None,
+    machine: str = "",
+    phase1: int = 0,
+    phase2: int = 0,
+    options: Options | None = None,
+) -> ClusterSpec:
+    """Describe a new cluster, without writing anything; ConfigError if a value is invalid.
+
+    Nodes go to the hosts in turn. By default each host gets one of each kind, and there are at
+    least two leaders, three acceptors and two clients. Without hosts, they get free loopback ports.
+    """
+    machines = [parse_host(host) for host in hosts] or [LOOPBACK]
+    kinds = (("leaders", leaders, 2), ("acceptors", acceptors, 3), ("clients", clients, 2))
+    placement: dict[str, str] = {}
+    for kind, given, minimum in kinds:
+        count = max(minimum, len(machines)) if given is None else given
+        check_count(kind, count)
+        placement.update(zip(node_names(kind[0].upper(), count), itertools.cycle(machines)))
+    if base_port is None:
+        base_port = DEFAULT_BASE_PORT if hosts else free_ports(len(placement) * len(PORT_KINDS))
+    # Ports are unique across hosts, because two host names may be the same machine.
+    ports = itertools.count(base_port, len(PORT_KINDS))
+    nodes = {name: Address(host, next(ports)) for name, host in placement.items()}
+    cluster_id = secrets.token_hex(8)
+    return ClusterSpec(directory, cluster_id, nodes, phase1, phase2, machine, options or Options())
+
+
+def free_ports(count: int) -> int:
+    """Return the first of `count` consecutive loopback ports that are free now."""
+    for _ in range(100):
+        first = secrets.choice(FREE_PORT_RANGE)
+        with contextlib.suppress(OSError):
+            for port in range(first, first + count):
+                Address(LOOPBACK, port).try_bind()
+            return first
+    raise ConfigError(f"found no {count} free ports in a row on {LOOPBACK}: give --base-port")
+
+
+def write_cluster(spec: ClusterSpec) -> None:
+    """Write the key and then the cluster file. An existing key is kept.
+
+    Raises:
+        ConfigError: the directory already holds a cluster.
+        StorageError: it cannot be written.
+    """
+    directory, device = spec.directory, SystemDevice()
+    with storage_errors(directory):
+        if (directory / CLUSTER_FILE).exists():
+            raise ConfigError(f"{directory} already holds a cluster: give a new directory")
+        make_directory(directory, device)
+        if not (directory / KEY_FILE).exists():
+            secret = ClusterKey.generate().secret
+            write_atomically(directory / KEY_FILE, secret + b"\n", device, mode=0o600)
+        write_atomically(directory / CLUSTER_FILE, spec.to_toml().encode(), device)

@@ -1,0 +1,254 @@
+"""The program of a node process. Only a supervisor starts it, and it ends with that supervisor."""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import math
+import os
+import secrets
+import signal
+import sys
+import time
+import traceback
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from multiprocessing.connection import Connection
+from pathlib import Path
+from typing import Final
+
+import msgspec
+import zmq
+
+from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.pump import ZmqPump
+from paxos_engine.distributed.rpc import RpcServer
+from paxos_engine.distributed.services import (
+    HistoryService,
+    ReadHistory,
+    Submit,
+    SubmitService,
+    is_leading,
+)
+from paxos_engine.distributed.spec import parse_spec
+from paxos_engine.distributed.transport import READABLE, Listeners
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.inputs import FILL_GAPS
+from paxos_engine.roles.config import Rules
+from paxos_engine.roles.events import Answered, Event, FaultsChanged
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.machine import error_text
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.process import relax_collector
+from paxos_engine.storage.device import SystemDevice
+from paxos_engine.storage.disk import StorageError
+from paxos_engine.trace.eventlog import EventWriter
+from paxos_engine.wire.pump import PortInUse
+
+REPORT_SECONDS: Final = 0.1
+"""The time between two status reports to the supervisor."""
+
+_ID_BITS: Final = 48
+_ID_BITS_PER_INCARNATION: Final = 36
+_PR_SET_PDEATHSIG: Final = 1
+
+
+class Launch(msgspec.Struct):
+    """The supervisor's first message. A node reads no cluster file: it may have been edited."""
+
+    directory: bytes
+    cluster_file: str
+    key: ClusterKey
+    incarnation: int
+    accept_damaged_tail: bool
+    faults: SetFaults | None
+
+
+class _EventsFirstDevice(SystemDevice):
+    """Flushes events before each WAL write: a vote must not survive a kill that its event loses."""
+
+    def __init__(self, flush_events: Callable[[], None]) -> None:
+        super().__init__()
+        self._flush_events = flush_events
+
+    def write(self, descriptor: int, data: bytes, offset: int) -> None:
+        self._flush_events()
+        super().write(descriptor, data, offset)
+
+
+class NodeProcess:
+    """One node with its sockets, disk and event files, all served by one thread.
+
+    Args:
+        name: the node id.
+        channel: carries orders from the supervisor, and status reports to it.
+        resources: takes everything that has to be closed.
+    """
+
+    def __init__(self, name: str, channel: Connection, resources: contextlib.ExitStack) -> None:
+        launch = msgspec.msgpack.decode(channel.recv_bytes(), type=Launch)
+        spec = parse_spec(launch.cluster_file, Path(os.fsdecode(launch.directory)))
+        self._name, self._spec, self._channel = name, spec, channel
+        self._started_at = time.monotonic()
+        self._stopping = False
+        self._faults = FaultPlan()
+        self._unreachable: tuple[str, ...] = ()
+        self._service: SubmitService | HistoryService | None = None
+        events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
+        self._events = resources.enter_context(contextlib.closing(events))
+        # A fresh client id: replies cached for an earlier incarnation must not match new commands.
+        protocol = replace(spec.protocol, run=secrets.token_hex(6))
+        if name in spec.leaders:
+            protocol = replace(protocol, rules=Rules(machine=spec.load_machine()))
+        store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
+        disk = store.open_disk(
+            accept_damaged_tail=launch.accept_damaged_tail, device=_EventsFirstDevice(events.flush)
+        )
+        listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
+        self._pump = ZmqPump(name, spec, launch.key, listeners, events.publish, events.flush)
+        self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
+        self._running = running = RunningNode(
+            partial(protocol.make, name, launch.incarnation, spec.options.written_off),
+            disk,
+            self._pump,
+            self._publish_client if name in spec.clients else events.publish,
+            self._clock,
+            sync_after=lambda: self._faults.disk_delay_of(name),
+        )
+        if launch.incarnation > 1 or disk.mark or store.note:
+            running.node.restore(store.note, is_first=True)
+        if name in spec.clients:
+            server = RpcServer(listeners, spec, name, "service", Submit)
+            self._service = SubmitService(server, running, self._reaches_leader)
+        elif name in spec.leaders:
+            server = RpcServer(listeners, spec, name, "service", ReadHistory)
+            self._service = HistoryService(server, running, self._clock)
+        if launch.faults is not None:
+            self._obey(launch.faults)
+
+    def stop(self) -> None:
+        """Make `run` return after the current turn."""
+        self._stopping = True
+
+    def run(self) -> None:
+        """Serve until `stop`; raise EOFError if the supervisor has gone, or what broke the node."""
+        running, service = self._running, self._service
+        poller = zmq.Poller()
+        poller.register(self._channel.fileno(), READABLE)
+        if service is not None:
+            poller.register(service.server.socket, READABLE)
+        report_at = 0.0
+        while not self._stopping and running.node.error is None:
+            poller.register(self._pump.socket, READABLE if running.listens else 0)
+            now = self._clock()
+            turn_at = running.next_turn(now)
+            wait = (report_at if turn_at is None else min(report_at, turn_at)) - now
+            ready = dict(poller.poll(max(0, math.ceil(wait * 1000))))
+            if self._channel.fileno() in ready:
+                order = self._channel.recv_bytes()
+                self._obey(msgspec.msgpack.decode(order, type=Control | SetFaults))
+                report_at = 0.0
+            if service is not None and service.server.socket in ready:
+                service.server.serve(service.handle)
+            running.turn()
+            self._events.flush()
+            if service is not None:
+                service.send_replies()
+            if self._clock() >= report_at and running.node.error is None:
+                self._report()
+                report_at = self._clock() + REPORT_SECONDS
+        if running.node.error is not None:
+            raise running.node.error
+
+    def _clock(self) -> float:
+        return time.monotonic() - self._started_at
+
+    def _reaches_leader(self) -> bool:
+        return len(self._unreachable) < len(self._spec.leaders)
+
+    def _publish_client(self, node: str, /, *events: Event) -> None:
+        self._events.publish(node, *events)
+        if isinstance(self._service, SubmitService):
+            for event in events:
+                if isinstance(event, Answered):
+                    self._service.submissions.on_answered(event)
+
+    def _obey(self, order: Control | SetFaults) -> None:
+        running = self._running
+        match order:
+            case SetFaults():
+                self._pump.plan = self._faults = FaultPlan.from_dict(order.plan)
+                self._events.publish("network", FaultsChanged(order.plan, order.reason))
+            case Control("pause"):
+                running.pause()
+            case Control("fail"):
+                running.fail()
+            case Control("recover"):
+                running.recover()
+            case Control("fill gaps") if self._name in self._spec.leaders:
+                running.post(partial(running.node.call, FILL_GAPS))
+            case Control("give up") if isinstance(self._service, SubmitService):
+                running.post(self._service.give_up)
+
+    def _report(self) -> None:
+        role = self._running.role
+        log = role.log if isinstance(role, PaxosLeader) else None
+        self._unreachable = self._pump.unreachable()
+        refusal = self._pump.refusal and f"a message ({self._pump.refusal}): compare cluster.toml"
+        if log is not None and log.restore_error is not None:
+            refusal = f"a snapshot from a peer: {_describe(log.restore_error)}"
+        status = NodeStatus(
+            self._name,
+            self._running.node.status,
+            leading=is_leading(self._running, self._clock()),
+            applied=None if log is None else log.applied_up_to,
+            log_full=log is not None and log.kept > self._spec.options.retain,
+            unreachable=self._unreachable,
+            seen=tuple(self._pump.seen),
+            refusal=refusal,
+        )
+        if can_send(self._channel):  # a suspended supervisor must not stop its nodes
+            self._channel.send_bytes(msgspec.msgpack.encode(status))
+
+
+def can_send(channel: Connection) -> bool:
+    """Return whether the channel has room for a message."""
+    return bool(zmq.select([], [channel.fileno()], [], 0)[1])
+
+
+def _describe(error: BaseException) -> str:
+    expected = isinstance(error, ConfigError | StorageError | PortInUse)
+    text = str(error) if expected else error_text(error)
+    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+
+
+def main(name: str, descriptor: int) -> int:
+    """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
+    if sys.platform == "linux":
+        # A node that is stuck in the user's code would never notice that its channel has closed.
+        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    os.set_inheritable(descriptor, False)
+    relax_collector()
+    channel = Connection(descriptor)
+    try:
+        with contextlib.ExitStack() as resources:
+            node = NodeProcess(name, channel, resources)
+            signal.signal(signal.SIGTERM, lambda number, frame: node.stop())
+            node.run()
+    except (EOFError, ConnectionError):
+        return 0  # the supervisor has gone
+    except BaseException as error:  # the user's state machine may call sys.exit
+        if not isinstance(error, ConfigError | StorageError | PortInUse):
+            traceback.print_exc()
+        with contextlib.suppress(OSError):
+            channel.send_bytes(msgspec.msgpack.encode(NodeStatus(name, "broken", _describe(error))))
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1], int(sys.argv[2])))

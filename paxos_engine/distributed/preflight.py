@@ -1,0 +1,110 @@
+"""The checks before a supervisor starts any node or creates any disk."""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import logging
+from collections.abc import Sequence
+from typing import Final
+
+from paxos_engine.distributed.address import PORT_KINDS, Address, is_local
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, read_small_file
+from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.distributed.transport import bind_error
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.disk import StorageError
+
+PEER_TIMEOUT: Final = 1.0
+"""Seconds to wait for the nodes of other supervisors, which may not be running yet."""
+
+_log = logging.getLogger(__name__)
+
+
+def check_not_retired(spec: ClusterSpec) -> None:
+    """Refuse a cluster that has a successor."""
+    if (marker := spec.directory / "retired").exists():
+        note = read_small_file(marker).partition("\n")[0]
+        raise StorageError(f"{spec.directory} is retired and must not run again: {note}")
+
+
+def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
+    """Return the named nodes, or by default those whose addresses belong to this machine."""
+    for name in names:
+        if name not in spec.nodes:
+            raise ConfigError(f"there is no node {name!r}: choose from {', '.join(spec.nodes)}")
+    if names:
+        return [*names]
+    hosts = dict.fromkeys(address.host for address in spec.nodes.values())
+    local = {host for host in hosts if is_local(host)}
+    if not local:
+        raise ConfigError(
+            f"no node has an address of this machine: run this on {' or '.join(hosts)},"
+            f" or edit {spec.directory / CLUSTER_FILE}"
+        )
+    return [name for name, address in spec.nodes.items() if address.host in local]
+
+
+def check_addresses(spec: ClusterSpec, names: Sequence[str]) -> None:
+    """Refuse ports that cannot be bound, and warn of hosts that other machines cannot reach."""
+    for name in names:
+        for address in map(spec.nodes[name].for_port, PORT_KINDS):
+            try:
+                address.try_bind()
+            except OSError as error:
+                raise bind_error(name, address, error) from error
+    hosts = {address.host for address in spec.nodes.values()}
+    for host in {spec.nodes[name].host for name in names}:
+        # Debian, for one, maps a machine's own name to 127.0.1.1.
+        ip = ipaddress.ip_address(Address(host, 0).resolve().host)
+        if ip.is_loopback and not all(map(is_local, hosts)):
+            _log.warning("other machines cannot reach %s, because it is %s here", host, ip)
+
+
+def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> set[str]:
+    """Compare the cluster file with running peers; return the nodes known to have run before."""
+    with StatusPoller(spec, key, [name for name in spec.nodes if name not in names]) as poller:
+        peers = [peer for peer in poller.poll(PEER_TIMEOUT) if peer.status != "unreachable"]
+    # If any peer agrees with us, a wrong file elsewhere must not keep this machine down.
+    if peers and all(peer.status == "refused" for peer in peers):
+        raise ConfigError(peers[0].reason)
+    if poller.warning:
+        _log.warning("%s", poller.warning)
+    seen = {name for peer in peers for name in peer.seen}
+    for name in spec.nodes:
+        with contextlib.suppress(StorageError):  # reported when that node is started
+            state = NodeStore(spec, name).read_state()
+            seen.update(state.seen if state else ())
+    return seen
+
+
+def prepare_disks(
+    spec: ClusterSpec, stores: Sequence[NodeStore], seen: set[str], *, new: bool
+) -> None:
+    """Check that every node has its disk, or with `new` create those of nodes that never ran."""
+    missing, used = [], []
+    for store in stores:
+        state = store.read_state()
+        if store.name in spec.clients:
+            continue
+        if state is None and store.name not in seen:
+            missing.append(store)
+        elif state is None or not store.has_wal:
+            raise store.missing_disk()
+        elif state.incarnation:
+            used.append(store.name)
+    names = " ".join(store.name for store in missing)
+    if new and used:
+        remedy = f"use --new only for {names}" if missing else "leave out --new"
+        raise StorageError(f"{used[0]} already has a disk in {spec.directory}: {remedy}")
+    if missing and not new:
+        raise StorageError(
+            f"{spec.directory} has no disk for {names}: add --new for the very first start;"
+            f" after a lost disk, run paxos-tui init NEW --from {spec.directory}"
+        )
+    if missing and any(store.name in spec.leaders for store in stores):
+        spec.load_machine()  # its name cannot be corrected once a disk exists
+    for store in missing:
+        store.create()

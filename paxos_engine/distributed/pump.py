@@ -1,0 +1,117 @@
+"""The pump of a node process: the usual datagrams, carried by ZeroMQ instead of UDP."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final
+
+import zmq
+
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.transport import Dialer, Listeners, drain
+from paxos_engine.roles.effects import Outgoing
+from paxos_engine.roles.events import Refused
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.wire.codec import MAX_DATAGRAM, Codec
+from paxos_engine.wire.fields import WireError
+from paxos_engine.wire.pump import FaultInjectingSender
+from paxos_engine.wire.sender import PublishEvent
+
+MAX_PEER_MESSAGE_BYTES: Final = MAX_DATAGRAM + 64
+"""A datagram and the overhead of CURVE."""
+
+
+class ZmqPump(FaultInjectingSender):
+    """Receives on a PULL socket and sends on a PUSH socket per peer; drops what would block.
+
+    Args:
+        name: the node id.
+        spec: the cluster.
+        key: the cluster key.
+        listeners: creates the listening socket.
+        publish: publishes message events.
+        flush_events: called before datagrams leave, so that a kill cannot lose their `Sent`.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        listeners: Listeners,
+        publish: PublishEvent,
+        flush_events: Callable[[], None],
+    ) -> None:
+        # CURVE authenticates the sender, so the datagram's own MAC needs no secret.
+        super().__init__(name, Codec(spec.fingerprint, key.public), publish)
+        self.bytes_sent = 0
+        self.seen: set[str] = set()  # the peers that have sent something
+        self.refusal = ""  # why the last datagram was refused, if any was
+        self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
+        self._flush_events = flush_events
+        self._outbox: list[tuple[str, bytes, range]] = []
+        self._peers = {
+            peer: Dialer(listeners.context, zmq.PUSH, key, spec.nodes[peer])
+            for peer in (spec.nodes if name in spec.leaders else spec.leaders)
+            if peer != name
+        }
+
+    def fileno(self) -> int:
+        """Return the socket's descriptor. It is edge-triggered, so prefer to poll `socket`."""
+        return self.socket.fileno()
+
+    def unreachable(self) -> tuple[str, ...]:
+        """Return the peers to which nothing can be sent now."""
+        return tuple(name for name, peer in self._peers.items() if not peer.check())
+
+    def receive_all(self, limit: int) -> list[Envelope]:
+        """Drain the socket without blocking, up to about `limit` messages."""
+        envelopes: list[Envelope] = []
+        for data in drain(self.socket, limit):
+            try:
+                envelopes += self._decode(data)
+            except WireError as error:
+                self.refusal = str(error)
+                if self._publish is not None:
+                    self._publish(self.name, Refused("", "a peer", self.refusal))
+            if len(envelopes) >= limit:
+                break
+        return envelopes
+
+    def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
+        """Send the messages for each peer."""
+        super().send(batches, now)
+        self._flush_outbox()
+
+    def tick(self, now: float) -> None:
+        """Send the delayed datagrams that are due."""
+        super().tick(now)
+        if self._outbox:
+            self._flush_outbox()
+
+    def close(self) -> None:
+        """Close all sockets."""
+        self.socket.close()
+        for peer in self._peers.values():
+            peer.socket.close()
+
+    def _decode(self, data: bytes) -> list[Envelope]:
+        envelopes = self._codec.decode(data, self.name)
+        if envelopes:
+            if (sender := envelopes[0].sender) not in self._peers:
+                raise WireError(f"{sender!r} is not a peer of {self.name}")
+            self.seen.add(sender)
+        return envelopes
+
+    def _transmit(self, to: str, data: bytes, ids: range) -> None:
+        self._outbox.append((to, data, ids))
+
+    def _flush_outbox(self) -> None:
+        self._flush_events()
+        for to, data, ids in self._outbox:
+            if to in self._peers and self._peers[to].send(data):
+                self.bytes_sent += len(data)
+            else:
+                self._lose(to, ids, "unreachable")
+        self._outbox.clear()

@@ -1,0 +1,187 @@
+"""Requests and replies as msgpack structs, over DEALER and ROUTER sockets."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import time
+from collections.abc import Callable
+from typing import Any, Final, NamedTuple, TypeVar
+
+import msgspec
+import zmq
+
+from paxos_engine.distributed.address import PortKind
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.spec import ClusterSpec, describe_difference
+from paxos_engine.distributed.transport import (
+    MAX_MESSAGE_BYTES,
+    Dialer,
+    Listeners,
+    drain,
+    is_readable,
+)
+
+T = TypeVar("T")
+
+POLL_MILLISECONDS: Final = 20
+"""How often a waiting caller checks its connection."""
+
+MAX_REQUESTS_PER_TURN: Final = 64
+
+_DECODE_ERRORS: Final = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
+
+
+class Unreachable(ConnectionError):
+    """A node did not answer in time."""
+
+
+class RpcError(Exception):
+    """A node refused a request; the message is one line."""
+
+
+class _Request(msgspec.Struct, array_like=True):
+    id: int
+    fingerprint: str
+    node: str
+    body: msgspec.Raw
+
+
+class Response(msgspec.Struct, array_like=True):
+    """A reply to the request `id`. It carries the server's settings if they are incompatible."""
+
+    id: int
+    body: msgspec.Raw
+    error: str = ""
+    settings: dict[str, str] | None = None
+
+    def result(self, reply_type: type[T]) -> T:
+        """Return the decoded reply; RpcError if the request was refused."""
+        if self.error:
+            raise RpcError(self.error)
+        return _decode(self.body, reply_type)
+
+
+class Caller(NamedTuple):
+    """Where a reply goes: ZeroMQ's id of a connection, and the id of the request."""
+
+    connection: bytes
+    request: int
+
+
+class RpcServer:
+    """Listens on the control or service port of a node, for requests of `request_type`."""
+
+    def __init__(
+        self, listeners: Listeners, spec: ClusterSpec, node: str, port: PortKind, request_type: Any
+    ) -> None:
+        address = spec.nodes[node].for_port(port)
+        self.socket = listeners.listen(zmq.ROUTER, node, address, MAX_MESSAGE_BYTES)
+        self._spec = spec
+        self._node = node
+        self._decoder = msgspec.msgpack.Decoder(request_type)
+
+    def serve(self, handle: Callable[[Caller, Any], object]) -> None:
+        """Answer waiting requests. `handle` returns the reply, or None to call `reply` later."""
+        for _ in range(MAX_REQUESTS_PER_TURN):
+            if not is_readable(self.socket):
+                return
+            connection, data, *_ = self.socket.recv_multipart()
+            caller = Caller(connection, 0)
+            try:
+                request = msgspec.msgpack.decode(data, type=_Request)
+                caller = Caller(connection, request.id)
+                if (request.fingerprint, request.node) != (self._spec.fingerprint, self._node):
+                    self._send(caller, None, "the cluster files differ", self._spec.settings)
+                elif (reply := handle(caller, self._decoder.decode(request.body))) is not None:
+                    self._send(caller, reply)
+            except _DECODE_ERRORS:
+                self._send(caller, None, f"{self._node} does not understand the request")
+            except RpcError as error:
+                self._send(caller, None, str(error))
+
+    def reply(self, caller: Caller, reply: object) -> None:
+        """Send a reply without blocking; it is dropped if the caller has gone."""
+        self._send(caller, reply)
+
+    def _send(
+        self, caller: Caller, reply: object, error: str = "", settings: dict[str, str] | None = None
+    ) -> None:
+        body = msgspec.Raw(msgspec.msgpack.encode(reply))
+        response = msgspec.msgpack.encode(Response(caller.request, body, error, settings))
+        self.socket.send(caller.connection, zmq.SNDMORE)
+        self.socket.send(response)
+
+
+class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
+    """A connection to one port of a node, for one thread at a time. It never resends."""
+
+    def __init__(
+        self, spec: ClusterSpec, key: ClusterKey, node: str, port: PortKind = "control"
+    ) -> None:
+        self.node = node
+        self._spec = spec
+        address = spec.nodes[node].for_port(port)
+        self._dialer = Dialer(zmq.Context.instance(), zmq.DEALER, key, address)
+        self.socket = self._dialer.socket
+        self._ids = itertools.count(1)
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Close the connection."""
+        self.socket.close()
+
+    def is_connected(self) -> bool:
+        """Return whether a request could be sent now."""
+        return self._dialer.check()
+
+    def send(self, request: object) -> int | None:
+        """Send a request and return its id; None if the connection is down."""
+        number = next(self._ids)
+        body = msgspec.Raw(msgspec.msgpack.encode(request))
+        data = msgspec.msgpack.encode(_Request(number, self._spec.fingerprint, self.node, body))
+        return number if self._dialer.check() and self._dialer.send(data) else None
+
+    def receive(self) -> Response | None:
+        """Return the next waiting response, if any; RpcError if it is malformed."""
+        for data in drain(self.socket, 1):
+            response = _decode(data, Response)
+            if response.settings is not None:
+                response.error = files_differ(self._spec, self.node, response.settings)
+            return response
+        return None
+
+    def call(self, request: object, reply_type: type[T], timeout: float) -> T:
+        """Send a request once, and wait for its reply.
+
+        Raises:
+            Unreachable: no reply came within `timeout` seconds.
+            RpcError: the node refused the request.
+        """
+        deadline = time.monotonic() + timeout
+        number = None
+        while time.monotonic() < deadline:
+            number = number or self.send(request)
+            self.socket.poll(POLL_MILLISECONDS, zmq.POLLIN if number else zmq.POLLOUT)
+            while (response := self.receive()) is not None:
+                if response.id == number:
+                    return response.result(reply_type)
+        raise Unreachable(f"{self.node} does not answer at {self._dialer.address}")
+
+
+def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:
+    """Return the message for a node that runs with other `settings` than `spec` has."""
+    difference = describe_difference(spec.settings, settings) or "another node has its address"
+    return (
+        f"{node} runs with a different cluster.toml ({difference}): use the same file everywhere,"
+        " and restart after a change"
+    )
+
+
+def _decode(data: bytes | msgspec.Raw, expected: type[T]) -> T:
+    try:
+        return msgspec.msgpack.decode(data, type=expected)
+    except _DECODE_ERRORS as error:
+        raise RpcError("a reply cannot be read: use the same version everywhere") from error

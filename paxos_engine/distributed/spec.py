@@ -1,0 +1,291 @@
+"""The cluster file, cluster.toml: members, addresses, quorums, state machine and options."""
+
+from __future__ import annotations
+
+import json
+import os
+import pkgutil
+import re
+import sys
+import tomllib
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from hashlib import sha256
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from paxos_engine.distributed.address import MAX_PORT, PORT_KINDS, Address, parse_address
+from paxos_engine.roles.config import ProtocolConfig, node_names
+from paxos_engine.roles.flow import MAX_IN_FLIGHT_BYTES
+from paxos_engine.roles.machine import KeyValueStore, StateMachine, error_text
+from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
+from paxos_engine.trace.eventlog import DEFAULT_MAX_BYTES
+
+CLUSTER_FILE: Final = "cluster.toml"
+MAX_FILE_BYTES: Final = 64 << 10
+MIN_EVENT_BYTES: Final = 64 << 10
+
+_DEFAULTS: Final = ClusterConfig()
+
+
+class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The `[options]` table; see `ClusterConfig`. `event_bytes` caps each node's event files."""
+
+    heartbeat_every: float = _DEFAULTS.heartbeat_every
+    election_timeout: float = _DEFAULTS.election_timeout
+    gap_fill_after: float = _DEFAULTS.gap_fill_after
+    pipeline: int = _DEFAULTS.pipeline
+    batch: int = _DEFAULTS.batch
+    snapshot_every: int = _DEFAULTS.snapshot_every
+    retain: int = _DEFAULTS.retain
+    thrifty: bool = False
+    distinguished: bool = False
+    written_off: tuple[str, ...] = ()
+    event_bytes: int = DEFAULT_MAX_BYTES
+
+
+class _Document(msgspec.Struct, forbid_unknown_fields=True):
+    id: str
+    nodes: dict[str, str]
+    machine: str = ""
+    phase1: int = 0
+    phase2: int = 0
+    options: Options = Options()
+
+
+@dataclass(frozen=True)
+class ClusterSpec:
+    """The validated contents of a cluster file.
+
+    Args:
+        directory: holds the file, the key, and the disks of this machine's nodes.
+        id: a random id, which the disks carry too.
+        nodes: the address of each leader, acceptor and client.
+        phase1: the phase 1 quorum size; 0 for a majority.
+        phase2: the phase 2 quorum size; 0 for a majority.
+        machine: the state machine as `module:Class`; empty for the key-value store.
+        options: timing and limits.
+
+    Raises:
+        ConfigError: a value is invalid.
+    """
+
+    directory: Path
+    id: str
+    nodes: Mapping[str, Address]
+    phase1: int = 0
+    phase2: int = 0
+    machine: str = ""
+    options: Options = field(default_factory=Options)
+
+    def __post_init__(self) -> None:
+        if not re.fullmatch("[0-9a-f]{16}", self.id):
+            raise ConfigError(f"id is {self.id[:40]!r}: restore the 16 digits that init wrote")
+        if self.machine and not re.fullmatch(r"[\w.]{1,200}:[\w.]{1,200}", self.machine):
+            raise ConfigError(f"machine is {self.machine[:80]!r}: write module:Class")
+        if self.options.event_bytes < MIN_EVENT_BYTES:
+            raise ConfigError(f"event_bytes must be at least {MIN_EVENT_BYTES}")
+        self._check_names()
+        self._check_ports()
+        _ = self.config  # validates the quorums and options
+
+    @cached_property
+    def leaders(self) -> tuple[str, ...]:
+        """`L1`, `L2`, ..."""
+        return self._names("L")
+
+    @cached_property
+    def acceptors(self) -> tuple[str, ...]:
+        """`A1`, `A2`, ..."""
+        return self._names("A")
+
+    @cached_property
+    def clients(self) -> tuple[str, ...]:
+        """`C1`, `C2`, ...: the nodes to which programs hand their commands."""
+        return self._names("C")
+
+    @cached_property
+    def config(self) -> ClusterConfig:
+        """The same cluster as a one-process configuration, with the default state machine."""
+        options = msgspec.structs.asdict(self.options)
+        del options["event_bytes"]
+        return ClusterConfig(
+            len(self.leaders),
+            len(self.acceptors),
+            phase1=self.phase1,
+            phase2=self.phase2,
+            **options,
+        )
+
+    @cached_property
+    def protocol(self) -> ProtocolConfig:
+        """The protocol parameters, with the default state machine."""
+        clients = len(self.clients)
+        return replace(self.config.shape, clients=clients, room=MAX_IN_FLIGHT_BYTES // clients)
+
+    @cached_property
+    def identity(self) -> dict[str, str]:
+        """The settings that must never change once a disk exists."""
+        return {
+            "id": self.id,
+            "leaders": str(len(self.leaders)),
+            "acceptors": str(len(self.acceptors)),
+            "phase1": str(self.protocol.quorums.phase1),
+            "phase2": str(self.protocol.quorums.phase2),
+            "machine": self.machine or "the key-value store",
+        }
+
+    @cached_property
+    def settings(self) -> dict[str, str]:
+        """All settings as text, to compare the files of two machines."""
+        options = msgspec.structs.asdict(self.options)
+        return {
+            **self.identity,
+            "clients": str(len(self.clients)),
+            **{name: json.dumps(value) for name, value in options.items()},
+            **{name: str(address) for name, address in self.nodes.items()},
+        }
+
+    @cached_property
+    def fingerprint(self) -> str:
+        """A hash of the settings on which processes must agree to talk to each other."""
+        shared = (self.identity, len(self.clients), self.options.distinguished)
+        return sha256(json.dumps(shared).encode()).hexdigest()[:16]
+
+    def data_dir(self, node: str) -> Path:
+        """Return the directory of a node's WAL."""
+        return self.directory / "data" / node
+
+    def state_dir(self, node: str) -> Path:
+        """Return the directory of the files that reveal a lost or outdated WAL."""
+        return self.directory / "state" / node
+
+    def events_dir(self, node: str) -> Path:
+        """Return the directory of a node's event files."""
+        return self.directory / "events" / node
+
+    def load_machine(self) -> Callable[[], StateMachine]:
+        """Import the state machine, which may be installed or lie beside the cluster file.
+
+        Raises:
+            ConfigError: it cannot be imported or created, or lacks a method.
+        """
+        if not self.machine:
+            return KeyValueStore
+        if (directory := str(self.directory.absolute())) not in sys.path:
+            sys.path.append(directory)
+        try:
+            factory: Callable[[], StateMachine] = pkgutil.resolve_name(self.machine)
+            machine = factory()
+        except (Exception, SystemExit) as error:
+            hint = f"; install it, or put it in {self.directory}"
+            raise ConfigError(
+                f"the machine {self.machine} cannot be loaded: {error_text(error)}"
+                + (hint if isinstance(error, ModuleNotFoundError) else "")
+            ) from error
+        for method in ("apply", "snapshot", "restore"):
+            if not callable(getattr(machine, method, None)):
+                raise ConfigError(f"the machine {self.machine} has no method {method}")
+        return factory
+
+    def to_toml(self) -> str:
+        """Return the text of the cluster file."""
+        lines = [
+            "# Every machine needs the same copy of this file, and cluster.key.",
+            "# Once disks exist, only addresses, clients and options may change.",
+            f'id = "{self.id}"',
+            f'machine = "{self.machine}" # module:Class, or empty for the key-value store',
+            f"phase1 = {self.phase1} # quorum sizes; 0 is a majority",
+            f"phase2 = {self.phase2}",
+            "",
+            "# Leaders, acceptors and clients. Each uses its TCP port and the next two.",
+            "[nodes]",
+            *(f'{name} = "{address}"' for name, address in self.nodes.items()),
+            "",
+            "[options]",
+            *(f"{name} = {self.settings[name]}" for name in Options.__struct_fields__),
+        ]
+        return "\n".join(lines) + "\n"
+
+    def _names(self, prefix: str) -> tuple[str, ...]:
+        return node_names(prefix, sum(name.startswith(prefix) for name in self.nodes))
+
+    def _check_names(self) -> None:
+        expected = {*self.leaders, *self.acceptors, *self.clients}
+        if unexpected := self.nodes.keys() - expected:
+            raise ConfigError(
+                f"{min(unexpected)[:40]!r} does not belong in [nodes]: number them from L1, A1"
+                " and C1, without gaps"
+            )
+        for kind in ("leaders", "acceptors", "clients"):
+            check_count(kind, len(getattr(self, kind)))
+
+    def _check_ports(self) -> None:
+        owners: dict[Address, str] = {}
+        for name, address in self.nodes.items():
+            if not 1 <= address.port <= MAX_PORT:
+                raise ConfigError(f"{name} has port {address.port}: give one from 1 to {MAX_PORT}")
+            for port in map(address.for_port, PORT_KINDS):
+                if owners.setdefault(port, name) != name:
+                    raise ConfigError(
+                        f"{owners[port]} and {name} both use {port}: a node needs its port and"
+                        " the next two"
+                    )
+
+
+def check_count(kind: str, count: int) -> None:
+    """Raise ConfigError unless a cluster can have `count` nodes of a kind."""
+    if not 1 <= count <= MAX_NODES:
+        raise ConfigError(f"a cluster needs 1 to {MAX_NODES} {kind}, not {count}")
+
+
+def describe_difference(here: Mapping[str, str], there: Mapping[str, str]) -> str:
+    """Describe the first few settings that differ; empty if none does."""
+    names = [name for name in here if here[name] != there.get(name, here[name])]
+    return "; ".join(f"{name}: {here[name]} here, {there[name]} there" for name in names[:3])
+
+
+def read_small_file(path: Path) -> str:
+    """Return the text of a UTF-8 or UTF-16 file; ConfigError if it cannot be read."""
+    try:
+        if not path.is_file():
+            raise ConfigError(
+                f"{path} is missing: copy it from another machine of the cluster, or create a"
+                " new cluster with paxos-tui init"
+            )
+        with path.open("rb") as file:
+            data = file.read(MAX_FILE_BYTES + 1)
+        if len(data) > MAX_FILE_BYTES:
+            raise ConfigError(f"{path} is larger than the limit of {MAX_FILE_BYTES >> 10} KiB")
+        return re.sub(r"\r\n?", "\n", data.decode(json.detect_encoding(data)))
+    except UnicodeDecodeError as error:
+        raise ConfigError(f"{path} is not UTF-8 at byte {error.start + 1}") from error
+    except OSError as error:
+        raise ConfigError(f"{path} cannot be read: {error.strerror or error}") from error
+
+
+def load_spec(directory: str | os.PathLike[str]) -> ClusterSpec:
+    """Read the cluster file, given its directory or its own path; ConfigError if it is invalid."""
+    path = Path(directory)
+    if path.name != CLUSTER_FILE or os.path.isdir(path):
+        path /= CLUSTER_FILE
+    return parse_spec(read_small_file(path), path.parent)
+
+
+def parse_spec(text: str, directory: Path) -> ClusterSpec:
+    """Parse the text of a cluster file; ConfigError if it is invalid."""
+    try:
+        raw = msgspec.convert(tomllib.loads(text), _Document)
+        nodes = {name.upper(): parse_address(address) for name, address in raw.nodes.items()}
+        if len(nodes) < len(raw.nodes):
+            raise ConfigError("[nodes] names a node twice, in upper and in lower case")
+        written_off = tuple(name.upper() for name in raw.options.written_off)
+        options = msgspec.structs.replace(raw.options, written_off=written_off)
+        return ClusterSpec(directory, raw.id, nodes, raw.phase1, raw.phase2, raw.machine, options)
+    except (ValueError, RecursionError, msgspec.ValidationError) as error:
+        message = str(error).replace("`$.", "`").removeprefix("Object ")[:300]
+        printable = "".join(each if each.isprintable() else "?" for each in message)
+        raise ConfigError(f"{directory / CLUSTER_FILE}: {printable}") from error

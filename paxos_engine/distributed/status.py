@@ -1,0 +1,139 @@
+"""Asks every node for its status, and decides whether the cluster can choose a value.
+
+No test command is submitted: it would end up in the user's history and state machine.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+import zmq
+
+from paxos_engine.distributed.control import GetSettings, GetStatus, NodeStatus
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
+from paxos_engine.distributed.spec import ClusterSpec
+
+ROUND_SECONDS: Final = 1.0
+"""How long one round of questions waits for silent nodes."""
+
+RETRY_SECONDS: Final = 0.1
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterStatus:
+    """The status of a cluster.
+
+    Args:
+        nodes: every node, in the order of the cluster file.
+        primary: the leader that a quorum answers, if any.
+        reason: why the cluster cannot choose; empty if it can.
+        warning: a difference between the cluster files, if any.
+    """
+
+    nodes: Sequence[NodeStatus]
+    primary: str | None
+    reason: str
+    warning: str = ""
+
+    @property
+    def can_choose(self) -> bool:
+        """Whether a command that is submitted now can be chosen."""
+        return not self.reason
+
+
+class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
+    """Asks several nodes at once. `warning` describes a cluster file that differs from ours."""
+
+    def __init__(self, spec: ClusterSpec, key: ClusterKey, names: Iterable[str]) -> None:
+        self.warning = ""
+        self._spec = spec
+        self._clients = [RpcClient(spec, key, name) for name in names]
+
+    def __exit__(self, *error: object) -> None:
+        for client in self._clients:
+            client.close()
+
+    def poll(self, timeout: float) -> list[NodeStatus]:
+        """Return each node's status; it is unreachable if it is silent for `timeout` seconds."""
+        deadline = time.monotonic() + timeout
+        asked: dict[RpcClient, tuple[int | None, int]] = {}
+        found: dict[RpcClient, NodeStatus] = {}
+        while len(found) < len(self._clients) and time.monotonic() < deadline:
+            poller = zmq.Poller()
+            waiting = [client for client in self._clients if client not in found]
+            for client in waiting:
+                if client not in asked:
+                    settings_id = client.send(GetSettings())
+                    if status_id := client.send(GetStatus()):
+                        asked[client] = (settings_id, status_id)
+                poller.register(client.socket, zmq.POLLIN if client in asked else zmq.POLLOUT)
+            poller.poll(POLL_MILLISECONDS)
+            for client in waiting:
+                if client in asked and (status := self._receive(client, *asked[client])):
+                    found[client] = status
+        return [found.get(each, NodeStatus(each.node, "unreachable")) for each in self._clients]
+
+    def _receive(
+        self, client: RpcClient, settings_id: int | None, status_id: int
+    ) -> NodeStatus | None:
+        try:
+            while (response := client.receive()) is not None:
+                if response.id == status_id:
+                    return response.result(NodeStatus)
+                if response.id == settings_id:
+                    settings = response.result(dict[str, str])
+                    if settings != self._spec.settings:
+                        self.warning = files_differ(self._spec, client.node, settings)
+        except RpcError as error:
+            self.warning = str(error)
+            return NodeStatus(client.node, "refused", str(error))
+        return None
+
+
+def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> ClusterStatus:
+    """Return the status as soon as the cluster can choose, or else after `timeout` seconds."""
+    deadline = time.monotonic() + timeout
+    with StatusPoller(spec, key, spec.nodes) as poller:
+        while True:
+            began = time.monotonic()
+            nodes = poller.poll(min(timeout, ROUND_SECONDS))
+            status = assess(spec, nodes, poller.warning)
+            now = time.monotonic()
+            out_of_time = now + RETRY_SECONDS + (now - began) > deadline  # for another such round
+            if status.can_choose or out_of_time or all(n.status == "refused" for n in nodes):
+                return status
+            time.sleep(RETRY_SECONDS)
+
+
+def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") -> ClusterStatus:
+    """Decide from the status of each node whether the cluster can choose."""
+    up = {node.name: node for node in nodes if node.status == "up"}
+    primary = next((node for node in up.values() if node.leading), None)
+    answered = [node for node in nodes if node.status != "unreachable"]
+    quorums = spec.protocol.quorums
+    needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
+    acceptors = len(up.keys() & spec.acceptors)
+    clients = [up[name] for name in spec.clients if name in up]
+    reason = ""
+    if not answered:
+        reason = "no node answers; is paxos-tui up running, with the same key?"
+    elif all(node.status == "refused" for node in answered):
+        reason, warning = answered[0].reason, ""
+    elif acceptors < needed:
+        reason = f"it needs {needed} of {len(spec.acceptors)} acceptors, and has {acceptors}"
+    elif not up.keys() & spec.leaders:
+        reason = "no leader is up"
+    elif primary is None:
+        reason = "no leader is answered by a quorum of acceptors"
+    elif primary.log_full:
+        reason = f"the log of {primary.name} is full; start the other leaders, or set written_off"
+    elif not clients:
+        reason = "no client node is up to take commands"
+    elif all(primary.name in c.unreachable or c.name in primary.unreachable for c in clients):
+        reason = f"no client node is connected to the primary, {primary.name}"
+    return ClusterStatus(nodes, primary.name if primary else None, reason, warning)

@@ -1,0 +1,195 @@
+"""Creates every ZeroMQ socket: encrypted with CURVE, open only to the cluster key, and bounded."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import hmac
+import math
+import os
+import threading
+import time
+from collections.abc import Iterator
+from typing import Final, TypeAlias
+
+import zmq
+
+from paxos_engine.distributed.address import Address, is_ip_address
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.wire.pump import PortInUse
+
+Socket: TypeAlias = zmq.Socket[bytes]
+
+MAX_MESSAGE_BYTES: Final = 1 << 20
+"""The largest message that a listener accepts. ZeroMQ disconnects whoever sends more."""
+
+MAX_REPLY_BYTES: Final = 16 << 20
+"""The largest message that a caller accepts; only chunks of event files come near it."""
+
+MAX_QUEUED: Final = 512
+"""How many messages may wait in each direction of a connection."""
+
+MAX_QUEUED_REPLIES: Final = 4096
+"""More replies than a program can be waiting for, so that none is dropped."""
+
+REDIAL_SECONDS: Final = 10.0
+"""How long a connection may be down before its host name is resolved again."""
+
+_OPTIONS: Final = {
+    zmq.LINGER: 0,
+    zmq.SNDHWM: MAX_QUEUED,
+    zmq.RCVHWM: MAX_QUEUED,
+    zmq.HANDSHAKE_IVL: 5000,
+    zmq.CONNECT_TIMEOUT: 2000,
+    zmq.RECONNECT_IVL: 50,
+    zmq.RECONNECT_IVL_MAX: 400,
+    # Drop a dead connection early: TCP's backoff would keep it silent long after the link is back.
+    zmq.TCP_MAXRT: 4000,
+    zmq.TCP_KEEPALIVE: 1,
+    zmq.TCP_KEEPALIVE_IDLE: 2,
+    zmq.TCP_KEEPALIVE_INTVL: 1,
+    zmq.TCP_KEEPALIVE_CNT: 4,
+}
+
+# Plain integers, because operations on enum flags are slow.
+READABLE: Final = int(zmq.POLLIN)
+_WRITABLE: Final = int(zmq.POLLOUT)
+_DONT_WAIT: Final = int(zmq.DONTWAIT)
+
+
+class Listeners:
+    """The listening sockets of a process, and the authenticator that guards them.
+
+    CURVE alone would admit anyone who knows the public key.
+    """
+
+    def __init__(self, key: ClusterKey) -> None:
+        from zmq.auth.thread import ThreadAuthenticator  # noqa: PLC0415 - slow; callers skip it
+
+        self.context: zmq.Context[Socket] = zmq.Context()
+        self._key = key
+        self._sockets: list[Socket] = []
+        self._authenticator = ThreadAuthenticator(self.context)
+        self._authenticator.configure_curve_callback("paxos", self)
+        self._authenticator.start()
+
+    def callback(self, domain: str, public_key: bytes) -> bool:
+        """Tell the authenticator whether to admit a caller that has proved to own `public_key`."""
+        return hmac.compare_digest(public_key, self._key.public)
+
+    def listen(self, kind: int, node: str, address: Address, max_bytes: int) -> Socket:
+        """Return a bound socket for messages up to `max_bytes`; PortInUse if binding fails."""
+        socket = _new_socket(self.context, kind, self._key, max_bytes)
+        self._sockets.append(socket)
+        socket.curve_server = True
+        socket.zap_domain = b"paxos"
+        socket.sndhwm = MAX_QUEUED_REPLIES
+        try:
+            resolved = address.resolve()
+            socket.ipv6 = ":" in resolved.host
+            socket.bind(f"tcp://{resolved}")
+        except (OSError, zmq.ZMQError) as error:
+            raise bind_error(node, address, error) from error
+        return socket
+
+    def close(self) -> None:
+        """Close the sockets first, because without the authenticator they would admit others."""
+        for socket in self._sockets:
+            socket.close()
+        self._authenticator.stop()
+        self.context.destroy()
+
+
+class Dialer:
+    """An outgoing connection, which queues nothing while it is down.
+
+    ZeroMQ reconnects by itself. But it would resolve names on its only I/O thread, where a slow
+    name server stalls all connections, so `check` does that in the background.
+    """
+
+    def __init__(
+        self, context: zmq.Context[Socket], kind: int, key: ClusterKey, address: Address
+    ) -> None:
+        self.address = address
+        self.socket = _new_socket(context, kind, key, MAX_REPLY_BYTES)
+        self.socket.curve_serverkey = key.public
+        self.socket.immediate = True
+        self._endpoint = ""
+        self._resolved: Address | None = None
+        self._redial_at = 0.0
+        self.check()
+
+    def check(self) -> bool:
+        """Return whether a message can be sent now. Call this regularly while none can."""
+        now = time.monotonic()
+        if _events(self.socket) & _WRITABLE:
+            self._redial_at = now + REDIAL_SECONDS
+            return True
+        if now >= self._redial_at:
+            self._redial_at = math.inf
+            if is_ip_address(self.address.host):
+                self._resolve()
+            else:
+                threading.Thread(target=self._resolve, name="paxos-resolve", daemon=True).start()
+        if (resolved := self._resolved) is not None:
+            self._resolved = None
+            with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
+                self.socket.disconnect(self._endpoint)
+            self._endpoint = f"tcp://{resolved}"
+            self.socket.ipv6 = ":" in resolved.host
+            self.socket.connect(self._endpoint)
+        return False
+
+    def send(self, data: bytes) -> bool:
+        """Send without blocking; return False if the connection is down or full."""
+        try:
+            self.socket.send(data, _DONT_WAIT)
+        except zmq.Again:
+            return False
+        return True
+
+    def _resolve(self) -> None:
+        with contextlib.suppress(OSError):  # the owner reports the peer as unreachable
+            self._resolved = self.address.resolve()
+        self._redial_at = time.monotonic() + REDIAL_SECONDS
+
+
+def is_readable(socket: Socket) -> bool:
+    """Return whether a message is waiting."""
+    return bool(_events(socket) & READABLE)
+
+
+def drain(socket: Socket, limit: int) -> Iterator[bytes]:
+    """Yield up to `limit` waiting frames, without blocking."""
+    for _ in range(limit):
+        try:
+            yield socket.recv(_DONT_WAIT)
+        except zmq.Again:
+            return
+
+
+def bind_error(node: str, address: Address, error: OSError | zmq.ZMQError) -> PortInUse:
+    """Return the one-line error for an address on which a node cannot listen."""
+    code = error.errno or 0
+    if code == errno.EADDRINUSE:
+        problem = "the port is in use; stop the program that has it, or edit cluster.toml"
+    elif code in (errno.EADDRNOTAVAIL, errno.ENODEV):
+        problem = (
+            f"that is not an address of this machine; start {node} there, or edit cluster.toml"
+        )
+    else:
+        problem = error.strerror or os.strerror(code)
+    return PortInUse(f"{node} cannot listen on {address}: {problem}")
+
+
+def _events(socket: Socket) -> int:
+    return int(socket.get(zmq.EVENTS))
+
+
+def _new_socket(context: zmq.Context[Socket], kind: int, key: ClusterKey, max_bytes: int) -> Socket:
+    socket = context.socket(kind)
+    for option, value in _OPTIONS.items():
+        socket.set(option, value)
+    socket.maxmsgsize = max_bytes
+    socket.curve_secretkey, socket.curve_publickey = key.secret, key.public
+    return socket

@@ -1,0 +1,48 @@
+"""What the commands for a cluster of processes share: their options and their error handling."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, TypeVar
+
+import click
+
+from paxos_engine import ConfigError, StorageError
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+directory_argument = click.argument("directory", metavar="DIR", type=click.Path(path_type=Path))
+json_option = click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
+
+
+def timeout_option(default: float, description: str) -> Callable[[F], F]:
+    """Return the `--timeout` option."""
+    return click.option(
+        "--timeout",
+        default=default,
+        show_default=True,
+        metavar="SECONDS",
+        type=click.FloatRange(0.1, 86_400),
+        callback=finite_seconds,
+        help=description,
+    )
+
+
+def finite_seconds(context: click.Context, parameter: click.Parameter, seconds: float) -> float:
+    """Reject infinity and NaN; NaN passes every range check."""
+    if not math.isfinite(seconds):
+        raise click.BadParameter(f"{seconds} is not a number of seconds")
+    return seconds
+
+
+@contextlib.contextmanager
+def one_line_errors(*also: type[Exception]) -> Iterator[None]:
+    """Report a mistake in the cluster's files, disks or addresses in one line, with exit code 2."""
+    expected: tuple[type[Exception], ...] = (ConfigError, StorageError, OSError, *also)
+    try:
+        yield
+    except expected as error:
+        raise click.ClickException(str(error)) from error

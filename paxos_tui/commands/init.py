@@ -1,0 +1,83 @@
+"""`paxos-tui init`: writes the files of a cluster whose nodes are processes."""
+
+# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from paxos_tui.commands.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.options import quorum_options
+from paxos_tui.commands.repeats import merge_lists
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.spec import ClusterSpec
+
+_QUORUM_OPTIONS: list[Callable[[Any], Any]] = quorum_options()
+_phase1_option, _phase2_option = _QUORUM_OPTIONS
+
+
+@click.command()
+@directory_argument
+@click.option(
+    "--hosts",
+    multiple=True,
+    metavar="HOSTS",
+    help="The machines, as names or IPv4 or IPv6 addresses: a,b,c. By default, 127.0.0.1.",
+)
+@click.option("--leaders", type=int, help="By default one per host, and at least 2.")
+@click.option("--acceptors", type=int, help="By default one per host, and at least 3.")
+@click.option(
+    "--clients",
+    type=int,
+    help="Nodes that take commands from programs. By default one per host, and at least 2.",
+)
+@click.option(
+    "--base-port",
+    type=int,
+    metavar="PORT",
+    help="The first TCP port; each node takes three. By default 7400 with --hosts, else free ones.",
+)
+@click.option(
+    "--machine",
+    default="",
+    metavar="MODULE:CLASS",
+    help="Your own state machine, installed or in DIR. By default, the key-value store.",
+)
+@_phase1_option
+@_phase2_option
+def init(directory: Path, hosts: tuple[str, ...], **options: Any) -> None:
+    """Create a cluster whose nodes run as processes.
+
+    This writes cluster.toml and the secret cluster.key into DIR. Copy both to every machine that
+    runs nodes or uses the cluster. "paxos-tui help cluster" explains the rest.
+    """
+    from paxos_engine.distributed.create import plan_cluster, write_cluster
+
+    if hosts and not merge_lists(hosts):
+        raise click.UsageError("--hosts is empty: name the machines, or leave it out")
+    with one_line_errors():
+        spec = plan_cluster(directory, hosts=merge_lists(hosts), **options)
+        _refuse_old_disks(directory)
+        write_cluster(spec)
+    _print_summary(spec)
+    start = "Copy both files to each host, and run there" if hosts else "Start it with"
+    click.echo(f"{start}: paxos-tui up {shlex.quote(str(directory))} --new")
+
+
+def _refuse_old_disks(directory: Path) -> None:
+    has_disks = (directory / "cluster.json").exists() or any(directory.glob("state/*/node.json"))
+    if has_disks:
+        raise click.ClickException(f"{directory} already holds a cluster: give a new directory")
+
+
+def _print_summary(spec: ClusterSpec) -> None:
+    click.echo(f"Wrote cluster.toml and cluster.key in {spec.directory}.")
+    for name, address in spec.nodes.items():
+        click.echo(f"  {name:4}{address}")
+    click.echo(f"{spec.config.explain()}.")

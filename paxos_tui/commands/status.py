@@ -1,0 +1,84 @@
+"""`paxos-tui status`: shows every node of a cluster of processes."""
+
+# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
+
+from __future__ import annotations
+
+import json
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+import click
+
+from paxos_tui.commands.cluster_dir import (
+    directory_argument,
+    json_option,
+    one_line_errors,
+    timeout_option,
+)
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.control import NodeStatus
+    from paxos_engine.distributed.spec import ClusterSpec
+
+ROLES: Final = {"L": "leader", "A": "acceptor", "C": "client"}
+COLUMNS: Final = ("name", "role", "address", "status", "pid", "starts", "applied")
+
+
+@click.command()
+@directory_argument
+@timeout_option(3.0, "How long to wait for the cluster to be able to choose.")
+@json_option
+def status(directory: Path, timeout: float, as_json: bool) -> None:
+    """Show every node of a running cluster.
+
+    The exit code is 0 if the cluster can choose: a quorum of acceptors answers a primary, and a
+    client node is connected to it. It is 1 if it cannot, and 2 if a file in DIR has a mistake.
+    """
+    from paxos_engine.distributed.keys import load_key
+    from paxos_engine.distributed.spec import load_spec
+    from paxos_engine.distributed.status import cluster_status
+
+    with one_line_errors():
+        spec = load_spec(directory)
+        found = cluster_status(spec, load_key(spec.directory), timeout)
+    nodes = [_node_fields(spec, node) for node in found.nodes]
+    if as_json:
+        summary = {"can_choose": found.can_choose, "reason": found.reason, "primary": found.primary}
+        click.echo(json.dumps({**summary, "nodes": nodes}))
+    else:
+        _print_table(nodes)
+        if found.can_choose:
+            click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
+        else:
+            click.echo(f"\nThe cluster cannot choose: {found.reason}")
+    if found.warning:
+        click.echo(f"paxos-tui: {found.warning}", err=True)
+    sys.exit(0 if found.can_choose else 1)
+
+
+def _node_fields(spec: ClusterSpec, node: NodeStatus) -> dict[str, Any]:
+    return {
+        "name": node.name,
+        "role": "primary" if node.leading else ROLES[node.name[0]],
+        "address": str(spec.nodes[node.name]),
+        "status": node.status,
+        "pid": node.pid,
+        "starts": node.incarnation,
+        "applied": node.applied,
+        "reason": node.reason,
+        "unreachable": node.unreachable,
+    }
+
+
+def _print_table(nodes: list[dict[str, Any]]) -> None:
+    rows = [[*map(str.upper, COLUMNS), ""]]
+    for node in nodes:
+        note = "" if node["status"] == "refused" else node["reason"]  # that is said once, below
+        if node["unreachable"]:
+            note = f"cannot reach {' '.join(node['unreachable'])}"
+        rows.append([*("-" if node[name] is None else str(node[name]) for name in COLUMNS), note])
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        click.echo("  ".join(map(str.ljust, row, widths)).rstrip())

@@ -1,0 +1,49 @@
+"""`paxos-tui up`: runs this machine's nodes in the foreground."""
+
+# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
+
+from __future__ import annotations
+
+import logging
+import signal
+from pathlib import Path
+
+import click
+
+from paxos_tui.commands.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.options import node_names
+from paxos_tui.signals import handle_signals
+
+
+@click.command()
+@directory_argument
+@click.argument("names", nargs=-1)
+@click.option("--new", is_flag=True, help="Create the disks. Only for the very first start.")
+@click.option(
+    "--accept-damaged-tail",
+    is_flag=True,
+    help="Drop a last batch that does not match its checksums, and continue.",
+)
+def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: bool) -> None:
+    """Run this machine's nodes, each as a process with its own disk.
+
+    NAMES, such as L1 A1, selects nodes; by default all run whose address belongs to this machine.
+    A line that starts with "ready:" is printed once they listen. The log goes to standard error.
+
+    A process that dies is restarted. Ctrl-C or SIGTERM stops them all, with exit code 0.
+    """
+    from paxos_engine.distributed.keys import load_key
+    from paxos_engine.distributed.spec import load_spec
+    from paxos_engine.distributed.supervisor import NodeFailure, Supervisor
+
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
+    with one_line_errors(NodeFailure):
+        spec = load_spec(directory)
+        supervisor = Supervisor(spec, load_key(spec.directory), node_names(names))
+        signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+        with handle_signals(lambda number: supervisor.stop(), *signals):
+            supervisor.run(
+                lambda: click.echo(f"ready: {' '.join(supervisor.names)}"),
+                new=new,
+                accept_damaged_tail=accept_damaged_tail,
+            )

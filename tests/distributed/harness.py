@@ -1,0 +1,100 @@
+"""A cluster of real processes on free loopback ports, for tests."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, TypeVar
+
+from paxos_engine.distributed.control import Action, Control, GetStatus, NodeStatus
+from paxos_engine.distributed.create import plan_cluster, write_cluster
+from paxos_engine.distributed.keys import load_key
+from paxos_engine.distributed.rpc import RpcClient
+from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
+from paxos_engine.distributed.status import cluster_status
+
+T = TypeVar("T")
+
+TIMEOUT = 30.0
+
+
+def wait_for(condition: Callable[[], T]) -> T:
+    """Return the first true value of `condition`."""
+    deadline = time.monotonic() + TIMEOUT
+    while not (found := condition()):
+        assert time.monotonic() < deadline, "the condition never became true"
+        time.sleep(0.03)
+    return found
+
+
+class LocalCluster:
+    """Runs `paxos-tui up`. The options are for `plan_cluster`, unless the cluster exists."""
+
+    def __init__(self, directory: Path, **options: Any) -> None:
+        self.directory = directory
+        if not (directory / CLUSTER_FILE).exists():
+            write_cluster(plan_cluster(directory, **options))
+        self.spec, self.key = load_spec(directory), load_key(directory)
+        self.log_file = directory.with_suffix(".log")
+        self.process: subprocess.Popen[str] | None = None
+
+    def __enter__(self) -> LocalCluster:
+        try:
+            self.start()
+            self.wait_until_ready()
+        except BaseException:
+            self.stop()
+            raise
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.stop()
+
+    def start(self, *names: str) -> None:
+        """Start the supervisor, with `--new` the first time, and wait for its ready line."""
+        new = [] if (self.directory / "data").exists() else ["--new"]
+        with self.log_file.open("a") as log:
+            self.process = subprocess.Popen(
+                [sys.executable, "-m", "paxos_tui", "up", self.directory, *names, *new],
+                stdout=subprocess.PIPE,
+                stderr=log,
+                text=True,
+                # Without cached bytecode, compiling would take most of each node's CPU time.
+                env={**os.environ, "PYTHONDONTWRITEBYTECODE": ""},
+            )
+        assert self.process.stdout.readline().startswith("ready:"), self.log_file.read_text()
+
+    def stop(self) -> int | None:
+        """Send SIGTERM to the supervisor, and return its exit code."""
+        process, self.process = self.process, None
+        if process is None:
+            return None
+        with process:
+            process.terminate()
+            try:
+                return process.wait(TIMEOUT)
+            finally:
+                process.kill()
+
+    def wait_until_ready(self) -> str:
+        """Wait until the cluster can choose, and return its primary."""
+        status = cluster_status(self.spec, self.key, TIMEOUT)
+        assert status.can_choose, (status, self.log_file.read_text())
+        return status.primary
+
+    def request(self, node: str, request: object) -> NodeStatus:
+        with RpcClient(self.spec, self.key, node) as client:
+            return client.call(request, NodeStatus, TIMEOUT)
+
+    def status(self, node: str) -> NodeStatus:
+        return self.request(node, GetStatus())
+
+    def control(self, node: str, action: Action) -> None:
+        """Act on a node, and wait for the status that follows."""
+        self.request(node, Control(action))
+        expected = {"kill": "crashed", "pause": "paused", "fail": "failed"}.get(action, "up")
+        wait_for(lambda: self.status(node).status == expected)
