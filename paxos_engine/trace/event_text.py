@@ -45,7 +45,7 @@ SENTENCES: Final = {
     "timer": "handles a timer",
     "chosen": "casts the deciding vote for instance {instance} under {number}",
     "waiting": "has {commands} left to submit",
-    "silent": "stops its heartbeats to other leaders, because too few acceptors answer it",
+    "silent": "must stop its heartbeats to other leaders, because too few acceptors answer it",
     "silent over": "sends heartbeats to other leaders again, because enough acceptors answer it",
     "turns": "records the inputs of the nodes",
     "heartbeat": "receives a heartbeat from {from_}, which is primary under {number}",

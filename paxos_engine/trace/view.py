@@ -179,7 +179,7 @@ class ClusterView(HistoryView):
             handler(entry, entry.event)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
-        """Take entries in order; lines that a recording lacks count as skipped."""
+        """Apply entries in order; lines that a recording lacks count as skipped."""
         for entry in entries.with_skips() if isinstance(entries, EntryReader) else entries:
             self.apply(entry)
 
@@ -508,7 +508,7 @@ class ClusterView(HistoryView):
             self._skipped(ev.Entry(self._header_seq + 1, first.t, "trace", skipped), skipped)
 
     def _resync(self, entry: ev.Entry) -> None:
-        """Recover from an entry what skipped ones would have told."""
+        """Infer from an entry the state changes of skipped entries."""
         resync(self.nodes, entry, has_messages=self.tells_messages)
         match entry.event:
             case ev.Sent(body=Heartbeat(chosen_up_to=chosen)) if entry.node in self.nodes:

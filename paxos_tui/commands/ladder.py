@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import shutil
+import sys
 from pathlib import Path
 from typing import Final
 
 import click
 
 from paxos_engine import Header, read_trace
+from paxos_engine.ladder.rows import Row
 from paxos_engine.scenarios import Performance
+from paxos_tui.commands.explain import INCOMPLETE
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
@@ -30,13 +33,13 @@ def show(
     instances: Span | None = None,
     events: Span | None = None,
 ) -> None:
-    """Print the ladder rows of a recording.
+    """Print the ladder rows of a recording. Exit with `INCOMPLETE` if some may be missing.
 
     Args:
         file: the recording.
         mermaid: as a sequence diagram in place of text.
         width: cells of a line; None for those of the terminal.
-        plain: whether only signs are drawn that every terminal has.
+        plain: whether to draw only ASCII glyphs.
         instances: print only the rows about these.
         events: print only the rows of these.
 
@@ -56,6 +59,14 @@ def show(
             damage = "".join(f"; the file {omission}" for omission in recording.omissions)
             raise click.UsageError(f"{file}: no rows found for {wanted}{damage}")
         rows = iter(selected)
+    has_hole = False
+
+    def note_hole(row: Row) -> Row:
+        nonlocal has_hole
+        has_hole |= row.what == "missing"
+        return row
+
+    rows = map(note_hole, rows)
     cells = width or shutil.get_terminal_size((WIDTH, 0)).columns
     glyphs = glyphs_for(plain=plain)
     if mermaid:
@@ -68,6 +79,8 @@ def show(
             click.echo(line)
     for omission in recording.omissions:
         click.echo(f"paxos-tui: {file} {omission}", err=True)
+    if recording.damage or has_hole:
+        sys.exit(INCOMPLETE)
 
 
 def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:

@@ -82,10 +82,10 @@ def _narration(notes: Sequence[str], nodes: Sequence[str]) -> Iterator[str]:
         yield f"    Note over {_id(nodes[0])},{_id(nodes[-1])}: {text}"
 
 
-def _arrivals(letters: Sequence[RowMessage], text: str) -> Iterator[str]:
+def _arrivals(messages: Sequence[RowMessage], text: str) -> Iterator[str]:
     """Yield a note at each receiver: an arrow would look as if the message were sent again."""
-    for receiver in dict.fromkeys(letter.to for letter in letters):
-        senders = ", ".join(dict.fromkeys(it.sender for it in letters if it.to == receiver))
+    for receiver in dict.fromkeys(message.to for message in messages):
+        senders = ", ".join(dict.fromkeys(it.sender for it in messages if it.to == receiver))
         yield f"    Note over {_id(receiver)}: {text} by {_escaped(senders)}"
 
 

@@ -38,6 +38,12 @@ def test_explain_does_not_call_an_instance_after_the_damage_empty(tmp_path: Path
     assert invoke("explain", path, "--instance", 15, "--at", 28).exit_code == 0
 
 
+@pytest.mark.parametrize("form", ["--ladder", "--mermaid"])
+def test_printing_a_damaged_recording_exits_like_explain(tmp_path: Path, form: str) -> None:
+    assert invoke("replay", saved(tmp_path, LINES[:29]), form).exit_code == 0
+    assert invoke("replay", saved(tmp_path, [*LINES[:29], b"{\n"]), form).exit_code == 3
+
+
 @pytest.mark.parametrize("kind", INCOMPLETE)
 def test_commands_name_missing_lines(tmp_path: Path, kind: str) -> None:
     path = saved(tmp_path, INCOMPLETE[kind])
@@ -47,6 +53,7 @@ def test_commands_name_missing_lines(tmp_path: Path, kind: str) -> None:
     assert "299 events were not seen" in explained.output
     for form in ("--ladder", "--mermaid"):
         printed = invoke("replay", path, form)
+        assert printed.exit_code == 3
         assert "299 events" in printed.stdout
         assert "lacks 299 events" in printed.stderr
 
