@@ -30,7 +30,7 @@ from paxos_engine import (
     relax_collector,
 )
 from paxos_tui.commands.bench import bench
-from paxos_tui.commands.cluster_dir import finite_seconds
+from paxos_tui.commands.cluster_dir import directory_argument, finite_seconds, one_line_errors
 from paxos_tui.commands.explain import explain
 from paxos_tui.commands.files import record_option, trace_argument
 from paxos_tui.commands.help import show_help
@@ -109,8 +109,7 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
             " or use paxos-tui run"
         )
     require_terminal("paxos-tui run")
-    if options["record"] == Path("/dev/stdout") and os.isatty(1):
-        fail("--record - would write over the console: redirect standard output, or name a file")
+    _refuse_recording_to_screen(options["record"])
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - Textual, only when it is needed
 
     appearance = appearance_options(theme, plain)
@@ -119,6 +118,11 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
     cluster = make_cluster(make_config(**options, past_bytes=PAST_BYTES))
     app = PaxosApp(cluster, notice=quorum_notice(cluster.config), **appearance)
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
+
+
+def _refuse_recording_to_screen(record: Path | None) -> None:
+    if record == Path("/dev/stdout") and os.isatty(1):
+        fail("--record - would write over the console: redirect standard output, or name a file")
 
 
 def require_terminal(instead: str) -> None:
@@ -332,6 +336,39 @@ def replay(
     timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
     app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
+
+
+@cli.command()
+@directory_argument
+@click.option("--readonly", is_flag=True, help="Turn off every key that changes the cluster.")
+@record_option("Record the events of all nodes to this file.")
+@console_options
+def attach(
+    directory: Path, readonly: bool, record: Path | None, theme: str, no_mouse: bool, plain: bool
+) -> None:
+    """Open the console on a cluster that "paxos-tui up" runs.
+
+    DIR holds cluster.toml and cluster.key. The keys act on the real nodes: C kills a process with
+    SIGKILL, and what you submit stays in the history. Quitting leaves the cluster running.
+    """
+    require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
+    _refuse_recording_to_screen(record)
+    from paxos_engine.distributed.attached import AttachedCluster  # noqa: PLC0415 - ZeroMQ
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.console.handlers.processes import left_down_text  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.attached import AttachedTimeline  # noqa: PLC0415 - as above
+
+    appearance = appearance_options(theme, plain)
+    with one_line_errors():
+        cluster = AttachedCluster(
+            directory, record=record, readonly=readonly, command=command_line()
+        )
+    app = PaxosApp(cluster, timeline=AttachedTimeline(cluster), **appearance)
+    code = app.run_on_terminal(mouse=not no_mouse)
+    if reminder := left_down_text(cluster):
+        with contextlib.suppress(OSError):  # the terminal may be gone
+            click.echo(f"paxos-tui: {reminder}", err=True)
+    sys.exit(code)
 
 
 @cli.command()

@@ -17,14 +17,21 @@ import msgspec
 from msgspec.structs import replace
 
 from paxos_engine.distributed import node_process
-from paxos_engine.distributed.control import Action, Control, NodeStatus, SetFaults
+from paxos_engine.distributed.control import (
+    Action,
+    Control,
+    EventsReply,
+    NodeStatus,
+    ReadEvents,
+    SetFaults,
+)
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.storage.disk import StorageError
-from paxos_engine.trace.eventlog import record_exit
+from paxos_engine.trace.eventlog import read_events, record_exit
 
 MIN_RESTART_SECONDS: Final = 1.0
 MAX_RESTART_SECONDS: Final = 30.0
@@ -102,6 +109,17 @@ class Child:
             self._send(request)
         self._faults = None if request.plan == calm else request
         self._faults_expire_at = time.monotonic() + request.lease
+
+    def read_events(self, request: ReadEvents) -> EventsReply:
+        """Read the node's event files, also while it is down; RpcError for an invalid position."""
+        directory, chunk = self._spec.events_dir(self.name), None
+        try:
+            if not request.status_only:
+                chunk = read_events(directory, request.position, newest=request.newest)
+        except (ValueError, OverflowError) as error:
+            raise RpcError(f"the events of {self.name} cannot be read: {error}") from error
+        plan = self._faults.plan if self._faults else None
+        return EventsReply(chunk, self.status, plan, time.time())
 
     def read_report(self) -> None:
         """Read one report from the channel, which must be readable."""

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal, TypeAlias
 from msgspec import Meta, Struct
 
 from paxos_engine.node import Status
-from paxos_engine.trace.eventlog import Position
+from paxos_engine.trace.eventlog import EventChunk, Position
 
 Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps", "give up"]
 
@@ -68,10 +68,20 @@ class SetFaults(Struct, tag=True):
 
 
 class ReadEvents(Struct, tag=True):
-    """Asks for the `EventChunk` at a position in the node's event files."""
+    """Asks for an `EventsReply`; see `read_events`. With `status_only` it has no chunk."""
 
     position: Position | None = None
     newest: bool = False
+    status_only: bool = False
+
+
+class EventsReply(Struct):
+    """A node's next events, its status, its fault plan if any, and its machine's wall clock."""
+
+    chunk: EventChunk | None
+    status: NodeStatus
+    plan: dict[str, Any] | None
+    now: float
 
 
 ControlRequest: TypeAlias = GetStatus | GetSettings | Control | SetFaults | ReadEvents

@@ -38,7 +38,7 @@ from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.inputs import FILL_GAPS
 from paxos_engine.roles.config import Rules
-from paxos_engine.roles.events import Answered, Event, FaultsChanged
+from paxos_engine.roles.events import Answered, Event, FaultsChanged, WrittenOff
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.machine import error_text
 from paxos_engine.runtime.config import ConfigError
@@ -127,8 +127,9 @@ class NodeProcess:
         elif name in spec.leaders:
             server = RpcServer(listeners, spec, name, "service", ReadHistory)
             self._service = HistoryService(server, running, self._clock)
-        if launch.faults is not None:
-            self._obey(launch.faults)
+            events.publish("cluster", WrittenOff(spec.options.written_off, "cluster.toml"))
+        # Traced even without faults: a plan ends with the supervisor that held it.
+        self._obey(launch.faults or SetFaults(self._faults.to_dict(), reason="all faults ended"))
 
     def stop(self) -> None:
         """Make `run` return after the current turn."""

@@ -23,11 +23,10 @@ from paxos_engine.distributed.control import (
 )
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
-from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
+from paxos_engine.distributed.rpc import Caller, RpcServer
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.runtime.openfiles import allow_open_files
-from paxos_engine.trace.eventlog import read_events
 
 TICK_MILLISECONDS: Final = 50
 
@@ -135,11 +134,7 @@ class Supervisor:
             case GetSettings():
                 return self._spec.settings
             case ReadEvents():
-                directory = self._spec.events_dir(child.name)
-                try:
-                    return read_events(directory, request.position, newest=request.newest)
-                except (ValueError, OverflowError) as error:
-                    raise RpcError("there is no such position in the event files") from error
+                return child.read_events(request)
             case Control():
                 child.control(request.action)
             case SetFaults():

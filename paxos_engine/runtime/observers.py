@@ -39,7 +39,7 @@ class Observers:
         faults: dict[str, Any],
         clock: Callable[[], float],
     ) -> None:
-        header = _header(config, ports, faults)
+        header = make_header(config, ports, faults)
         self.level = config.trace_level
         counting = self.level is TraceLevel.COUNTERS
         self.trace = CountingTrace(header, clock) if counting else Trace(header, clock)
@@ -91,7 +91,7 @@ class Observers:
         self.trace.publish("checker", violation)
 
 
-def _header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any]) -> Header:
+def make_header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any]) -> Header:
     """Build the header, the first entry of the trace."""
     protocol = config.shape
     return Header(

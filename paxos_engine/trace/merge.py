@@ -22,6 +22,8 @@ MAX_WAIT: Final = 2.0
 """Seconds for which an arrival waits for a `sent` that is not in its sender's files."""
 
 _MESSAGE_IDS: Final = 2**48  # they wrap around
+_ARRIVALS: Final = (ev.Delivered, ev.Lost, ev.Refused)
+_STATE_REPORTS: Final = frozenset({ev.FaultsChanged, ev.WrittenOff, ev.Crashed, ev.Restarted})
 
 
 @dataclass(slots=True)
@@ -32,6 +34,7 @@ class _Stream:
     queued_sends: deque[int] = field(default_factory=deque)
     last_send: int = 0  # the last message that was merged
     after_hole: bool = False  # messages after `last_send` may be missing
+    is_crashed: bool = False
     complete_until: float = -math.inf
     awaited_since: float | None = None
 
@@ -48,14 +51,21 @@ class CausalMerge:
     """
 
     def __init__(self, header: ev.Header, nodes: Iterable[str]) -> None:
+        self.header = header
         self.origin: float | None = None
         self._streams = {name: _Stream(name, header.faults) for name in nodes}
         self._acceptors = frozenset(header.acceptors)
         self._decisions = DecisionDetector(header.quorum[1], self._append)
         self._plan = header.faults
+        self._written_off: tuple[str, ...] | None = None
         self._next_seq = 1
         self._t = 0.0
         self._merged: list[ev.Entry] = []
+
+    @property
+    def frontier(self) -> float:
+        """The time up to which all streams are merged; it may be infinite."""
+        return min(s.queue[0][0] if s.queue else s.complete_until for s in self._streams.values())
 
     def queued(self, node: str) -> int:
         """Return how many events of `node` wait to be merged."""
@@ -77,14 +87,14 @@ class CausalMerge:
             if type(event := timed[2]) is ev.Sent:
                 stream.queued_sends.append(_message_number(event.message))
 
-    def discard(self, node: str, t: float) -> None:
-        """Replace the queued events of `node` by a `Skipped` at time `t`, to catch up."""
+    def discard(self, node: str) -> None:
+        """Replace the queued events of `node` by a `Skipped`, to catch up."""
         stream = self._streams[node]
         count = sum(e.count if isinstance(e, ev.Skipped) else 1 for _, _, e in stream.queue)
         stream.queue.clear()
         stream.queued_sends.clear()
         if count:
-            stream.queue.append((t, "trace", ev.Skipped(count)))
+            stream.queue.append((-math.inf, "trace", ev.Skipped(count)))
 
     def insert(self, node: str, event: ev.Event) -> None:
         """Add an event that belongs to no stream, such as a violation, to the next `drain`."""
@@ -153,14 +163,29 @@ class CausalMerge:
         stream.awaited_since = None
         if type(event) is ev.Sent:
             stream.last_send, stream.after_hole = stream.queued_sends.popleft(), False
-        elif type(event) is ev.FaultsChanged:
-            # Every node reports each plan. One that is merely catching up has no news.
-            is_news = stream.plan == self._plan != event.plan
-            stream.plan = event.plan
-            if not is_news:
-                return
-            self._plan = event.plan
+        elif type(event) in _STATE_REPORTS and not self._is_news(stream, event):
+            return
         (self._decisions.publish if node in self._acceptors else self._append)(node, event)
+
+    def _is_news(self, stream: _Stream, event: ev.Event) -> bool:
+        """Track a state that is reported more than once; return whether `event` changes it."""
+        is_news = True
+        match event:
+            case ev.FaultsChanged(plan):
+                # Every node reports each plan, and one may still be at an earlier plan.
+                is_news, stream.plan = stream.plan == self._plan != plan, plan
+                if is_news:
+                    self._plan = plan
+            case ev.WrittenOff(leaders):
+                if self._written_off not in (None, leaders):
+                    # Leaders restart one by one, so no single list holds for all of them.
+                    self._decisions.publish("trace", ev.Skipped(1, "written_off has changed"))
+                is_news, self._written_off = leaders != (self._written_off or ()), leaders
+            case ev.Crashed():  # a node that breaks says why, and then its process ends
+                is_news, stream.is_crashed = not stream.is_crashed, True
+            case ev.Restarted():
+                stream.is_crashed = False
+        return is_news
 
     def _merge_holes(self) -> None:
         """Merge the holes at the heads of all streams, with one `Skipped` for each reason."""
@@ -169,6 +194,7 @@ class CausalMerge:
             while stream.queue and isinstance(hole := stream.queue[0][2], ev.Skipped):
                 stream.queue.popleft()
                 stream.after_hole, stream.awaited_since, stream.plan = True, None, self._plan
+                stream.is_crashed = False
                 counts[hole.reason] = 1 if hole.reason else counts.get("", 0) + hole.count
         for reason, count in counts.items():
             self._decisions.publish("trace", ev.Skipped(count, reason))
@@ -177,9 +203,6 @@ class CausalMerge:
     def _append(self, node: str, event: ev.Event) -> None:
         self._merged.append(ev.Entry(self._next_seq, self._t, node, event))
         self._next_seq += 1
-
-
-_ARRIVALS: Final = (ev.Delivered, ev.Lost, ev.Refused)
 
 
 def _message_number(message: str) -> int:

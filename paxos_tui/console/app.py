@@ -15,7 +15,6 @@ from textual.screen import Screen
 from textual.theme import Theme
 from textual.widgets import Input
 
-from paxos_engine import Cluster
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
@@ -23,9 +22,11 @@ from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.explain import ExplainHandler
 from paxos_tui.console.handlers.network import NetworkHandler
 from paxos_tui.console.handlers.nodes import NodeHandler
+from paxos_tui.console.handlers.processes import ProcessHandler
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
+from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
@@ -37,8 +38,10 @@ from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.console.widgets.quoting import AsciiFilter
 from paxos_tui.errorlog import deferred_log
+from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
+from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
@@ -56,7 +59,7 @@ class PaxosApp(PaintingApp):
 
     Args:
         cluster: an unstarted cluster; the app starts it on mount and stops it on exit.
-        timeline: the run to display if there is no cluster.
+        timeline: the run to display; with a cluster, only a live timeline of it counts.
         theme: the name of the initial theme.
         extra_themes: the user's own themes.
         fps: frames per second; 0 disables the frame timer.
@@ -72,7 +75,7 @@ class PaxosApp(PaintingApp):
 
     def __init__(
         self,
-        cluster: Cluster | None = None,
+        cluster: LiveCluster | None = None,
         *,
         timeline: Timeline | None = None,
         theme: str = "paxos-dark",
@@ -90,7 +93,9 @@ class PaxosApp(PaintingApp):
         self.theme = theme
         self.theme_names = tuple(each.name for each in themes)
         self.cluster = cluster
-        found = LiveTimeline(cluster) if cluster is not None else timeline
+        found = timeline
+        if cluster is not None and not isinstance(timeline, LiveTimeline):
+            found = LiveTimeline(cluster)
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch)
@@ -110,7 +115,8 @@ class PaxosApp(PaintingApp):
         if cluster is not None:
             self.submit = SubmitHandler(*ui, cluster)
             self.handlers["submit"] = self.submit
-            self.handlers["nodes"] = NodeHandler(*ui, cluster)
+            nodes = ProcessHandler if isinstance(found, AttachedTimeline) else NodeHandler
+            self.handlers["nodes"] = nodes(*ui, cluster)
             self.handlers["network"] = NetworkHandler(*ui, cluster)
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
         self._fps = fps
@@ -224,6 +230,8 @@ class PaxosApp(PaintingApp):
             self.dialogs.show_status(
                 "This is a scenario. Press escape to return to the cluster.", warning=True
             )
+        elif reason := refusal(self.viewer.home, name, args):
+            self.dialogs.show_status(reason, warning=True)
         else:
             if handler_name in ("nodes", "network") and not self.timeline.is_now:
                 self.time.now()  # jump to the present, where the effect is visible
@@ -260,7 +268,7 @@ class PaxosApp(PaintingApp):
             if action.name.partition(".")[0] in self.handlers and exists:
                 callback = partial(self.call_later, self.action_do, action.name, *action.args)
                 key = f" ({action.key_label})" if action.keys else ""
-                yield SystemCommand(action.title, action.help + key, callback)
+                yield SystemCommand(action.title, help_text(self.timeline, action) + key, callback)
         for name in self.theme_names:
             yield SystemCommand(
                 f"theme {name}", "Change to this theme", partial(self._select_theme, name)

@@ -10,8 +10,9 @@ from bisect import bisect_right
 from collections.abc import Callable, Collection
 from typing import Final
 
-from paxos_engine import Cluster, ClusterView, Entry, Evidence, Header, Ladder, Violation
+from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Violation
 from paxos_engine.ladder.rows import Row
+from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.player import Narration, TimelinePlayer
@@ -379,7 +380,7 @@ class LiveTimeline(Timeline):
 
     is_live = True
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
 

@@ -6,6 +6,7 @@ from paxos_engine import Cluster, ClusterView
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
+from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.timeline.timeline import Timeline
 
 
@@ -32,10 +33,16 @@ class ClusterHandler(Handler):
     """A handler that acts on the live cluster, never on a recording or scenario."""
 
     def __init__(
-        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: Cluster
+        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: LiveCluster
     ) -> None:
         super().__init__(viewer, main, dialogs)
         self.cluster = cluster
+
+    @property
+    def local_cluster(self) -> Cluster:
+        """The cluster in this process, for the actions that an attached console does not have."""
+        assert isinstance(self.cluster, Cluster)
+        return self.cluster
 
     @property
     def view(self) -> ClusterView:

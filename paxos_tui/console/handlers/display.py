@@ -196,7 +196,7 @@ class DisplayHandler(Handler):
 
     def help(self) -> None:
         """Open the help screen."""
-        self.dialogs.open(HelpScreen(self.main.glyphs))
+        self.dialogs.open(HelpScreen(self.main.glyphs, self.timeline))
 
     def palette(self) -> None:
         """Open the command palette."""

@@ -21,6 +21,7 @@ from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.handlers.seek import SeekHandler
+from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.client_pane import ClientPane
@@ -138,7 +139,9 @@ class ExplainHandler(Handler):
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         main = self.main
-        keys = keys_for(explanation.remedy) if self.timeline.is_live else ""
+        action = "nodes.write_off" if "write off" in explanation.remedy else "nodes.toggle"
+        can_act = self.timeline.is_live and not refusal(self.timeline, action)
+        keys = keys_for(explanation.remedy) if can_act else ""
         remedy = f"Press {keys}." if keys else ""
         main.explain(explanation, more, remedy, headings or main.active)
 

@@ -8,6 +8,7 @@ import threading
 from paxos_engine import PROFILES
 from paxos_engine.runtime.gap_maker import GAP_VALUE, GapError, check_can_make_gap, make_gap
 from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
 
 
@@ -87,10 +88,10 @@ class NetworkHandler(ClusterHandler):
         """Fill gaps now."""
         self.cluster.fill_gaps()
         count = len(self.view.open_gaps)
+        can_make = not refusal(self.timeline, "network.make_gap")
+        hint = " To see one, press : and type make a gap." if can_make else ""
         self.dialogs.show_status(
-            f"Filling {counted(count, 'gap')}."
-            if count
-            else "There is no gap. To see one, press : and type make a gap."
+            f"Filling {counted(count, 'gap')}." if count else f"There is no gap.{hint}"
         )
 
     def make_gap(self, outcome: str) -> None:
@@ -105,13 +106,13 @@ class NetworkHandler(ClusterHandler):
         who = "one acceptor" if found else "no acceptor"
         ended = threading.Event()
         try:
-            check_can_make_gap(self.cluster)
+            check_can_make_gap(self.local_cluster)
             self.main.activate("gaps")
             self.dialogs.show_status(
                 f"Making a gap: {who} gets {GAP_VALUE}, and the primary fails."
             )
             filled = await asyncio.to_thread(
-                make_gap, self.cluster, found=found, cancelled=ended.is_set
+                make_gap, self.local_cluster, found=found, cancelled=ended.is_set
             )
         except GapError as error:
             self.dialogs.show_status(sentence(error), warning=True)

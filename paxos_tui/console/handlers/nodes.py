@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from paxos_engine import Cluster
 from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.status import failed_primary
 from paxos_tui.text import sentence
 
@@ -79,7 +80,7 @@ class NodeHandler(ClusterHandler):
 
     def crash(self, kind: str) -> None:
         """Crash the selected node, after a confirmation that lists the state it will lose."""
-        cluster, node = self.cluster, self.selected_node
+        cluster, node = self.local_cluster, self.selected_node
         if cluster.status(node) in ("crashed", "broken"):
             self.dialogs.show_status(
                 f"{node} is already down: {self._why_down(node)}.", warning=True
@@ -125,7 +126,7 @@ class NodeHandler(ClusterHandler):
 
     def write_off(self) -> None:
         """Stop compaction from waiting for the selected leader, after a confirmation."""
-        cluster, node = self.cluster, self.selected_node
+        cluster, node = self.local_cluster, self.selected_node
         if node in cluster.written_off:
             self.dialogs.show_status(
                 f"{node} is already written off, and {self._why_down(node)}.", warning=True
@@ -180,7 +181,7 @@ class NodeHandler(ClusterHandler):
         )
 
 
-def availability_text(cluster: Cluster, node: str) -> str:
+def availability_text(cluster: LiveCluster, node: str) -> str:
     """Describe how many nodes of `node`'s role are up, and for acceptors the quorum size."""
     if node in cluster.leaders:
         up = sum(not cluster.is_failed(name) for name in cluster.leaders)

@@ -7,13 +7,14 @@ import time
 from collections import deque
 from concurrent.futures import Future
 
-from paxos_engine import Cluster, ClusterFailed, OutcomeUnknown, Reply, check_value
+from paxos_engine import ClusterFailed, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.typed import is_store_command, parse_value
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
+from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.text import answer_text, visible
 
 BURST_CHUNK = 400
@@ -37,7 +38,7 @@ class SubmitHandler(ClusterHandler):
     """Handles the "submit" actions."""
 
     def __init__(
-        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: Cluster
+        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: LiveCluster
     ) -> None:
         super().__init__(viewer, main, dialogs, cluster)
         self._has_store = cluster.config.machine is KeyValueStore
@@ -97,8 +98,10 @@ class SubmitHandler(ClusterHandler):
                 self.dialogs.show_status(
                     f"{visible(value, 30)}: no answer, because {reason}.", warning=True
                 )
-            except OutcomeUnknown:
+            except OutcomeUnknown as error:
                 unknown = "the outcome is unknown. It may or may not be chosen."
+                if str(error).startswith("not sent"):
+                    unknown = f"{visible(str(error), full=True)}."
                 self.dialogs.show_status(f"{visible(value, 30)}: {unknown}", background=True)
             else:
                 answer = answer_text(value, reply.outcome, reply.result)

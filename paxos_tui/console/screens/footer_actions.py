@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_tui.console.actions import ACTIONS, Action
+from paxos_tui.console.restrictions import refusal
 from paxos_tui.picture.status import failed_primary
 from paxos_tui.timeline.timeline import Timeline
 
@@ -21,6 +22,7 @@ CONDITIONAL_ACTIONS: Final = {
 def footer_actions(timeline: Timeline) -> list[Action]:
     """Return the footer's actions, most important first."""
     is_live, hidden = timeline.is_live, CONDITIONAL_ACTIONS - applicable_actions(timeline)
+    hidden |= {action.name for action in ACTIONS if refusal(timeline, action.name)}
     ranked = [(action.footer_rank if is_live else action.replay_rank, action) for action in ACTIONS]
     ranked = [(rank, action) for rank, action in ranked if rank and action.name not in hidden]
     return [_relabel(action, timeline) for _, action in sorted(ranked, key=lambda each: each[0])]

@@ -15,12 +15,14 @@ from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, SECTIONS
+from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.paint import COLOURS, Painter
 from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.text import visible
+from paxos_tui.timeline.timeline import Timeline
 
 SIDE_BY_SIDE: Final = 104
 """Minimum terminal width for showing glyphs and keys side by side."""
@@ -39,9 +41,10 @@ INTRO: Final = (
 class HelpText(Painter, Static):
     """The text of the help screen, in the theme's colours and the given glyph set."""
 
-    def __init__(self, glyphs: Glyphs) -> None:
+    def __init__(self, glyphs: Glyphs, timeline: Timeline) -> None:
         super().__init__(markup=False)
         self._glyphs = glyphs
+        self._timeline = timeline
 
     def on_mount(self) -> None:
         """Render the help text."""
@@ -73,10 +76,13 @@ class HelpText(Painter, Static):
             table = _two_columns()
             actions = [a for a in ACTIONS if a.name.partition(".")[0] == part]
             if any(action.key_label.isdecimal() for action in actions):
-                by_number = "Fail or recover acceptor A1 to A9"
+                by_number = help_text(self._timeline, actions[0]).replace("A1", "A1 to A9")
                 table.add_row(Text("1 to 9", self.paint("primary")), Text(by_number))
             for action in (a for a in actions if not a.key_label.isdecimal()):
-                table.add_row(Text(action.key_label, self.paint("primary")), Text(action.help))
+                table.add_row(
+                    Text(action.key_label, self.paint("primary")),
+                    Text(help_text(self._timeline, action)),
+                )
             yield table
             yield Text()
         yield self._head("move")
@@ -124,16 +130,17 @@ class HelpScreen(ClosesOnce, ModalScreen[None]):
         Binding("home", "scroll(-10000)", show=False),
     ]
 
-    def __init__(self, glyphs: Glyphs) -> None:
+    def __init__(self, glyphs: Glyphs, timeline: Timeline) -> None:
         super().__init__()
         self._glyphs = glyphs
+        self._timeline = timeline
 
     def compose(self) -> ComposeResult:
         """Show the text."""
         with VerticalScroll(id="help", can_focus=False) as scroll:
             scroll.border_title = "help"
             scroll.border_subtitle = "up down pgup pgdn end: scroll   escape: close"
-            yield HelpText(self._glyphs)
+            yield HelpText(self._glyphs, self._timeline)
 
     def action_scroll(self, lines: int) -> None:
         """Scroll by lines."""

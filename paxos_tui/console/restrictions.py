@@ -1,0 +1,51 @@
+"""Which actions an attached console refuses, and why. Keys, palette, footer and help ask here."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from paxos_tui.console.actions import Action
+from paxos_tui.timeline.attached import AttachedTimeline
+from paxos_tui.timeline.timeline import Timeline
+
+CHANGING_HANDLERS: Final = ("submit", "nodes", "network")
+"""The handlers whose actions change the cluster."""
+
+READ_ONLY: Final = "This console is read-only. Attach without --readonly to change the cluster."
+
+_UNAVAILABLE: Final = {
+    "nodes.write_off": "Not available when attached: set written_off in cluster.toml instead.",
+    "network.make_gap": "Making a gap is not available when attached. Try it in plain paxos-tui.",
+}
+
+_ATTACHED_HELP: Final = {
+    "nodes.crash": "Kill the process of the selected node with SIGKILL",
+    "look.quit": "Quit and leave the cluster running; ctrl+q does the same",
+}
+
+
+def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
+    """Return why the action `name` cannot be used on `timeline`, in one line; "" if it can."""
+    handler = name.partition(".")[0]
+    if not isinstance(timeline, AttachedTimeline) or handler not in CHANGING_HANDLERS:
+        return ""
+    if timeline.cluster.readonly:
+        return READ_ONLY
+    if name == "nodes.crash" and "wipe" in args:
+        return "Wiping a disk is not available when attached. Try it in plain paxos-tui."
+    if name in _UNAVAILABLE:
+        return _UNAVAILABLE[name]
+    sets_faults = name == "nodes.slow_disks" or (handler == "network" and "gaps" not in name)
+    if sets_faults and timeline.cluster.has_foreign_faults:
+        return "Another console has set these faults. They end when it quits."
+    return ""
+
+
+def help_text(timeline: Timeline, action: Action) -> str:
+    """Return what `action` does on `timeline`."""
+    if not isinstance(timeline, AttachedTimeline):
+        return action.help
+    if reason := refusal(timeline, action.name, action.args):
+        return f"Off (read-only): {action.title}" if reason == READ_ONLY else reason.rstrip(".")
+    return _ATTACHED_HELP.get(action.name, action.help)

@@ -1,0 +1,41 @@
+"""The timeline of a cluster of processes that the console is attached to."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from paxos_tui.text import visible
+from paxos_tui.timeline.timeline import LiveTimeline
+
+if TYPE_CHECKING:  # only `attach` may import ZeroMQ
+    from paxos_engine.distributed.attached import AttachedCluster
+
+NOTICEABLE_LAG: Final = 1.0
+
+
+class AttachedTimeline(LiveTimeline):
+    """A live timeline that also shows what only the supervisors know.
+
+    Args:
+        cluster: not started yet.
+    """
+
+    def __init__(self, cluster: AttachedCluster) -> None:
+        super().__init__(cluster)
+        self.cluster = cluster
+        name = visible(cluster.spec.directory.resolve().name, 16)
+        self.title = f"{name} (read-only)" if cluster.readonly else f"attached to {name}"
+
+    @property
+    def notes(self) -> list[str]:
+        """Status notes on unreachable nodes, on failures that the trace missed, and on lag."""
+        cluster = self.cluster
+        notes: list[str] = [visible(problem, full=True) for problem in cluster.problems]
+        for name, node in self.latest.nodes.items():
+            status = cluster.status(name)
+            is_hidden = node.role == "client" or not node.status_seen
+            if is_hidden and status in ("failed", "paused", "crashed"):
+                notes.append(f"{name} is {'paused' if status == 'paused' else 'down'}")
+        if cluster.lag < NOTICEABLE_LAG:
+            return notes + super().notes
+        return [*notes, f"Catching up: {cluster.lag + self.index.lag:,.0f} s behind"]
