@@ -21,7 +21,15 @@ from paxos_engine.checks.base import (
     WatchedTypes,
     digest,
 )
-from paxos_engine.roles.events import AcceptedValue, Crashed, Dropped, Entry, Skipped, Violation
+from paxos_engine.roles.events import (
+    AcceptedValue,
+    Crashed,
+    Dropped,
+    Entry,
+    Skipped,
+    ValueChosen,
+    Violation,
+)
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
 from paxos_engine.trace.value_text import brief
@@ -103,7 +111,8 @@ class AgreementChecker(InvariantCheck):
         self._votes: DurabilityTracker[_Vote] = DurabilityTracker()
         self._open: dict[int, dict[ProposalNumber, _Ballot]] = {}
         self._decided: dict[int, _Decision] = {}
-        self._disputed: set[int] = set()
+        self.disputed: dict[int, Value] = {}  # instance -> the second value chosen
+        self._reported: list[ValueChosen] | None = None
         self._dropped: dict[str, int] = {}  # acceptor -> last compacted instance
         self._settled_up_to = 0
         self._settled = 0
@@ -117,12 +126,17 @@ class AgreementChecker(InvariantCheck):
     @property
     def agreed(self) -> int:
         """How many instances have been seen chosen, each with one value."""
-        return self._settled + len(self._decided) - len(self._disputed)
+        return self._settled + len(self._decided) - len(self.disputed)
 
     @property
     def undecided(self) -> int:
         """The number of instances with votes that could still grow into a quorum."""
         return len(self._open)
+
+    def report_decisions(self) -> list[ValueChosen]:
+        """Return a list to which each later decision is appended."""
+        self._reported = []
+        return self._reported
 
     def is_chosen(self, instance: int, value: Value) -> bool | None:
         """Return whether `value` is chosen for `instance`; None if nothing is chosen yet."""
@@ -213,6 +227,9 @@ class AgreementChecker(InvariantCheck):
         if decision is None:
             self._decided[instance] = (ballot.digest, *event.number, seq)
             self._remember(instance, event.value, evidence)
+            if self._reported is not None:
+                voters = tuple(sorted(ballot.voters))
+                self._reported.append(ValueChosen(instance, event.number, voters))
             # Votes under other numbers may still grow into a second quorum, and stay.
             del self._open[instance][event.number]
             if not self._open[instance]:
@@ -220,7 +237,7 @@ class AgreementChecker(InvariantCheck):
             return self.on_decided(Decided(instance, event.value, evidence))
         if decision[0] == ballot.digest:
             return None
-        self._disputed.add(instance)
+        self.disputed[instance] = event.value
         before = self.evidence(instance)
         text = (
             f"instance {instance}: {self._chosen_text(instance)} was chosen under"
@@ -233,7 +250,7 @@ class AgreementChecker(InvariantCheck):
         self._open.pop(event.instance, None)
         if self.is_chosen(event.instance, event.value):
             return None
-        self._disputed.add(event.instance)
+        self.disputed[event.instance] = event.value
         before = self.evidence(event.instance)
         text = (
             f"instance {event.instance}: {self._chosen_text(event.instance)} was chosen, and"

@@ -66,6 +66,10 @@ class RecentEntries:
         """Return the function that stores entries of `kind`, one of `KINDS_KEPT`."""
         return self._rings[kind].append
 
+    def of_kind(self, kind: type[Any]) -> list[Entry]:
+        """Return the buffered entries of one of `KINDS_KEPT`, oldest first."""
+        return [*self._rings[kind]]
+
     def __iter__(self) -> Iterator[Entry]:
         """Yield all buffered entries in `seq` order."""
         yield from sorted(chain.from_iterable(self._rings.values()), key=lambda entry: entry.seq)

@@ -11,6 +11,7 @@ from paxos_engine.checks.explain import explain
 from paxos_engine.checks.invariants import INVARIANTS, all_checks, checks_at
 from paxos_engine.checks.quorums import ConfiguredQuorums
 from paxos_engine.checks.recent import KINDS_KEPT, RecentEntries
+from paxos_engine.roles.clone import clone
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Header, Sent, Skipped, Violation
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.quorum import Quorums
@@ -42,19 +43,19 @@ class SafetyChecker:
         self.events = 0
         self.agreement = AgreementChecker(quorums)
         self.recent = RecentEntries()
-        # Dispatch by type: most entries are messages, which few checks need.
-        self._observers: dict[type[Any], list[_Observe]] = {k: [] for k in (*ALL_EVENTS, *KINDS)}
-        for kind in KINDS_KEPT:
-            self._observers[kind].append(self.recent.sink_for(kind))
         self.checks = checks_at(level, all_checks(quorums, self.agreement))
         watched = {rule for check in self.checks for rule in check.rules}
         self.rules = tuple(rule for rule in INVARIANTS if rule in watched)
         if not self.checks:
             self.agreement.unchecked = "counters only"
-        for check in self.checks:
-            for kind in check.watches:
-                for each in KINDS if kind is Sent else (kind,):
-                    self._observers[each].append(check.observe)
+        self._active = self.checks
+        self._observers = self._dispatch_table()
+
+    def copy(self) -> SafetyChecker:
+        """Return an independent checker that has seen the same entries."""
+        other: SafetyChecker = clone(self, shared=[self._observers, self.rules])
+        other._observers = other._dispatch_table()
+        return other
 
     @classmethod
     def of(cls, header: Header) -> SafetyChecker:
@@ -106,7 +107,7 @@ class SafetyChecker:
         Args:
             hole: a description of the missing entries.
         """
-        self.agreement.unchecked = self.agreement.unchecked or hole
+        self.agreement.miss(hole)
         self._check_agreement_only()
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
@@ -123,8 +124,16 @@ class SafetyChecker:
 
     def _check_agreement_only(self) -> None:
         self.agreement.on_decided = lambda decided: None
-        for kind in self._observers:
-            observers: list[_Observe] = [self.recent.sink_for(kind)] if kind in KINDS_KEPT else []
-            if kind in AgreementChecker.watches:
-                observers.append(self.agreement.observe)
-            self._observers[kind] = observers
+        self._active = (self.agreement,)
+        self._observers = self._dispatch_table()
+
+    def _dispatch_table(self) -> dict[type[Any], list[_Observe]]:
+        """Return the observers of each type: most entries are messages, which few checks need."""
+        observers: dict[type[Any], list[_Observe]] = {kind: [] for kind in (*ALL_EVENTS, *KINDS)}
+        for kind in KINDS_KEPT:
+            observers[kind].append(self.recent.sink_for(kind))
+        for check in self._active:
+            for kind in check.watches:
+                for each in KINDS if kind is Sent else (kind,):
+                    observers[each].append(check.observe)
+        return observers

@@ -121,6 +121,10 @@ class FaultPlan:
         count = 2 if rng.random() < faults.duplicate else 1
         return Fate("", tuple(_draw_copy(faults, rng) for _ in range(count)))
 
+    def blocked(self, sender: str, to: str) -> str:
+        """Return "cut" or "partition" if `sender` cannot reach `to`, otherwise ""."""
+        return self._rules.blocked(sender, to)
+
     # --- changing the plan ---------------------------------------------------------------
 
     @property

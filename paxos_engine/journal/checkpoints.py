@@ -20,10 +20,11 @@ class Checkpoints(Generic[T]):
     """Checkpoints, sorted by their position in the run.
 
     Args:
-        spacing: the gap that thinning may always leave, even between recent checkpoints.
+        spacing: the gap that thinning may always leave, even between recent checkpoints. With
+            None, only `thin_to` drops any.
     """
 
-    def __init__(self, spacing: int) -> None:
+    def __init__(self, spacing: int | None) -> None:
         self._spacing = spacing
         self._positions: list[int] = []
         self._checkpoints: list[T] = []
@@ -47,7 +48,8 @@ class Checkpoints(Generic[T]):
             return
         self._positions.insert(index, place)
         self._checkpoints.insert(index, moment)
-        self._thin_out()
+        if self._spacing is not None:
+            self._thin_out(self._spacing)
 
     def before(self, place: int) -> tuple[int, T] | None:
         """Return the last (position, checkpoint) at or before position `place`, or None."""
@@ -66,10 +68,24 @@ class Checkpoints(Generic[T]):
             index = -1 if last else 0
             del self._positions[index], self._checkpoints[index]
 
-    def _thin_out(self) -> None:
+    def thin_to(self, count: int, keep: int) -> None:
+        """Drop the checkpoints that leave the smallest gaps for their age, until `count` are left.
+
+        The newest stays, and so does the last one before position `keep`.
+        """
+        while len(self._positions) > max(count, 2):
+            at = [0, *self._positions]
+            _, index = min(
+                ((at[i + 1] - at[i - 1]) / (at[-1] - at[i]) ** 0.5, i - 1)
+                for i in range(1, len(at) - 1)
+                if not at[i] <= keep < at[i + 1]
+            )
+            del self._positions[index], self._checkpoints[index]
+
+    def _thin_out(self, spacing: int) -> None:
         """Drop each checkpoint whose neighbours are close enough together for its age."""
         positions, now = self._positions, self._positions[-1]
         for index in range(len(positions) - 2, 0, -1):
-            max_gap = max(self._spacing, (now - positions[index]) // THINNING_RATIO)
+            max_gap = max(spacing, (now - positions[index]) // THINNING_RATIO)
             if positions[index + 1] - positions[index - 1] <= max_gap:
                 del positions[index], self._checkpoints[index]

@@ -8,8 +8,9 @@ from bisect import bisect_left
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from paxos_engine.inputs import Input
 from paxos_engine.journal.block_store import BlockStore
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
 from paxos_engine.journal.checkpoints import Checkpoints
@@ -22,6 +23,15 @@ from paxos_engine.journal.throttle import Throttle
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.trace.view import ClusterView
+
+if TYPE_CHECKING:
+    from paxos_engine.checks.run_state import RunState
+
+MAX_RUN_STATES: Final = 8
+"""The number of copies of the checker that are kept for the lab; each takes some megabytes."""
+
+MAX_WRITER_LAG: Final = 2.0
+"""Seconds for which `wait_for` waits."""
 
 CACHED_ENTRIES: Final = 16_384
 """The number of recent entries cached in memory, which need no replay."""
@@ -45,11 +55,12 @@ class Past:
 
     def __init__(self, setting: RunConfig, most: int, *, prove: bool = False) -> None:
         nodes = setting.nodes
+        self.run_config = setting
         self.error = ""  # why part of the run is missing, in one line
         self.newest = 0  # the number of the newest entry
         self._node_index = {name: at for at, name in enumerate(nodes)}
         self._verify = prove
-        self._header: Entry | None = None
+        self.header: Entry | None = None
         self._blocks = BlockStore(most)
         self._cache: deque[Entry] = deque(maxlen=CACHED_ENTRIES)
         self._starts: Checkpoints[Sequence[NodeStart]] = Checkpoints(CHECKPOINT_SPACING)
@@ -57,7 +68,10 @@ class Past:
         self._latest = initial_checkpoints([ReplayNode(name, setting) for name in nodes])
         self._dirty = [False] * len(nodes)  # whether a node had input since its last checkpoint
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
+        self._states: Checkpoints[RunState] = Checkpoints(None)
+        self._last_accept = 0  # as of the newest of `_states`
         self._lock = threading.Lock()
+        self._grown = threading.Condition(self._lock)
         self._starts.add(0, tuple(self._latest))
 
     # --- writing -------------------------------------------------------------------------
@@ -83,10 +97,20 @@ class Past:
             except OSError as error:
                 self.error = f"the temporary file could not be written: {error.strerror or error}"
             if entries and isinstance(entries[0].event, Header):
-                self._header = entries[0]
+                self.header = entries[0]
             self._cache.extend(entries)
             self.newest = entries[-1].seq if entries else self.newest
             self._add_start(number, seen)
+            self._grown.notify_all()
+
+    def add_state(self, seq: int, state: RunState) -> None:
+        """Keep the checker and the network as of entry `seq`, so that a cut can start there."""
+        oldest = self.oldest
+        with self._lock:
+            self._last_accept = max(self._last_accept, state.network.last_accept)
+            self._states.drop_before(oldest)
+            self._states.add(seq, state)
+            self._states.thin_to(MAX_RUN_STATES, keep=self._last_accept)
 
     def remember(self, view: ClusterView, seq: int) -> None:
         """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due."""
@@ -142,7 +166,7 @@ class Past:
 
         A `Skipped` stands for entries that are missing. Nothing is yielded beyond `newest`.
         """
-        if not self.newest and self._header is None:
+        if not self.newest and self.header is None:
             return
         first, last = max(first, 0), min(last, self.newest)
         while first <= last:
@@ -166,9 +190,9 @@ class Past:
         with self._lock:
             known, newest = self._views.before(seq), self.newest
         before, view = (known[0], known[1].copy()) if known else (-1, ClusterView())
-        if known is None and self._header is not None:
-            view.apply(self._header)  # its block may be gone
-            before = self._header.seq
+        if known is None and self.header is not None:
+            view.apply(self.header)  # its block may be gone
+            before = self.header.seq
         view.apply_all(self.entries(before + 1, min(seq, newest)))
         if seq > (reached := max(before, newest)):
             view.apply(Entry(reached + 1, view.now, "trace", Skipped(seq - reached)))
@@ -183,7 +207,7 @@ class Past:
             Hole: the inputs that lead to that entry are missing, or not recorded yet.
             JournalError: this version cannot replay the inputs.
         """
-        replay = self._replay_from(seq)
+        replay = self.replay_from(seq)
         if seq > 0 and not any(entry.seq >= seq for entry in replay):
             cause = f": {self.error}" if self.error else ""
             raise Hole(f"the recorded inputs do not reach event {seq:,}{cause}")
@@ -199,6 +223,49 @@ class Past:
                 raise LookupError(self.error) from error
         return unpack_block(block)
 
+    # --- for the lab ---------------------------------------------------------------------
+
+    @property
+    def last_event(self) -> int:
+        """The number of the newest entry at which a cut makes sense."""
+        return self.newest
+
+    def ends_at(self, seq: int) -> bool:
+        """Return whether it is certain that no event follows entry `seq`."""
+        return False
+
+    def wait_for(self, seq: int) -> bool:
+        """Wait briefly for the writer to reach entry `seq`; return whether it has."""
+        with self._grown:
+            return self._grown.wait_for(
+                lambda: self.header is not None and self.newest >= seq, MAX_WRITER_LAG
+            )
+
+    def state_before(self, seq: int) -> tuple[int, RunState] | None:
+        """Return the last state from `add_state` up to entry `seq`, with its entry's number."""
+        with self._lock:
+            return self._states.before(seq)
+
+    def node_starts(self, index: int) -> list[NodeStart]:
+        """Return the checkpoints of one node, newest first."""
+        with self._lock:
+            return [starts[index] for _, starts in self._starts][::-1]
+
+    def inputs_after(self, index: int, start: NodeStart) -> Iterator[Input]:
+        """Yield one node's inputs after a checkpoint, up to the first missing block."""
+        with contextlib.suppress(LookupError):
+            for number in range(start.block, len(self._blocks)):
+                own = [item for at, item in self.read(number)[0] if at == index]
+                yield from own[start.inputs_before if number == start.block else 0 :]
+
+    def replay_from(self, seq: int) -> JournalReplay:
+        """Start a replay at the last starting point up to `seq`; raise Hole if there is none."""
+        with self._lock:
+            found = self._starts.before(seq)
+        if found is None:
+            raise Hole(f"event {seq:,} is not in the record any more")
+        return JournalReplay(self, found[1])
+
     # --- inside --------------------------------------------------------------------------
 
     def _cached_from(self, first: int) -> list[Entry]:
@@ -213,15 +280,7 @@ class Past:
     def _older_entries(self, first: int) -> Iterator[Entry]:
         """Replay the entries from `first` on, up to the first one that is missing."""
         with contextlib.suppress(Hole):
-            yield from starting_at(self._replay_from(first), first)
-
-    def _replay_from(self, seq: int) -> JournalReplay:
-        """Start a replay at the last starting point up to `seq`; raise Hole if there is none."""
-        with self._lock:
-            found = self._starts.before(seq)
-        if found is None:
-            raise Hole(f"event {seq:,} is not in the record any more")
-        return JournalReplay(self, found[1])
+            yield from starting_at(self.replay_from(first), first)
 
     def _next_readable(self, seq: int) -> int:
         """Return where reading can continue after a replay has stopped before `seq`."""

@@ -3,14 +3,23 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.inputs import MISSED
-from paxos_engine.journal.codec import JournalError, decode, decompress_block, version_error
-from paxos_engine.journal.past import Past, starting_at
-from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.journal.codec import (
+    JournalError,
+    compress_block,
+    decode,
+    decompress_block,
+    encode,
+    version_error,
+)
+from paxos_engine.journal.input_queue import QueueItem
+from paxos_engine.journal.past import CHECKPOINT_SPACING, Past, starting_at
+from paxos_engine.journal.replay import Hole, InputPosition
+from paxos_engine.journal.run_config import RunConfig, wrong_rules
 from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.roles.events import Entry, Skipped, TurnsTaken
 from paxos_engine.trace.files import file_lines
@@ -32,6 +41,26 @@ class RecordedPast(Past):
     def __init__(self, setting: RunConfig, reread: Callable[[], Iterable[Entry]]) -> None:
         super().__init__(setting, UNLIMITED_BYTES, prove=True)
         self._reread = reread
+        self._last_event = 0
+
+    @property
+    def last_event(self) -> int:
+        """The number of the last entry that is not a `turns` line."""
+        return self._last_event
+
+    def ends_at(self, seq: int) -> bool:
+        """Return whether only `turns` lines follow entry `seq`."""
+        return seq >= self._last_event
+
+    def wait_for(self, seq: int) -> bool:
+        """Return whether the recording reaches entry `seq`."""
+        return seq <= self.newest
+
+    def take(self, written: Sequence[QueueItem], entries: Sequence[Entry]) -> None:
+        """Append one block."""
+        super().take(written, entries)
+        events = (e.seq for e in reversed(entries) if not isinstance(e.event, TurnsTaken))
+        self._last_event = next(events, self._last_event)
 
     def take_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
         """Add the inputs of a `turns` line, and the entries since the one before."""
@@ -64,23 +93,34 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
         TraceFormatError: it is not a trace.
         OSError: it cannot be read.
     """
+    return load_past(path, [rules], lambda seq: None)
+
+
+def load_past(path: Path | str, known: Sequence[Rules], progress: Callable[[int], object]) -> Past:
+    """Like `read_past`, for a run under any of the `known` rules; reports the entries read."""
     file = PinnedFile(Path(path))
     recording = Recording(file_lines(file), str(path))
     past: RecordedPast | None = None
     entries: list[Entry] = []
     for entry in recording.with_skips():
         entries.append(entry)
+        if entry.seq % CHECKPOINT_SPACING == 0:
+            progress(entry.seq)
         if not isinstance(entry.event, TurnsTaken):
             continue
         if past is None:
             if entry.event.setting is None:
                 break
+            played = entry.event.setting.get("wrong_rules")
+            rules = next((r for r in known if [*wrong_rules(r)] == played), known[0])
             setting = RunConfig.from_plain(entry.event.setting, rules)
             past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
         past.take_turns(entry.event, entries)
         entries = []
     if past is None:
-        cause = "it was written by an earlier version, or with a state machine of its own"
+        cause = (
+            "it was written by an earlier version, by the lab, or with a state machine of its own"
+        )
         if recording.damage:
             cause = f"it is {recording.damage}"
         elif _has_skips(entries):
@@ -92,6 +132,34 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
     if recording.damage:
         past.error = f"{path} is {recording.damage}"
     return past
+
+
+def recording_of(past: Past, last: int, positions: Sequence[InputPosition]) -> Iterator[Entry]:
+    """Yield a recording of the entries up to `last`, and of each node's inputs up to its position.
+
+    Raises:
+        Hole: part of the run is missing.
+    """
+    setting, now = past.run_config.to_plain(), 0.0
+    no_inputs = TurnsTaken(compress_block(encode([])), setting)
+    for entry in past.entries(0, last):
+        if isinstance(entry.event, Skipped):
+            raise Hole(f"events from {entry.seq:,} on are missing")
+        now = entry.t
+        is_turns = isinstance(entry.event, TurnsTaken)
+        yield Entry(entry.seq, now, entry.node, no_inputs) if is_turns else entry
+    for number in range(max(block for block, _ in positions) + 1):
+        try:
+            inputs, _ = past.read(number)
+        except LookupError as error:
+            raise Hole("inputs of the nodes are missing") from error
+        seen, kept = [0] * len(positions), []
+        for index, item in inputs:
+            seen[index] += 1
+            if (number, seen[index]) <= positions[index]:
+                kept.append((index, item))
+        turns = TurnsTaken(compress_block(encode(kept)), None if number else setting)
+        yield Entry(last + 1 + number, now, "cluster", turns)
 
 
 def _has_skips(entries: Iterable[Entry]) -> bool:

@@ -4,15 +4,21 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple, Protocol
+from typing import Final, NamedTuple, Protocol, TypeAlias
 
-from paxos_engine.inputs import MISSED, Input, Order
+from paxos_engine.inputs import MISSED, Input, Order, Turn
 from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim
 from paxos_engine.journal.codec import NodeInput, version_error
 from paxos_engine.journal.input_queue import NodeCheckpoint
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.roles.effects import Role
-from paxos_engine.roles.events import Entry, Event, Skipped
+from paxos_engine.roles.events import Delayed, Duplicated, Entry, Event, Lost, Skipped, ValueChosen
+
+InputPosition: TypeAlias = tuple[int, int]
+"""A block's number, and how many of one node's inputs in that block lie before the position."""
+
+_TRAILING: Final = (ValueChosen, Lost, Delayed, Duplicated)
+"""The events that the vote counter and the network add to the end of a turn."""
 
 
 class Hole(Exception):
@@ -50,11 +56,15 @@ class JournalReplay:
 
     def __init__(self, blocks: BlockSource, start: Sequence[NodeStart]) -> None:
         self.seq = max(node_start.checkpoint.seq for node_start in start) - 1  # of the last entry
+        self.now = 0.0  # the time of the last entry
+        self.stop_at: int | None = None  # end once no turn is open, from this entry on
+        self.positions = [(each.block, each.inputs_before) for each in start]
+        self.clock_offsets = [0.0] * len(start)  # each node's time minus that of the trace
         self._blocks = blocks
         self._start = start
-        self._nodes = [node_start.checkpoint.node.copy() for node_start in start]
+        self.nodes = [node_start.checkpoint.node.copy() for node_start in start]
         self._next_block = min(node_start.block for node_start in start)
-        self._inputs: list[deque[Input]] = [deque() for _ in start]
+        self._inputs: list[deque[tuple[InputPosition, Input]]] = [deque() for _ in start]
         self._events: list[deque[Event]] = [deque() for _ in start]
         self._stamps: deque[Stamps] = deque()
         self._entries = self._replay(self.seq + 1)
@@ -68,15 +78,27 @@ class JournalReplay:
     @property
     def roles(self) -> dict[str, Role]:
         """Each node's role, as of the end of the turn that emitted its latest entry."""
-        return {node.role.name: node.role for node in self._nodes}
+        return {node.role.name: node.role for node in self.nodes}
+
+    @property
+    def is_between_turns(self) -> bool:
+        """Whether all events of the replayed turns have been yielded."""
+        return not any(self._events)
+
+    def apply_silent_inputs(self) -> None:
+        """Apply the remaining inputs of each node, up to the first that causes an event."""
+        while self._load_block():
+            pass
+        for index, inputs in enumerate(self._inputs):
+            trial = self.nodes[index].copy()
+            while inputs and not trial.apply(inputs[0][1]):
+                self.positions[index], item = inputs.popleft()
+                self.nodes[index].apply(item)
 
     def _replay(self, first: int) -> Iterator[Entry]:
         """Yield the entries from the number `first` on. Raises Hole and JournalError."""
         expected: int | None = None
-        while self._stamps or self._load_block():
-            if not self._stamps:
-                continue
-            stamps = self._stamps.popleft()
+        for stamps in self._all_stamps():
             verbatim, hashes = iter(stamps.verbatim), stamps.hashes()
             # Without hashes, nothing else would notice that events are paired with wrong numbers.
             if not hashes and stamps.first > (first if expected is None else expected):
@@ -84,34 +106,46 @@ class JournalReplay:
             expected = stamps.first + len(stamps.nodes)
             rows = zip(stamps.nodes, stamps.seconds(), strict=True)
             for seq, (index, t) in enumerate(rows, stamps.first):
+                stops = self.stop_at is not None and seq > self.stop_at and self.is_between_turns
                 if index == VERBATIM:
                     node, event = decode_verbatim(next(verbatim))
+                    if stops and not isinstance(event, _TRAILING):
+                        return
                     if isinstance(event, Skipped):
                         raise Hole(f"events from {seq:,} on are missing")
+                elif stops:
+                    return
                 elif seq < self._start[index].checkpoint.seq:
                     continue
                 else:
-                    replayed = self._next_event(index)
+                    replayed = self._next_event(index, t)
                     if replayed is None:
                         return  # the journal ends in the middle of this node's turn
-                    node, event = self._nodes[index].role.name, replayed
+                    node, event = self.nodes[index].role.name, replayed
                     if hashes and hash(event) != hashes[seq - stamps.first]:
                         raise version_error(f"{node} does something else at event {seq:,}")
                 if seq >= first:
-                    self.seq = seq
+                    self.seq, self.now = seq, t
                     yield Entry(seq, t, node, event)
 
-    def _next_event(self, index: int) -> Event | None:
+    def _all_stamps(self) -> Iterator[Stamps]:
+        while self._stamps or self._load_block():
+            if self._stamps:
+                yield self._stamps.popleft()
+
+    def _next_event(self, index: int, t: float) -> Event | None:
         events, inputs = self._events[index], self._inputs[index]
         while not events:
             while not inputs:
                 if not self._load_block():
                     return None
-            item = inputs.popleft()
+            self.positions[index], item = inputs.popleft()
+            if isinstance(item, Turn):
+                self.clock_offsets[index] = item.now - t
             if isinstance(item, Order) and item.what == MISSED.what:
-                raise Hole(f"inputs of {self._nodes[index].role.name} are missing")
+                raise Hole(f"inputs of {self.nodes[index].role.name} are missing")
             try:
-                events.extend(self._nodes[index].apply(item))
+                events.extend(self.nodes[index].apply(item))
             except (ValueError, TypeError, AttributeError) as error:
                 raise version_error(error) from error
         return events.popleft()
@@ -124,11 +158,11 @@ class JournalReplay:
         except LookupError:
             return False
         self._next_block += 1
-        seen = [0] * len(self._nodes)
+        seen = [0] * len(self.nodes)
         for index, item in inputs:
             seen[index] += 1
             if (number, seen[index]) > self._start[index][:2]:
-                self._inputs[index].append(item)
+                self._inputs[index].append(((number, seen[index]), item))
         self._stamps.extend(stamps)
         return True
 

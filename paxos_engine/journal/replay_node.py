@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
 from functools import partial
 
 from paxos_engine.inputs import Input, Order, RoleCall, Turn
@@ -19,6 +20,14 @@ from paxos_engine.roles.events import Event
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk, DiskFailure, StorageError
 from paxos_engine.wire.codec import decode_payload
+
+
+@dataclass(slots=True)
+class SyncLog:
+    """The records synced since some moment; all that the disk holds if `is_complete`."""
+
+    records: list[Record] = field(default_factory=list)
+    is_complete: bool = False
 
 
 class ReplayDisk:
@@ -38,6 +47,12 @@ class ReplayDisk:
         self._records: Sequence[Record] | None = None
         self._results: deque[int | float] = deque()
         self._failure = ""
+        self._log: SyncLog | None = None
+
+    def start_log(self) -> SyncLog:
+        """Return a log that collects the records that become durable from now on."""
+        self._log = SyncLog()
+        return self._log
 
     def load_results(
         self,
@@ -74,6 +89,8 @@ class ReplayDisk:
         written = int(self._next_result())
         self.mark += len(self._pending)
         self.held += len(self._pending)
+        if self._log is not None:
+            self._log.records += self._pending
         self._pending.clear()
         return written
 
@@ -82,13 +99,13 @@ class ReplayDisk:
         self._next_result()
         self.mark += len(self._pending)
         self._pending.clear()
-        self.held = len(records)
+        self._hold(records)
 
     def records(self) -> list[Record]:
         """Return the records that the original restart read. Raises StorageError."""
         if self._records is None:
             raise StorageError(self._failure)
-        self.held = len(self._records)
+        self._hold(self._records)
         return [*self._records]
 
     def power_cut(self) -> None:
@@ -99,7 +116,8 @@ class ReplayDisk:
         """Replay a wipe. Raises DiskFailure."""
         self._next_result()
         self._pending.clear()
-        self.wiped, self.held = True, 0
+        self.wiped = True
+        self._hold(())
 
     def renew(self) -> None:
         """Replay the creation of an empty log after a wipe. Raises DiskFailure."""
@@ -108,6 +126,11 @@ class ReplayDisk:
 
     def close(self) -> None:
         """Do nothing."""
+
+    def _hold(self, records: Sequence[Record]) -> None:
+        self.held = len(records)
+        if self._log is not None:
+            self._log.records, self._log.is_complete = [*records], True
 
     def _next_result(self) -> int | float:
         if self._results:
@@ -134,14 +157,14 @@ class ReplayNode:
         self._written_off = run_config.written_off
         self._events: list[Event] = []
         self._inbox: deque[Envelope] = deque()
-        self._disk = ReplayDisk(run_config.disk_kind(name))
+        self.disk = ReplayDisk(run_config.disk_kind(name))
         self._transport = run_config.replay_transport(name, self._publish)
         self.node = Node(
             self._make_role,
-            self._disk,
+            self.disk,
             self._transport,
             self._publish,
-            self._disk.delay,
+            self.disk.delay,
             run_config.allow_empty,
             run_config.tells_messages,
         )
@@ -161,7 +184,7 @@ class ReplayNode:
         copied = cls(node.name, run_config, clone(node.role))
         copied.node.resume(node)
         copied._incarnation = node.incarnation
-        copied._disk.resume(node.disk)
+        copied.disk.resume(node.disk)
         copied._transport.next_id = next_id
         copied._inbox.extend(inbox)
         return copied
@@ -176,6 +199,11 @@ class ReplayNode:
     def role(self) -> Role:
         """The role as it is now."""
         return self.node.role
+
+    @property
+    def next_id(self) -> int:
+        """The number in the id of the node's next message."""
+        return self._transport.next_id
 
     def apply(self, item: Input) -> list[Event]:
         """Replay one input, and return the events that the node emits.
@@ -198,7 +226,7 @@ class ReplayNode:
         for payload in turn.letters:
             self._inbox.extend(decode_payload(payload, self._name))
         envelopes = [self._inbox.popleft() for _ in range(min(turn.taken, len(self._inbox)))]
-        self._disk.load_results(turn.answers, turn.failure)
+        self.disk.load_results(turn.answers, turn.failure)
         actions = [partial(self.node.call, call) for call in turn.calls]
         try:
             self.node.turn(envelopes, actions, turn.now)
@@ -206,7 +234,7 @@ class ReplayNode:
             return
 
     def _apply_order(self, order: Order) -> None:
-        node, disk = self.node, self._disk
+        node, disk = self.node, self.disk
         disk.load_results(order.answers, order.failure, order.records)
         match order.what:
             case "fail":

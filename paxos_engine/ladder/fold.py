@@ -93,7 +93,7 @@ MAX_COUNTED: Final = 32
 SLOW_REPLY_SECONDS: Final = 0.2
 """The latency from which a reply row shows how long the client waited."""
 
-SCENARIO_PREFIX: Final = "paxos-tui play "
+SCRIPTED_COMMANDS: Final = ("paxos-tui play ", "paxos-tui lab")
 """The prefix of the header's command line that identifies a scenario."""
 
 TABLES: Final = (
@@ -643,7 +643,7 @@ class Ladder:
     def _on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         self.header, self._plan = event, event.faults
         # Scenarios run on a fast virtual clock, but each of their messages must be visible.
-        self._merges_rows = not event.command.startswith(SCENARIO_PREFIX)
+        self._merges_rows = not event.command.startswith(SCRIPTED_COMMANDS)
         self._votes = VoteCounter(event.quorum[1], MAX_CHOSEN_TRACKED)
 
     def _on_violation(self, entry: ev.Entry, event: ev.Violation) -> None:

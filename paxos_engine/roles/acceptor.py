@@ -141,6 +141,10 @@ class PaxosAcceptor(Role):
         """The number of instances with a stored vote."""
         return len(self._votes.instances)
 
+    def instance_state(self, instance: int) -> PaxosAcceptorProtocol:
+        """Return a copy of the promise and the vote in one instance."""
+        return self._load(instance)
+
     def newest(self) -> Iterator[AcceptedReport]:
         """Yield the stored votes, highest instance first."""
         for instance in reversed(self._votes.instances):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import random
 from array import array
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from copy import copy
 from enum import Enum
 from itertools import islice
@@ -19,6 +19,7 @@ from msgspec import Struct
 
 from paxos_engine.roles.attributes import MISSING, attributes_of
 from paxos_engine.roles.log import Chosen
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
 
 T = TypeVar("T")
@@ -45,6 +46,12 @@ def clone(obj: T, shared: Iterable[object] = ()) -> T:
         shared: mutable objects to share with the copy instead of copying them.
     """
     copied: T = _Copier({id(each): each for each in shared}).copy(obj)
+    return copied
+
+
+def clone_replacing(obj: T, replacements: Mapping[Any, Any]) -> T:
+    """Return a deep copy with other classes or quorums, also wherever an attribute names them."""
+    copied: T = _ReplacingCopier(replacements).copy(obj)
     return copied
 
 
@@ -75,11 +82,11 @@ class _Copier:
             case list():
                 return obj.copy() if _all_immutable(obj) else [*map(self.copy, obj)]
             case deque():
-                return deque(map(self.copy, obj), obj.maxlen)
-            case set() | array():  # their items are hashable or numeric
+                return deque(obj if _all_immutable(obj) else map(self.copy, obj), obj.maxlen)
+            case set() | array() | bytearray():  # their items are hashable or numeric
                 return copy(obj)
             case dict():
-                new = copy(obj)
+                new = obj.copy()
                 if not _all_immutable(obj.values()):
                     new.update((key, self.copy(value)) for key, value in obj.items())
                 return new
@@ -102,9 +109,30 @@ class _Copier:
         return new
 
 
+class _ReplacingCopier(_Copier):
+    def __init__(self, replacements: Mapping[Any, Any]) -> None:
+        super().__init__({})
+        self._replacements = replacements
+
+    def _copy_object(self, obj: Any) -> Any:
+        kind = self._replacements.get(type(obj), type(obj))
+        new = copy(obj) if isinstance(obj, Struct) else object.__new__(kind)
+        self._memo[id(obj)] = new
+        for name in attributes_of(obj):
+            value = getattr(obj, name, MISSING)
+            if isinstance(value, type | Quorums):
+                setattr(new, name, self._replacements.get(value, value))
+            elif value is not MISSING:
+                setattr(new, name, self.copy(value))
+        return new
+
+
 def _all_immutable(items: Iterable[Any]) -> bool:
     """Return whether the items of a homogeneous collection are immutable, from a sample."""
-    return all(is_immutable(type(obj)) for obj in islice(items, SAMPLE_SIZE))
+    for obj in islice(items, SAMPLE_SIZE):
+        if not is_immutable(type(obj)) and not (isinstance(obj, tuple) and _all_immutable(obj)):
+            return False
+    return True
 
 
 def is_immutable(kind: type[Any]) -> bool:

@@ -102,7 +102,7 @@ class Learner:
         self.records: dict[int, InstanceRecord] = {}
         self.ask_at: float | None = None
         self._quorums = quorums
-        self._peers = peers
+        self.peers = peers
         self._timing = timing
         self._protocol = protocol
         self._distinguished = distinguished
@@ -182,7 +182,7 @@ class Learner:
             self.on_peer_progress(max((high for _, high in votes.intervals), default=0), now)
         elif new and self._distinguished:
             for decision in decisions(votes.number, new):
-                effects.send_all(self._peers, decision)
+                effects.send_all(self.peers, decision)
         return new
 
     def _open_proposals(self, votes: Accepted | Decision) -> Iterator[PaxosLeaderProtocol]:
@@ -334,12 +334,12 @@ class Learner:
 
     def check_lag(self, now: float) -> None:
         """Schedule a catch-up if the log lags or has a hole, unless one is scheduled."""
-        if self.ask_at is None and self._is_lagging() and self._peers:
+        if self.ask_at is None and self._is_lagging() and self.peers:
             self._schedule_catch_up(now)
 
     def catch_up_now(self, now: float) -> None:
         """Request catch-up at the next tick instead of waiting for a stall."""
-        if self._is_lagging() and self._peers:
+        if self._is_lagging() and self.peers:
             self._asked_from = self.log.chosen_up_to
             self.ask_at = now
 
@@ -416,9 +416,9 @@ class Learner:
 
     def _next_peer(self, primary: str | None) -> str:
         self._turn += 1
-        if primary in self._peers and self._turn % 2:
+        if primary in self.peers and self._turn % 2:
             return primary
-        return self._peers[self._turn // 2 % len(self._peers)]
+        return self.peers[self._turn // 2 % len(self.peers)]
 
     def _request_catch_up(self, peer: str, effects: Effects) -> None:
         first = self.log.chosen_up_to + 1

@@ -174,6 +174,10 @@ class ReplicatedLog:
         self._extend_prefix()
         return True
 
+    def open_initial_session(self, client: str) -> None:
+        """Open session 0 without a command, for a log that has no instance to spare for one."""
+        self._sessions.open(client, 0)
+
     def reply(self, command: Command) -> tuple[int, str] | None:
         """Return the cached (instance, result) of an applied command, or None."""
         session = self._sessions.find(command)

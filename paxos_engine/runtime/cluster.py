@@ -110,7 +110,7 @@ class Cluster:
                 self.config, self._protocol, self.trace, self._write_offs.names
             )
             if self._journal_writer is not None:
-                self._observers.watch.on_checked = self._journal_writer.add_entries
+                self._journal_writer.follow(self._observers)
                 for name, running in self._running.items():
                     self._journal_writer.attach(running, self._pumps[name])
             scheduler = TurnScheduler([*self._running.values()], self._protocol)

@@ -8,8 +8,11 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import Sequence
+from functools import partial
 from typing import Final
 
+from paxos_engine.checks.run_state import NetworkState, RunState
+from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.journal.codec import compress_block, encode
 from paxos_engine.journal.input_queue import InputQueue, NodeCheckpoint, QueueItem
 from paxos_engine.journal.past import CHECKPOINT_SPACING, Past
@@ -21,12 +24,16 @@ from paxos_engine.roles.events import Entry, TurnsTaken
 from paxos_engine.roles.machine import KeyValueStore, error_text
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.observers import Observers
 from paxos_engine.trace.hub import Trace
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.poller import Poller
 from paxos_engine.wire.pump import MessagePump
 
 POLL_SECONDS: Final = 0.1
+
+STATE_TIME_RATIO: Final = 25
+"""The checker's thread spends at most one part in this many of its time on copies for the lab."""
 
 CHECKPOINT_TIME_RATIO: Final = 100
 """A node spends at most one part in this many of its time on taking checkpoints.
@@ -57,6 +64,9 @@ class JournalWriter:
         self._node_index = {name: index for index, name in enumerate(run_config.nodes)}
         self._throttles = [Throttle(CHECKPOINT_TIME_RATIO) for _ in run_config.nodes]
         self._next_checkpoint_seq = CHECKPOINT_SPACING
+        self._network = NetworkState()
+        self._next_state_seq = CHECKPOINT_SPACING
+        self._state_throttle = Throttle(STATE_TIME_RATIO)
         self._trace = trace
         self._pending_entries: deque[Sequence[Entry]] = deque()
         self._records = records
@@ -71,10 +81,24 @@ class JournalWriter:
         if self.past is not None:
             running.after_each = self._after_turn
 
-    def add_entries(self, entries: Sequence[Entry]) -> None:
-        """Queue new trace entries for the writer thread."""
-        if self.past is not None:
-            self._pending_entries.append(entries)
+    def follow(self, observers: Observers) -> None:
+        """Take the trace entries from the checker's thread."""
+        observers.watch.on_checked = partial(self.add_entries, observers.checker)
+
+    def add_entries(self, checker: SafetyChecker, entries: Sequence[Entry]) -> None:
+        """Queue entries that `checker` has just seen, and copy it for the lab if that is due."""
+        if self.past is None:
+            return
+        self._pending_entries.append(entries)
+        if self._run_config.tells_messages:
+            self._network.observe_all(entries)
+            seq = entries[-1].seq
+            # A checker that has stopped has not seen every entry.
+            if self._next_state_seq <= seq <= checker.events and self._state_throttle.may:
+                self._state_throttle.begin()
+                self.past.add_state(seq, RunState(checker, self._network).copy())
+                self._state_throttle.end()
+                self._next_state_seq = seq + CHECKPOINT_SPACING
 
     def start(self) -> None:
         """Start the writer thread."""

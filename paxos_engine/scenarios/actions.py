@@ -5,13 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import Final
 
+from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.client import check_value
 from paxos_engine.roles.typed import parse_value
 from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.patterns import (
     NODE,
+    NODE_FIELDS,
+    EventPattern,
     MessagePattern,
     PatternError,
     message_pattern,
@@ -19,6 +23,7 @@ from paxos_engine.scenarios.patterns import (
     split,
     suggestion,
 )
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +88,32 @@ class MessageAction:
     seconds: float = 0.0
 
 
-Action = Submit | NodeAction | Partition | Heal | Cut | SlowDisks | GiveUp | MessageAction
+@dataclass(frozen=True, slots=True)
+class PassTime:
+    """In the lab: let `seconds` pass, or as many as it takes, with or without deliveries."""
+
+    delivers: bool
+    seconds: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class SwitchRules:
+    """In the lab: follow the wrong rule called `name` from now on, or the right rules if empty."""
+
+    name: str
+
+
+@dataclass(frozen=True, slots=True)
+class NetworkProfile:
+    """In the lab: give the network the faults of a profile, which apply during `run-on`."""
+
+    name: str
+
+
+LabAction = PassTime | SwitchRules | NetworkProfile
+Action = (
+    Submit | NodeAction | Partition | Heal | Cut | SlowDisks | GiveUp | MessageAction | LabAction
+)
 
 NODE_VERBS: Final = {
     "fail": "fail",
@@ -99,24 +129,34 @@ NODE_VERBS: Final = {
     "claim": "suspect",
     "fill-gaps": "fill gaps",
     "clock": "clock",
+    "write-off": "write off",
 }
 """Maps each verb that acts on nodes to the simulator's action kind."""
 
 MAX_DELAY: Final = 60
 """Seconds by which a message or a sync can be delayed."""
 
-MESSAGE_VERBS: Final = ("hold", "release", "deliver", "drop", "duplicate", "redeliver")
+MESSAGE_VERBS: Final = (
+    "hold",
+    "release",
+    "deliver",
+    "drop",
+    "duplicate",
+    "redeliver",
+    "lose",
+    "double",
+)
 """Verbs about messages."""
 
 
-def parse_action(text: str) -> Action:
-    """Parse one action of a step.
+def parse_action(text: str, *, in_lab: bool = False) -> Action:
+    """Parse one action of a step, or with `in_lab` one move of the lab.
 
     Raises:
         PatternError: the action is invalid; the message shows the expected syntax.
     """
     verb, rest = _split_verb(text)
-    if verb in ("wait", "sleep"):
+    if verb in ("wait", "sleep") and not in_lab:
         raise PatternError(f'{verb} is not an action: begin a new step with when = "5 s pass"')
     usage = USAGES.get(verb)
     if usage is None:
@@ -126,7 +166,30 @@ def parse_action(text: str) -> Action:
         limit = _MAX_AMOUNTS.get(verb)
         amount = f" with a number above 0 and up to {limit:g}" if limit else ""
         raise PatternError(f'{text!r:.200}: write "{usage}"{amount}')
+    if isinstance(found, LabAction) and not in_lab:
+        raise PatternError(f'{verb} is a move of the lab: it needs from = "..." in [start]')
     return found
+
+
+def nodes_in(parsed: object) -> set[str]:
+    """Return the nodes that an action or a pattern names; a value that looks like one is none."""
+    nodes: set[str] = set()
+    match parsed:
+        case Submit(leader=first, client=second) | Cut(sender=first, to=second):
+            nodes = {first, second}
+        case NodeAction() | SlowDisks() | EventPattern():
+            nodes = {*parsed.nodes}
+        case Partition(groups):
+            nodes.update(*groups)
+        case GiveUp(client):
+            nodes = {client}
+        case MessageAction(pattern=messages):
+            nodes = nodes_in(messages)
+        case MessagePattern():
+            nodes = {*parsed.senders, *parsed.receivers}
+    if isinstance(parsed, EventPattern | MessagePattern):
+        nodes.update(*(text.split(",") for field, text in parsed.filters if field in NODE_FIELDS))
+    return nodes
 
 
 def _split_verb(text: str) -> tuple[str, str]:
@@ -197,7 +260,9 @@ def _heal(rest: str) -> Action | None:
 
 def _cut(rest: str) -> Action | None:
     ends = re.fullmatch(r"(\w+)\s*(?:->|→)\s*(\w+)", rest)
-    return Cut(*(parse_nodes(end)[0] for end in ends.groups())) if ends else None
+    if ends is None or ends[1].upper() == ends[2].upper():
+        return None
+    return Cut(*(parse_nodes(end)[0] for end in ends.groups()))
 
 
 def _slow_disks(rest: str) -> Action | None:
@@ -221,6 +286,27 @@ def _delay(rest: str) -> Action | None:
     return MessageAction("delay", message_pattern(pattern), seconds)
 
 
+def _pass_time(delivers: bool, rest: str) -> Action | None:
+    if not rest:
+        return PassTime(delivers)
+    seconds, more = split_duration(rest)
+    if seconds is None or more:
+        return None
+    _check_delay(seconds)
+    return PassTime(delivers, seconds)
+
+
+def _rules(rest: str) -> Action | None:
+    name = rest.lower()
+    if name != "right" and name not in WRONG_RULES:
+        raise PatternError(f"there is no wrong rule {rest!r:.80}{suggestion(name, WRONG_RULES)}")
+    return SwitchRules("" if name == "right" else name)
+
+
+def _network(rest: str) -> Action | None:
+    return NetworkProfile(rest.lower()) if rest.lower() in PROFILES else None
+
+
 def _check_delay(seconds: float) -> None:
     if seconds > MAX_DELAY:
         raise PatternError(f"{seconds:g} s is too long: the limit is {MAX_DELAY} s")
@@ -241,6 +327,10 @@ _PARSERS: Final[dict[str, Callable[[str], Action | None]]] = {
     "slow-disks": _slow_disks,
     "give-up": _give_up,
     "delay": _delay,
+    "wait": partial(_pass_time, False),
+    "run-on": partial(_pass_time, True),
+    "rules": _rules,
+    "network": _network,
 }
 
 USAGES: Final = {
@@ -256,5 +346,9 @@ USAGES: Final = {
     "give-up": "give-up CLIENT",
     "delay": "delay SECONDS KIND NODE->NODE [FIELD VALUE]...",
     **{verb: f"{verb} KIND NODE->NODE [FIELD VALUE]..." for verb in MESSAGE_VERBS},
+    "wait": "wait [SECONDS]",
+    "run-on": "run-on [SECONDS]",
+    "rules": "rules NAME",
+    "network": f"network {'|'.join(PROFILES)}",
 }
 """The syntax of each verb, for error messages."""

@@ -12,6 +12,11 @@ from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
 RuleScope: TypeAlias = Literal["both", "right", "wrong"]
 """Whether a step or aside applies under the right rules, the wrong rule, or both."""
 
+DEFAULT_START: Final = "lab"
+SINGLE_START: Final = "single"
+BUILT_IN_STARTS: Final = (DEFAULT_START, SINGLE_START)
+"""The values of `from` that name the two starts of `paxos-tui lab`."""
+
 DEFAULT_STEP_TIMEOUT: Final = 30.0
 """Default time that a step waits for its trigger, in virtual seconds."""
 
@@ -56,6 +61,11 @@ class Setup:
         snapshot_every: the number of instances between snapshots.
         latency: the one-way message latency in seconds.
         hold: the messages to hold from the first step on.
+        source: the key `from`: one of `BUILT_IN_STARTS`, a scenario or a recording. If it is set,
+            the steps continue that run as moves of the lab.
+        at: the event of the source at which it is cut.
+        after: the step of a source scenario after which it is cut.
+        wrong: whether a source scenario runs under its wrong rule.
     """
 
     acceptors: int = 3
@@ -75,6 +85,10 @@ class Setup:
     snapshot_every: int = 10_000
     latency: float = 0.001
     hold: tuple[MessagePattern, ...] = ()
+    source: str = ""
+    at: int | None = None
+    after: int | None = None
+    wrong: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import tomllib
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Final, TypeVar, cast
 
@@ -13,18 +14,14 @@ from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.config import node_names
 from paxos_engine.roles.values import MAX_BATCH
 from paxos_engine.scenarios.actions import (
-    Cut,
-    GiveUp,
-    MessageAction,
-    NodeAction,
-    Partition,
-    SlowDisks,
-    Submit,
+    nodes_in,
     parse_action,
 )
 from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.lines import LineIndex
 from paxos_engine.scenarios.model import (
+    BUILT_IN_STARTS,
+    DEFAULT_START,
     DEFAULT_STEP_TIMEOUT,
     Aside,
     Elapsed,
@@ -40,9 +37,7 @@ from paxos_engine.scenarios.model import (
 )
 from paxos_engine.scenarios.patterns import (
     NODE,
-    NODE_FIELDS,
     EventPattern,
-    MessagePattern,
     PatternError,
     event_pattern,
     message_pattern,
@@ -64,6 +59,8 @@ MAX_LINE_CHARACTERS: Final = 100_000
 
 MAX_CHOICES: Final = 9
 """A learner answers a question with one digit."""
+
+_SOURCE_FIELDS: Final = ("source", "at", "after", "wrong")
 
 T = TypeVar("T")
 
@@ -133,10 +130,13 @@ def _parse_top(top: TomlTable) -> Scenario:
         raise top.error("", "a scenario needs at least one [[step]]")
     asides = tuple(parser.aside(table) for table in top.tables("aside"))
     expect = top.table("expect")
-    expect.allow_only("right", "wrong")
-    right = parser.expected(expect.table("right"))
+    # Moves can switch the rules, so a branch of the lab may have one plain [expect].
+    is_plain = bool(parser.start.source) and "right" not in expect and "wrong" not in expect
+    if not is_plain:
+        expect.allow_only("right", "wrong")
+    right = parser.expected(expect if is_plain else expect.table("right"))
     wrong = parser.expected(expect.table("wrong")) if "wrong" in expect else None
-    if right.violates:
+    if right.violates and not is_plain:
         raise expect.table("right").error("violates", "only a wrong rule may violate an invariant")
     puzzle = parser.puzzle(top.table("puzzle"), len(steps), wrong_rule) if "puzzle" in top else None
     if wrong_rule and wrong is None and puzzle is None:
@@ -158,7 +158,11 @@ def _parse_top(top: TomlTable) -> Scenario:
 
 def _parse_setup(table: TomlTable) -> Setup:
     default = Setup()
-    table.allow_only(*Setup.__slots__)
+    source = table.texts("from")[0] if table.text("from") else ""  # a path keeps its spaces
+    if source.lower() not in ("", *BUILT_IN_STARTS):
+        return _parse_continuation(table, source)
+    source = source.lower()
+    table.allow_only("from", *(key for key in Setup.__slots__ if key not in _SOURCE_FIELDS))
     counts = {
         key: table.number(key, getattr(default, key), 1, maximum)
         for key, maximum in MAX_NODES.items()
@@ -183,7 +187,9 @@ def _parse_setup(table: TomlTable) -> Setup:
         election=table.choice("election", default.election, ("number", "port")),
         seed=table.number("seed", 0, 0, 2**31),
         primary=primary,
-        timers=table.flag("timers"),
+        timers=table.flag("timers") if "timers" in table else source == DEFAULT_START,
+        source=source,
+        wrong=False,
         pipeline=table.number("pipeline", default.pipeline, 1, 1000),
         batch=table.number("batch", default.batch, 1, MAX_BATCH),
         thrifty=table.flag("thrifty"),
@@ -194,6 +200,17 @@ def _parse_setup(table: TomlTable) -> Setup:
             _parse_line(table, "hold", line, message_pattern) for line in table.texts("hold")
         ),
     )
+
+
+def _parse_continuation(table: TomlTable, source: str) -> Setup:
+    """Parse a `[start]` that continues another run, which decides what the cluster is like."""
+    table.allow_only("from", "at", "after", "wrong")
+    if "\0" in source:
+        raise table.error("from", "this is not the name of a file")
+    at, after = (
+        table.number(key, 0, 0, 2**48) if key in table else None for key in ("at", "after")
+    )
+    return Setup(source=source, at=at, after=after, wrong=table.flag("wrong"))
 
 
 def _parse_line(table: TomlTable, key: str, text: str, parser: Callable[[str], T]) -> T:
@@ -217,6 +234,7 @@ class _TableParser:
 
     def __init__(self, start: Setup) -> None:
         self.start = start
+        self._parse_action = partial(parse_action, in_lab=bool(start.source))
         self._nodes = {
             *node_names("A", start.acceptors),
             *node_names("L", start.leaders),
@@ -232,7 +250,7 @@ class _TableParser:
         """Parse a `[[step]]` table."""
         table.allow_only("when", "say", "do", "within", "under", "ask", "choices")
         do = tuple(
-            self._parse_checked(table, "do", line, parse_action) for line in table.texts("do")
+            self._parse_checked(table, "do", line, self._parse_action) for line in table.texts("do")
         )
         when = table.text("when")
         found = ScenarioStep(
@@ -263,7 +281,7 @@ class _TableParser:
         if not moves:
             raise table.error("", '[puzzle] needs solution = ["..."], a list of moves')
         for move in moves:
-            self._parse_checked(table, "solution", move, parse_action)
+            self._parse_checked(table, "solution", move, self._parse_action)
         return Puzzle(
             table.number("after", steps, 0, steps),
             under == "wrong",
@@ -311,32 +329,13 @@ class _TableParser:
         return found
 
     def _check_nodes(self, table: TomlTable, key: str, text: str, parsed: object) -> None:
-        for word in sorted(_nodes_in(parsed)):
+        if self.start.source not in ("", *BUILT_IN_STARTS):
+            return  # the nodes are known only once the source is read
+        for word in sorted(nodes_in(parsed)):
             if NODE.fullmatch(word) and word not in self._nodes:
                 raise table.error(
                     key, f"there is no node {word!r}{suggestion(word, self._nodes)}", text
                 )
-
-
-def _nodes_in(parsed: object) -> set[str]:
-    """Return the nodes that an action or a pattern names; a value that looks like one is none."""
-    nodes: set[str] = set()
-    match parsed:
-        case Submit(leader=first, client=second) | Cut(sender=first, to=second):
-            nodes = {first, second}
-        case NodeAction() | SlowDisks() | EventPattern():
-            nodes = {*parsed.nodes}
-        case Partition(groups):
-            nodes.update(*groups)
-        case GiveUp(client):
-            nodes = {client}
-        case MessageAction(pattern=messages):
-            nodes = _nodes_in(messages)
-        case MessagePattern():
-            nodes = {*parsed.senders, *parsed.receivers}
-    if isinstance(parsed, EventPattern | MessagePattern):
-        nodes.update(*(text.split(",") for field, text in parsed.filters if field in NODE_FIELDS))
-    return nodes
 
 
 def _trigger(text: str) -> Trigger:

@@ -69,6 +69,7 @@ class MessagePattern:
         senders: the senders; empty for any.
         receivers: the receivers; empty for any.
         filters: the required field values.
+        ids: the ids of the messages; empty for any.
     """
 
     text: str
@@ -76,11 +77,13 @@ class MessagePattern:
     senders: frozenset[str]
     receivers: frozenset[str]
     filters: FieldFilters
+    ids: tuple[str, ...] = ()
 
     def matches(self, envelope: Envelope) -> bool:
         """Return whether `envelope` matches this pattern."""
         return (
-            (not self.kinds or type(envelope.message) in self.kinds)
+            (not self.ids or envelope.id in self.ids)
+            and (not self.kinds or type(envelope.message) in self.kinds)
             and (not self.senders or envelope.sender in self.senders)
             and (not self.receivers or envelope.to in self.receivers)
             and all(_field_matches(envelope.message, name, text) for name, text in self.filters)
@@ -163,9 +166,11 @@ def message_pattern(text: str) -> MessagePattern:
                 raise PatternError(f"there is no message {word!r}{suggestion(word, _MESSAGES)}")
             kinds.append(_MESSAGES[word])
     names = {name for kind in kinds or _MESSAGES.values() for name in _field_names(kind)}
-    filters = _parse_filters(words, names, f"a message {kind_list!r}")
+    pairs = _parse_filters(words, names | {"id"}, f"a message {kind_list!r}")
+    filters = tuple(pair for pair in pairs if pair[0] != "id")
+    ids = tuple(each for name, value in pairs if name == "id" for each in value.upper().split(","))
     senders, receivers = _nodes(link["senders"]), _nodes(link["receivers"])
-    return MessagePattern(text, frozenset(kinds), senders, receivers, filters)
+    return MessagePattern(text, frozenset(kinds), senders, receivers, filters, ids)
 
 
 def split(text: str) -> list[str]:
@@ -226,7 +231,8 @@ def _parse_filters(words: list[str], names: set[str], subject: str) -> FieldFilt
             raise PatternError(f"{subject} has no field {words[0]!r}{hint}")
         if len(words) == 1:
             raise PatternError(f"the field {name!r} has no value")
-        value, words = _take_list(words[1:]) if name in NODE_FIELDS else (words[1], words[2:])
+        is_list = name in NODE_FIELDS or name == "id"
+        value, words = _take_list(words[1:]) if is_list else (words[1], words[2:])
         pairs.append((name, _field_value(name, value)))
     return tuple(pairs)
 

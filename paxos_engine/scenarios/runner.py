@@ -9,6 +9,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Final
 
 from paxos_engine.checks.linearizability import check_linearizable
@@ -17,11 +18,26 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.config import RIGHT
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
+from paxos_engine.scenarios.actions import MessageAction, SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
-from paxos_engine.scenarios.model import Aside, Elapsed, Expectations, Quiet, Scenario, ScenarioStep
+from paxos_engine.scenarios.lab_world import LabWorld
+from paxos_engine.scenarios.model import (
+    BUILT_IN_STARTS,
+    Aside,
+    Elapsed,
+    Expectations,
+    Quiet,
+    Scenario,
+    ScenarioStep,
+    Setup,
+)
+from paxos_engine.scenarios.origins import Origin, built_in_origin, recording_origin
+from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 from paxos_engine.scenarios.patterns import EventPattern
-from paxos_engine.scenarios.scripted_world import ScriptedWorld
+from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
+from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.trial import describe_defects
 from paxos_engine.simulation.world import Sink
@@ -29,6 +45,9 @@ from paxos_engine.why.violation import explain_with_causes
 
 SETTLE_SECONDS: Final = 10.0
 """Virtual seconds allowed after the last step for in-flight messages to arrive."""
+
+MAX_SOURCE_DEPTH: Final = 50
+"""The longest chain of scenarios that continue one another."""
 
 MAX_ENTRIES: Final = 100_000
 """Trace length at which a scenario is aborted as too long to follow."""
@@ -131,10 +150,48 @@ def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ())
 
     Raises:
         ValueError: `wrong` is set, but the scenario has no wrong rule.
+        ScenarioError: the run that the scenario continues is missing or damaged.
     """
     if wrong and not scenario.wrong_rule:
         raise ValueError(f"{scenario.id} has no wrong rule")
     return _ScenarioRunner(scenario, wrong, tuple(sinks)).play()
+
+
+def scenario_origin(
+    scenario: Scenario, at: int | None, after: int | None, wrong: bool, depth: int = 0
+) -> Origin:
+    """Play a scenario up to event `at` or through step `after`, and cut it there.
+
+    Raises:
+        LabError: the scenario does not get that far.
+        ScenarioError: the run that it continues is missing or damaged.
+    """
+    if wrong and not scenario.wrong_rule:
+        raise LabError(f"{scenario.id} has no wrong rule")
+    if not 0 <= (after or 0) <= len(scenario.steps):
+        raise LabError(f"{scenario.id} has no step {after}: the last is {len(scenario.steps)}")
+    return _ScenarioRunner(scenario, wrong, (), depth).cut(at, after)
+
+
+def _source_origin(scenario: Scenario, depth: int) -> Origin:
+    """Return the moment that `from` names. A path is relative to the scenario's file."""
+    start = scenario.start
+    path = Path(scenario.file).resolve().parent / start.source
+    try:
+        if start.source in BUILT_IN_STARTS:
+            return built_in_origin(start)
+        if depth >= MAX_SOURCE_DEPTH:
+            raise LabError("the scenarios continue one another without end")
+        is_scenario = path.suffix.lower() == ".toml"
+        source = read_scenario(path) if is_scenario else shipped_scenario(start.source)
+        if source is not None:
+            return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
+        if start.after is not None or start.wrong:
+            raise LabError("after and wrong need a scenario, and this is none")
+        return recording_origin(path, start.at)
+    except (LabError, ScenarioError) as error:
+        prefix = "" if depth else f"{scenario.file}: cannot start from {start.source!r}: "
+        raise ScenarioError(f"{prefix}{error}") from error
 
 
 def _expected(scenario: Scenario, wrong: bool) -> Expectations:
@@ -149,7 +206,9 @@ def _main_violation(violations: Iterable[Violation], expected: Expectations) -> 
 
 
 class _ScenarioRunner:
-    def __init__(self, scenario: Scenario, wrong: bool, sinks: tuple[Sink, ...]) -> None:
+    def __init__(
+        self, scenario: Scenario, wrong: bool, sinks: tuple[Sink, ...], depth: int = 0
+    ) -> None:
         self._scenario = scenario
         self._wrong = wrong
         self._under = "wrong" if wrong else "right"
@@ -166,20 +225,65 @@ class _ScenarioRunner:
         command = f"paxos-tui play {name} --headless{' --wrong' * wrong}"
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
-        self._world = ScriptedWorld(
-            scenario.start, rules, all_sinks, command, self._input_log.write
+        self._stop_at: int | None = None  # the entry at which to cut
+        self._origin = _source_origin(scenario, depth) if scenario.start.source else None
+        self._max_entries = MAX_ENTRIES
+        if self._origin is None:
+            plan = plan_of(scenario.start, rules)
+            self._world = ScriptedWorld(plan, all_sinks, command, self._input_log.write)
+        else:
+            self._world = self._continue(self._origin, all_sinks, command)
+
+    def _continue(self, origin: Origin, sinks: tuple[Sink, ...], command: str) -> LabWorld:
+        """Report the source's events, and return a world that goes on from there."""
+        world = LabWorld(origin.cut, sinks)
+        world.interrupt = lambda: self._is_over
+        self._checker = world.checker
+        for entry in (origin.header(command), *origin.history(1)):
+            for sink in sinks:
+                sink(entry)
+        self._max_entries = len(self._entries) + 10 * MAX_ENTRIES  # one run-on can be long
+        if self._wrong:
+            world.execute(SwitchRules(self._scenario.wrong_rule))
+        for pattern in self._scenario.start.hold:
+            world.execute(MessageAction("hold", pattern))
+        return world
+
+    def _set_up(self) -> str:
+        stopped = "" if self._origin else self._world.set_up(self._scenario.start)
+        self._cursor = len(self._entries)
+        return stopped
+
+    def cut(self, at: int | None, after: int | None) -> Origin:
+        """Run up to an event or through a step, and return that moment."""
+        scenario, stopped = self._scenario, self._set_up()
+        is_early = at is not None and at < self._world.count
+        self._stop_at = at
+        stopped = stopped or self._play_steps((after or 0) if at is None else after)
+        if stopped:
+            raise LabError(stopped)
+        if at is not None and not 0 <= at <= self._world.count:
+            raise LabError(f"{scenario.id} has no event {at:,}: the last is {self._world.count:,}")
+        assert self._checker is not None, "a trace begins with its header"
+        file = Path(scenario.file)
+        source = str(file.absolute()) if file.suffix else scenario.file
+        return Origin(
+            self._world.cut(self._checker),
+            Setup(source=source, at=at, after=after, wrong=self._wrong),
+            self._entries,
+            note="The lab begins where the scenario's steps begin." if is_early else "",
+            clients_from=self._origin.clients_from if self._origin else 0,
         )
 
     def play(self) -> Performance:
         """Run the setup and all steps, then check the expectations."""
-        stopped = self._world.set_up(self._scenario.start)
+        stopped = self._set_up()
         begins = self._entries[-1].seq
-        self._cursor = len(self._entries)
         self._asides = [a for a in self._scenario.asides if a.under in ("both", self._under)]
         stopped = stopped or self._play_steps()
         if self._is_too_long:
-            stopped = f"the scenario was ended after {MAX_ENTRIES:,} events"
-        if not self._wrong:
+            stopped = f"the scenario was ended after {self._max_entries:,} events"
+        if not self._wrong and self._origin is None:
             stopped = describe_defects(self._world) or stopped
         assert self._checker is not None, "a trace begins with its header"
         violations, undecided = self._violations(self._checker)
@@ -191,6 +295,7 @@ class _ScenarioRunner:
             self._expected, entries, played, self._messages, agreement, violations
         )
         self._narration.sort(key=lambda line: line.seq)
+        turns = self._input_log.entry(entries[-1].seq + 1, entries[-1].t, self._world.plan.shape)
         return Performance(
             self._scenario,
             self._wrong,
@@ -201,12 +306,12 @@ class _ScenarioRunner:
             self._explanation or self._explain_at_end(violations),
             stopped,
             () if stopped else tuple(found),
-            self._input_log.entry(entries[-1].seq + 1, entries[-1].t, self._world.plan.shape),
+            None if self._origin else turns,
         )
 
-    def _play_steps(self) -> str:
-        """Run all steps and let the network settle; return an error message, or ""."""
-        steps = enumerate(self._scenario.steps, 1)
+    def _play_steps(self, count: int | None = None) -> str:
+        """Run `count` steps, or all and let the network settle; return an error or ""."""
+        steps = enumerate(self._scenario.steps[:count], 1)
         applicable = [(n, step) for n, step in steps if step.under in ("both", self._under)]
         for number, step in applicable:
             if self._is_over:
@@ -219,7 +324,7 @@ class _ScenarioRunner:
             and isinstance(applicable[-1][1].when, Elapsed)
             and not applicable[-1][1].do
         )
-        if not is_settled and not self._is_over:
+        if count is None and self._origin is None and not is_settled and not self._is_over:
             self._run_until(SETTLE_SECONDS, Quiet())
         return ""
 
@@ -227,16 +332,22 @@ class _ScenarioRunner:
     def _is_over(self) -> bool:
         """Whether to stop: the expected violation (or any, if none is expected) occurred.
 
-        A trace that is too long also stops the run.
+        A trace that is too long also stops the run. Moves of the lab go on after a violation.
         """
+        if self._is_at_cut or self._origin is not None:
+            return self._is_at_cut or self._is_too_long
         assert self._checker is not None, "a trace begins with its header"
         broken = [violation.rule for violation in self._checker.violations]
         expected = self._expected.violates
         return (expected in broken if expected else bool(broken)) or self._is_too_long
 
     @property
+    def _is_at_cut(self) -> bool:
+        return self._stop_at is not None and self._world.count >= self._stop_at
+
+    @property
     def _is_too_long(self) -> bool:
-        return len(self._entries) > MAX_ENTRIES
+        return len(self._entries) > self._max_entries
 
     def _play_step(self, number: int, step: ScenarioStep) -> str:
         """Wait for a step's trigger and run its actions; return an error message, or ""."""
@@ -247,7 +358,8 @@ class _ScenarioRunner:
             return f"step {number} (line {step.line}) never happened: {_timeout_text(step)}"
         if step.do and step.when is None:
             self._cursor = len(self._entries)
-        error = next(filter(None, map(self._world.execute, step.do)), "")
+        actions = (action for action in step.do if not self._is_at_cut)
+        error = next(filter(None, map(self._world.execute, actions)), "")
         if step.say:
             done = self._entries[-1].seq if step.do else seq
             self._narration.append(Told(seq, step.say, number, done))
@@ -302,12 +414,14 @@ class _ScenarioRunner:
 
     def _observe(self, entry: Entry) -> None:
         self._entries.append(entry)
-        if isinstance(entry.event, Header):
+        if isinstance(entry.event, Header) and self._origin is None:
             self._checker = SafetyChecker.of(entry.event)
         if isinstance(entry.event, Sent):
             self._messages[entry.event.message] = entry.event.body
         assert self._checker is not None, "a trace begins with its header"
-        if self._checker.observe(entry) is not None and not self._explanation:
+        # The lab's world runs the checker itself.
+        violation = None if self._origin else self._checker.observe(entry)
+        if violation is not None and not self._explanation:
             self._explain(self._checker, entry)
         for aside in self._asides:
             if aside.when.matches(entry, self._messages):
@@ -322,7 +436,11 @@ class _ScenarioRunner:
         """
         found = tuple(checker.violations)
         try:
-            violation = check_linearizable(self._entries)
+            if (origin := self._origin) is None:
+                violation = check_linearizable(self._entries)
+            else:
+                later = (entry for entry in self._entries if entry.seq > origin.cut.seq)
+                violation = origin.check_linearizable(later)
         except NotDecided as error:
             return found, f"whether what clients saw is linearizable is {error}"
         return (found if violation is None else (*found, violation)), ""

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.inputs import GIVE_UP, OPEN_SESSION, Call, Input
 from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.election import LeaderState, Timing
-from paxos_engine.roles.events import Delayed, Duplicated, Lost
+from paxos_engine.roles.events import Delayed, Duplicated, Event, Lost
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.scenarios.actions import (
@@ -23,6 +24,7 @@ from paxos_engine.scenarios.actions import (
     Submit,
 )
 from paxos_engine.scenarios.model import Setup
+from paxos_engine.simulation.cut import RunCut
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 from paxos_engine.simulation.world import Sink, World
 
@@ -36,8 +38,7 @@ class ScriptedWorld(World):
     """The simulated cluster and network of one scenario.
 
     Args:
-        start: the cluster's configuration.
-        rules: the classes that implement the roles.
+        plan: the configuration and the latency; see `plan_of`.
         sinks: callbacks for each trace entry, in order.
         command: the command line that reproduces the run, for the header.
         write: a callback for each input to a node.
@@ -45,19 +46,16 @@ class ScriptedWorld(World):
 
     def __init__(
         self,
-        start: Setup,
-        rules: Rules,
+        plan: SimulationPlan,
         sinks: Iterable[Sink],
         command: str = "",
         write: Callable[[str, Input], None] | None = None,
     ) -> None:
-        self._latency = start.latency
+        self._latency = plan.latency[0]
         self._message_rules: list[MessageAction] = []  # the newest first
         self._held: list[Envelope] = []
         self._sent: list[Envelope] = []
-        super().__init__(
-            SimulationPlan(start.seed, _protocol_config(start, rules)), sinks, command, write=write
-        )
+        super().__init__(plan, sinks, command, write=write)
 
     def set_up(self, start: Setup) -> str:
         """Elect the primary and open all client sessions; return an error message, or ""."""
@@ -87,6 +85,29 @@ class ScriptedWorld(World):
         """Run until no message is in flight, for at most ten virtual seconds."""
         if not self.is_quiet:
             self.run(self.now + 10.0, lambda: self.is_quiet)
+
+    def cut(self, checker: SafetyChecker) -> RunCut:
+        """Return the present state, which is valid until this world goes on."""
+        paused = [envelope for inbox in self._paused_inboxes.values() for envelope in inbox]
+        return RunCut(
+            self.cluster.shape,
+            self.count,
+            self.now,
+            self.cluster.states(),
+            [*self._held, *paused, *self._arriving()],
+            self.faults.to_dict(),
+            self.cluster.written_off,
+            checker,
+            self._sent,
+        )
+
+    def _arriving(self) -> list[Envelope]:
+        arrivals = sorted(event for event in self._events if event[2] == "arrive")
+        return [envelope for *_, (_, envelopes) in arrivals for envelope in envelopes]
+
+    def publish(self, node: str, event: Event) -> None:
+        """Add an event to the trace that no role has emitted."""
+        self._publish(node, event)
 
     # --- actions -------------------------------------------------------------------------
 
@@ -128,6 +149,8 @@ class ScriptedWorld(World):
 
     def _run_node_action(self, action: NodeAction, name: str) -> str:
         node = self.node(name)
+        if action.kind == "write off":
+            return self._write_off(name)
         if action.kind in ("suspect", "fill gaps") and node.status == "up":
             if not isinstance(node.role, PaxosLeader):
                 return f"{name} is not a leader"
@@ -136,10 +159,36 @@ class ScriptedWorld(World):
         step_count, old_status = len(self.steps), node.status
         self._inject_on_node(PlannedFault(self.now, action.kind, (name,), action.amount))
         if len(self.steps) > step_count:
+            if name in self.cluster.written_off and node.status == "up":
+                others = (each for each in self.cluster.written_off if each != name)
+                self.cluster.set_written_off(others, f"{name} is back")
             return ""
-        if action.kind == "wipe" and old_status != "crashed":
+        if action.kind in ("wipe", "old copy") and old_status not in ("crashed", "broken"):
             return f"without the disk of {name} no quorum, or no leader, would be left"
         return f"{name} is {old_status}"
+
+    def _write_off(self, name: str) -> str:
+        leaders, written_off = self.plan.shape.leader_names, self.cluster.written_off
+        if name not in leaders:
+            return f"{name} is not a leader"
+        if name in written_off:
+            return f"{name} is already written off"
+        if self.node(name).status == "up":
+            return f"{name} is up, so it need not be written off"
+        if len(written_off) + 1 == len(leaders):
+            return f"{name} is the last leader that may have the history"
+        self.cluster.set_written_off((*written_off, name), f"{name} was written off")
+        return ""
+
+    def held_matching(self, action: MessageAction) -> list[Envelope]:
+        """Return the held messages that an action names. Each id stands for one copy, in order."""
+        matching = [envelope for envelope in self._held if action.pattern.matches(envelope)]
+        if not action.pattern.ids:
+            return matching
+        copies: dict[str, list[Envelope]] = {}
+        for envelope in matching:
+            copies.setdefault(envelope.id, []).append(envelope)
+        return [copies[each].pop() for each in action.pattern.ids if copies.get(each)]
 
     def _run_message_action(self, action: MessageAction) -> str:
         pattern = action.pattern
@@ -150,18 +199,24 @@ class ScriptedWorld(World):
             self._publish(latest.to, Duplicated(latest.id, latest.sender, "redeliver"))
             self._dispatch(latest.sender, latest.to, [latest])
             return ""
-        if action.verb != "deliver":
+        is_once = action.verb in ("deliver", "lose", "double")
+        if not is_once:
             self._message_rules.insert(0, action)
-        if action.verb in ("release", "deliver", "drop"):
-            matching = [e for e in self._held if pattern.matches(e)]
-            self._held = [e for e in self._held if not pattern.matches(e)]
-            if action.verb == "deliver" and not matching:
-                return "no such message is held"
-            for envelope in matching:
-                if action.verb == "drop":
-                    self._publish(envelope.to, Lost(envelope.id, envelope.sender, "drop"))
-                else:
-                    self._dispatch(envelope.sender, envelope.to, [envelope])
+        matching = (
+            self.held_matching(action) if is_once or action.verb in ("release", "drop") else []
+        )
+        if is_once and len(matching) < max(1, len(pattern.ids)):
+            return "no such message is held"
+        for envelope in matching:
+            if action.verb == "double":
+                self._publish(envelope.to, Duplicated(envelope.id, envelope.sender, "duplicate"))
+                self._held.insert(self._held.index(envelope), envelope)
+                continue
+            self._held.remove(envelope)
+            if action.verb in ("drop", "lose"):
+                self._publish(envelope.to, Lost(envelope.id, envelope.sender, "drop"))
+            else:
+                self._dispatch(envelope.sender, envelope.to, [envelope])
         return ""
 
     def _prefer_leader(self, client: str, leader: str) -> None:
@@ -192,7 +247,11 @@ class ScriptedWorld(World):
                     passing.append(envelope)
         for batch in (passing, duplicated):
             if batch:
-                self._dispatch(sender, to, batch)
+                self._send(sender, to, batch)
+
+    def _send(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
+        """Pass on new messages that no rule has stopped."""
+        self._dispatch(sender, to, envelopes)
 
     def _rule_for(self, envelope: Envelope) -> MessageAction | None:
         """Return the most recent message rule that matches `envelope`, if any."""
@@ -209,8 +268,9 @@ class ScriptedWorld(World):
             self._schedule(self.now + self._latency + delay, "arrive", (to, envelopes))
 
 
-def _protocol_config(start: Setup, rules: Rules) -> ProtocolConfig:
-    return ProtocolConfig(
+def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
+    """Return the plan for the cluster that `start` describes."""
+    config = ProtocolConfig(
         leaders=start.leaders,
         acceptors=start.acceptors,
         clients=start.clients,
@@ -227,3 +287,4 @@ def _protocol_config(start: Setup, rules: Rules) -> ProtocolConfig:
         phase2=start.phase2,
         rules=rules,
     )
+    return SimulationPlan(start.seed, config, latency=(start.latency, start.latency))

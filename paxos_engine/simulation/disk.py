@@ -6,11 +6,12 @@ parsed, so that the production recovery code decides the outcome.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from copy import copy
 
 from paxos_engine.roles.effects import Record
 from paxos_engine.roles.recovery import RecoveryCheck
-from paxos_engine.storage.disk import DamagedLog, DiskFailure
+from paxos_engine.storage.disk import DamagedLog, Disk, DiskFailure
 from paxos_engine.storage.high_water import stale_log_message
 from paxos_engine.storage.record_codec import pack, unpack
 from paxos_engine.storage.wal_format import FileHeader, pack_batch, read_log
@@ -33,11 +34,32 @@ class SimulatedDisk:
         self.wiped = False
         self.refusal = ""
         self._node = node
-        self._checkpoint: list[Record] = []
+        self._load_checkpoint: Callable[[], list[Record]] = list
         self._batches: list[list[Record]] = []
         self._pending: list[Record] = []
         self._corrupt_image: bytes | None = None  # the log file as a restart will find it
         self._torn = False
+
+    @classmethod
+    def continuing(cls, node: str, disk: Disk, load: Callable[[], list[Record]]) -> SimulatedDisk:
+        """Return a disk in the state of `disk`; `load` gives its durable records when needed."""
+        new = cls(node)
+        new.mark = new._high_water = disk.mark
+        new._load_checkpoint, new._pending = load, [*disk.pending]
+        if disk.wiped:
+            new.wipe()
+        return new
+
+    def copy(self, recovery: RecoveryCheck) -> SimulatedDisk:
+        """Return an independent copy that recovers by the given rule."""
+        new: SimulatedDisk = copy(self)
+        new._recovery = recovery
+        new._batches, new._pending = self._batches.copy(), self._pending.copy()
+        return new
+
+    @property
+    def _checkpoint(self) -> list[Record]:
+        return self._load_checkpoint()
 
     @property
     def pending(self) -> Sequence[Record]:
@@ -83,7 +105,8 @@ class SimulatedDisk:
     def replace(self, records: Sequence[Record]) -> None:
         """Replace the entire log with the checkpoint `records`."""
         self.sync()
-        self._checkpoint, self._batches = list(records), []
+        checkpoint = list(records)
+        self._load_checkpoint, self._batches = lambda: checkpoint, []
 
     def records(self) -> list[Record]:
         """Return the durable records, oldest first, as a restart reads them.
@@ -106,7 +129,7 @@ class SimulatedDisk:
 
     def wipe(self) -> None:
         """Erase the disk, and make it unusable until `renew`."""
-        self._checkpoint, self._batches, self._pending = [], [], []
+        self._load_checkpoint, self._batches, self._pending = list, [], []
         self._high_water = 0
         self.wiped = True
         self.refusal = f"the disk of {self._node} was wiped"

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, fields, replace
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from paxos_engine.cycle import Publish
 from paxos_engine.inputs import FILL_GAPS, SUSPECT, Call, Input
 from paxos_engine.journal.codec import encode_payloads
 from paxos_engine.node import Action, Node
 from paxos_engine.roles.client import check_value
-from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.clone import clone, clone_replacing
+from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.effects import Role, SnapshotRecord
 from paxos_engine.roles.events import Entry, Header, WrittenOff
 from paxos_engine.roles.leader import PaxosLeader
@@ -52,6 +54,15 @@ class SkewedClock:
         self.offset += seconds
 
 
+class NodeState(NamedTuple):
+    """A node between two turns, with its disk, the number of its next message, and its clock."""
+
+    node: Node
+    disk: SimulatedDisk
+    next_id: int
+    clock: SkewedClock
+
+
 class SimulatedNodes:
     """All nodes of a simulated cluster, with their disks and clocks.
 
@@ -74,7 +85,7 @@ class SimulatedNodes:
         self.slow_disks: dict[str, float] = {}  # per-node overrides of `disk_delay`
         self._publish = publish
         self._write = write
-        self._written_off: tuple[str, ...] = ()
+        self.written_off: tuple[str, ...] = ()
         self.servers = [*config.leader_names, *config.acceptor_names]
         self.disks = {
             name: SimulatedDisk(name, config.rules.recall())
@@ -86,17 +97,62 @@ class SimulatedNodes:
         self.deaf: list[str] = []  # leaders whose inbound links are cut permanently
         self.defects: dict[str, str] = {}  # node -> the exception that stopped its role
         self.nodes: dict[str, Node] = {}
+        self._transports = {name: SimTransport(name, publish, carry) for name in self.disks}
+        self._remembered: dict[str, tuple[int, Role]] = {}  # see `remembered_role`
         votes = DecisionDetector(config.quorums.phase2, publish)
         for name, disk in self.disks.items():
             self.nodes[name] = Node(
                 self._factory(name),
                 disk,
-                SimTransport(name, publish, carry),
+                self._transports[name],
                 votes.publish if name in config.acceptor_names else publish,
                 partial(self._disk_delay_of, name),
             )
             if write is not None:
                 self.nodes[name].on_input = partial(write, name)
+
+    def states(self) -> dict[str, NodeState]:
+        """Return the state of each node, without copying it."""
+        return {
+            name: NodeState(
+                node, self.disks[name], self._transports[name].next_id, self.clocks[name]
+            )
+            for name, node in self.nodes.items()
+        }
+
+    def resume(self, states: Mapping[str, NodeState], rules: Rules) -> None:
+        """Replace the nodes with copies of `states` that follow `rules`.
+
+        Earlier votes are unknown here, so from now on the caller has to publish `ValueChosen`.
+        """
+        old, self.shape = self.shape, replace(self.shape, rules=rules)
+        swaps = _replacements(old, self.shape) if rules != old.rules else None
+        self._remembered.clear()
+        for name, (node, disk, next_id, clock) in states.items():
+            role = clone_replacing(node.role, swaps) if swaps else clone(node.role)
+            roles = itertools.chain([role], iter(self._factory(name, node.incarnation + 1), None))
+            self.disks[name], self.clocks[name] = disk.copy(rules.recall()), replace(clock)
+            self._transports[name].next_id = next_id
+            self.nodes[name] = Node(
+                roles.__next__,
+                self.disks[name],
+                self._transports[name],
+                self._publish,
+                partial(self._disk_delay_of, name),
+            )
+            self.nodes[name].resume(node)
+
+    def remembered_role(self, name: str) -> Role:
+        """Return a node's role, or for a crashed node the role that its disk would restore."""
+        node, disk = self.nodes[name], self.disks[name]
+        if node.status != "crashed":
+            return node.role
+        if self._remembered.get(name, (0,))[0] != node.incarnation:
+            role = self.shape.make(name, node.incarnation)
+            with contextlib.suppress(AssertionError):  # records that a wrong rule wrote
+                role.restore([*disk.durable, *disk.pending], disk.mark)
+            self._remembered[name] = (node.incarnation, role)
+        return self._remembered[name][1]
 
     def header(self, seed: int, faults: dict[str, Any], command: str) -> Entry:
         """Return the first entry of a trace."""
@@ -202,19 +258,22 @@ class SimulatedNodes:
     def _disk_delay_of(self, name: str) -> float:
         return self.slow_disks.get(name, self.disk_delay)
 
-    def _factory(self, name: str) -> Callable[[], Role]:
-        incarnations = itertools.count(1)
-        return lambda: self.shape.make(name, next(incarnations), self._written_off)
+    def _factory(self, name: str, first: int = 1) -> Callable[[], Role]:
+        incarnations = itertools.count(first)
+        return lambda: self.shape.make(name, next(incarnations), self.written_off)
 
     def _crash(self, node: Node, kind: str) -> None:
         """Crash a node; if it is a leader and its disk is wiped, also write it off."""
         node.crash(kind)
-        if kind != "wipe" or node.name not in self.shape.leader_names:
-            return
-        self._written_off = (*self._written_off, node.name)
-        self._publish("cluster", WrittenOff(self._written_off, f"{node.name} was wiped"))
+        if kind == "wipe" and node.name in self.shape.leader_names:
+            self.set_written_off((*self.written_off, node.name), f"{node.name} was wiped")
+
+    def set_written_off(self, leaders: Iterable[str], reason: str) -> None:
+        """Tell the trace and all leaders whose snapshots nothing waits for."""
+        self.written_off = tuple(dict.fromkeys(leaders))
+        self._publish("cluster", WrittenOff(self.written_off, reason))
         for name in self.shape.leader_names:
-            self.nodes[name].call(Call("write off", self._written_off), 0.0)
+            self.nodes[name].call(Call("write off", self.written_off), 0.0)
 
     def _is_lost(self, name: str) -> bool:
         node, disk = self.nodes[name], self.disks[name]
@@ -240,7 +299,7 @@ class SimulatedNodes:
         for name in self.shape.leader_names:
             held = self._snapshot_of(name)
             self._snapshots[name] = max(held, self._snapshots.get(name, 0))
-        counted = {*self.shape.leader_names} - {*self._written_off}
+        counted = {*self.shape.leader_names} - {*self.written_off}
         self._dropped = max(self._dropped, self._covered_by(counted))
         return max(self._dropped, self._covered_by(counted - {lost}))
 
@@ -252,3 +311,12 @@ class SimulatedNodes:
         records = self.disks[leader].durable
         held = (r.snapshot.applied for r in records if isinstance(r, SnapshotRecord))
         return max(held, default=0)
+
+
+def _replacements(old: ProtocolConfig, new: ProtocolConfig) -> dict[Any, Any]:
+    """Map the classes and the leaders' quorums of one configuration to those of another."""
+    before, after = old.make("L1", 1), new.make("L1", 1)
+    assert isinstance(before, PaxosLeader)
+    assert isinstance(after, PaxosLeader)
+    classes = {getattr(old.rules, f.name): getattr(new.rules, f.name) for f in fields(Rules)}
+    return {**classes, before.quorums: after.quorums}

@@ -11,7 +11,7 @@ import random
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 
-from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.faults.plan import Fate, FaultPlan
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.inputs import Input
 from paxos_engine.node import Node
@@ -76,6 +76,11 @@ class World:
         self._base_faults = plan.faults  # restored when a slow link ends
         self.faults = FaultPlan(plan.seed)
         self.cluster = SimulatedNodes(plan.shape, self._publish, self._transmit, write)
+        self._begin(command)
+
+    def _begin(self, command: str) -> None:
+        """Emit the header, schedule the plan and start the nodes."""
+        plan = self.plan
         self._emit(self.cluster.header(plan.seed, self.faults.to_dict(), command))
         self.faults.on_change = self._faults_changed
         if plan.faults != PERFECT:
@@ -232,7 +237,9 @@ class World:
     # --- the network ---------------------------------------------------------------------
 
     def _transmit(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
-        fate = self.faults.fate(sender, to)
+        self._carry(self.faults.fate(sender, to), sender, to, envelopes)
+
+    def _carry(self, fate: Fate, sender: str, to: str, envelopes: list[Envelope]) -> None:
         if fate.lost:
             for envelope in envelopes:
                 self._publish(to, Lost(envelope.id, sender, fate.lost))

@@ -57,7 +57,7 @@ def test_every_key_of_a_table_is_defined(title: str, form: type) -> None:
     keys = set(form.__slots__) - {"line"}
     if "prediction" in keys:
         keys = keys - {"prediction"} | set(Prediction.__slots__)
-    assert words(section(title)) == keys
+    assert words(section(title)) == {"from" if key == "source" else key for key in keys}
 
 
 def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:

@@ -1,0 +1,190 @@
+"""What can happen next in the lab: rounds of held messages, claims, and the next timer."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, topic_of
+from paxos_engine.ladder.rows import RowMessage
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.messages import KINDS, Envelope
+from paxos_engine.roles.values import Value
+from paxos_engine.scenarios.actions import PassTime
+from paxos_engine.scenarios.expectations import value_text
+from paxos_engine.scenarios.lab_world import MAX_WAIT, LabWorld
+from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader
+from paxos_engine.trace.value_text import format_instance_range
+
+MAX_VALUE_CHARACTERS: Final = 24
+
+
+@dataclass(frozen=True, slots=True)
+class Pending:
+    """A held message; `is_copy` is set if an identical one is held before it."""
+
+    envelope: Envelope
+    is_copy: bool = False
+
+    def move(self, verb: str = "deliver") -> str:
+        """Return the move that applies `verb` (deliver, lose or double) to this message."""
+        return move_for(verb, [self.envelope])
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """One thing that can happen next.
+
+    Args:
+        key: identifies the choice from one move to the next. Without messages, it is the move.
+        kind: the kind of its messages, or "claim" or "wait".
+        text: a short description.
+        messages: the held messages of one round, those to acceptors first.
+        is_new: whether the last move added a message to it.
+    """
+
+    key: Hashable
+    kind: str
+    text: str
+    messages: tuple[Pending, ...] = ()
+    is_new: bool = False
+
+    @property
+    def senders(self) -> tuple[str, ...]:
+        """The nodes that sent the messages."""
+        return tuple(dict.fromkeys(each.envelope.sender for each in self.messages))
+
+    @property
+    def receivers(self) -> tuple[str, ...]:
+        """The nodes that the messages go to."""
+        return tuple(dict.fromkeys(each.envelope.to for each in self.messages))
+
+    def move(self, verb: str = "deliver") -> str:
+        """Return the move that applies `verb` to all messages, or that claims or waits."""
+        if not self.messages:
+            return str(self.key)
+        return move_for(verb, [each.envelope for each in self.messages])
+
+
+def move_for(verb: str, envelopes: Sequence[Envelope]) -> str:
+    """Write the move for exactly these messages. It names their content too, for `Lab.replay`."""
+    bodies = [envelope.message for envelope in envelopes]
+    link = f"{_list(e.sender for e in envelopes)}->{_list(e.to for e in envelopes)}"
+    words = [verb, _list(KINDS[type(body)] for body in bodies), link]
+    instances = {
+        instances_of(body)[0][0] if isinstance(body, _ABOUT_INSTANCES) else None for body in bodies
+    }
+    numbers = {getattr(body, "number", None) for body in bodies}
+    for name, values in (("instance", instances), ("number", numbers)):
+        if len(values) == 1 and None not in values:
+            words += [name, str(*values)]
+    return " ".join([*words, "id", ",".join(envelope.id for envelope in envelopes)])
+
+
+_ABOUT_INSTANCES: Final = (msg.Accept, msg.Accepts, msg.Accepted, msg.Decision)
+
+
+def _list(words: Iterable[str]) -> str:
+    return ",".join(dict.fromkeys(words))
+
+
+def list_choices(world: LabWorld, new_ids: Collection[str]) -> list[Choice]:
+    """Return the rounds of held messages, newest first, then the claims and the next timer."""
+    rounds: dict[Hashable, list[Pending]] = {}
+    seen: set[str] = set()
+    for envelope in world.pending():
+        body, is_copy = envelope.message, envelope.id in seen
+        topic = topic_of(RowMessage(0, 0.0, envelope.id, envelope.sender, envelope.to, body))
+        key = (type(body), topic)
+        if not is_copy:  # a round is as new as its latest message
+            rounds[key] = rounds.pop(key, [])
+        rounds[key].append(Pending(envelope, is_copy))
+        seen.add(envelope.id)
+    choices = [_round(key, held, new_ids) for key, held in reversed(rounds.items())]
+    for leader in world.leaders:
+        if isinstance(leader, SingleInstanceLeader) and not leader.log.knows(INSTANCE):
+            verb = "tries again" if leader.election.rounds.highest else "starts phase 1"
+            text = f"{leader.name} {verb}; it wants {_short(leader.wanted)}"
+            choices.append(Choice(f"claim {leader.name}", "claim", text))
+    if text := _wait_text(world):
+        choices.append(Choice("wait", "wait", text))
+    return choices
+
+
+def _round(key: Hashable, held: list[Pending], new_ids: Collection[str]) -> Choice:
+    held.sort(key=lambda each: not each.envelope.to.startswith("A"))
+    kind = ROW_KINDS[type(held[0].envelope.message)]
+    is_new = any(each.envelope.id in new_ids for each in held)
+    return Choice(key, kind, f"{kind} {_details(held)}".strip(), tuple(held), is_new)
+
+
+def _details(held: Sequence[Pending]) -> str:
+    body = held[0].envelope.message
+    instances = ", ".join(format_instance_range(*span) for span in instances_of(body)[:3])
+    match body:
+        case msg.Accept():
+            return f"{instances} {_short(body.value)} {body.number}"
+        case msg.Prepare():
+            return f"{instances} {body.number}" if body.last else str(body.number)
+        case msg.Promise():
+            return f"{body.number}: {_reports(held)}"
+        case msg.Nack():
+            return f"{body.number}: has promised {body.promised}"
+        case msg.Request():
+            return _short(body.command)
+        case msg.Requests():
+            return f"{len(body.commands)} commands"
+        case msg.Redirect():
+            return f"to {body.primary}" if body.primary else "(no primary known)"
+    return f"{instances} {getattr(body, 'number', '')}".strip()
+
+
+def _reports(held: Sequence[Pending]) -> str:
+    """Say which acceptors report which values in their promises."""
+    reporters: dict[str, dict[str, None]] = {}
+    for each in held:
+        promise = each.envelope.message
+        if isinstance(promise, msg.Promise) and (votes := promise.reported):
+            values = ", ".join(_short(vote.value) for vote in votes[:2])
+            text = values if len(votes) <= 2 else f"{len(votes)} values"
+            reporters.setdefault(text, {})[each.envelope.sender] = None
+    parts = [f"{text} from {' '.join(nodes)}" for text, nodes in reporters.items()]
+    return "; ".join(parts) or "nothing accepted"
+
+
+def _short(value: Value) -> str:
+    text = value_text(value)
+    return text if len(text) <= MAX_VALUE_CHARACTERS else f"{text[: MAX_VALUE_CHARACTERS - 1]}…"
+
+
+def _wait_text(world: LabWorld) -> str:
+    """Say what a wait would bring, by trying it on a copy: many timers expire without effect."""
+    nodes = world.cluster.nodes.values()
+    syncing = {node.name for node in nodes if node.awaits_sync and node.status == "up"}
+    if world.is_single and not syncing:
+        return ""
+    ahead = world.copy(checked=False)
+    ahead.execute(PassTime(delivers=False))
+    if ahead.news is None:
+        return f"{MAX_WAIT:g} s, in which nothing new happens" if world.has_timers else ""
+    node = ahead.news.node
+    if node in syncing and not ahead.node(node).awaits_sync:
+        return f"until {node} has written to its disk"
+    return f"until {node} {_news_text(ahead.news.event)}"
+
+
+def _news_text(event: ev.Event) -> str:
+    match event:
+        case ev.Prepared(reason=reason):
+            return "fills the gap" if reason == "gap" else "tries to lead"
+        case ev.Yielded():
+            return "steps down"
+        case ev.FellSilent(over=over):
+            return "hears a quorum again" if over else "misses its quorum"
+        case ev.Sent(body=msg.Prepare()):
+            return "asks for promises again"
+        case ev.Sent(body=body, cause=cause):
+            return f"sends its {ROW_KINDS[type(body)]}{' again' if cause == 'timer' else ''}"
+    return "catches up"

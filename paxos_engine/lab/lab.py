@@ -1,0 +1,583 @@
+"""`Lab`: a stopped run that advances move by move, with undo and branches."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from paxos_engine.checks.agreement import ONE_VALUE
+from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.journal.past import Past
+from paxos_engine.lab.branches import Branch, BranchEnd, branch_name, compare, decisions
+from paxos_engine.lab.choices import Choice, list_choices
+from paxos_engine.lab.moves import actions_of, match_by_content, parse_line, submit_move
+from paxos_engine.lab.save import SavedBranch, save_branch
+from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.effects import Role
+from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.events import Duplicated, Entry, Proposed, Sent, ValueChosen, Violation
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.values import ZERO, ProposalNumber, Value
+from paxos_engine.scenarios.actions import NodeAction, PassTime, SwitchRules
+from paxos_engine.scenarios.expectations import Check, check_expectations, value_text
+from paxos_engine.scenarios.lab_world import LabWorld
+from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
+from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
+from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, read_scenario
+from paxos_engine.scenarios.runner import scenario_origin
+from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_engine.scenarios.single import INSTANCE
+from paxos_engine.simulation.cut import LabError
+from paxos_engine.simulation.past_cut import Progress
+from paxos_engine.trace.wording import counted
+
+if TYPE_CHECKING:
+    from paxos_engine.runtime.cluster import Cluster
+
+SNAPSHOT_SPACING: Final = 2_000
+"""The events between two copies of the world, which is the most that an undo replays."""
+
+MAX_SNAPSHOTS: Final = 8
+
+
+class AcceptorState(NamedTuple):
+    """An acceptor's promise and vote in one instance; for a crashed one, as its disk has them."""
+
+    name: str
+    status: str
+    instance: int
+    promised: ProposalNumber | None
+    accepted: ProposalNumber | None
+    value: Value | None
+    compacted: bool
+
+
+class Lab:
+    """A cluster in which time stands still and each message waits for a move.
+
+    `Lab()` begins with L1 as primary and the accepts for X under way. An impossible move raises
+    `LabError` and changes nothing. Only one thread may use a lab at a time.
+
+    Args:
+        wrong_rule: the name of a wrong rule to play under.
+        acceptors: the number of acceptors.
+        leaders: the number of leaders.
+
+    Attributes:
+        entries: the events since the lab began, on the current branch.
+        moves: the moves that led to the present.
+        offsets: `offsets[n]` is the number of entries after `n` moves.
+        outcome: one line about the last move, if it did less than one may expect.
+    """
+
+    def __init__(self, wrong_rule: str = "", *, acceptors: int = 3, leaders: int = 2) -> None:
+        self._begin(_built_in(DEFAULT_START, acceptors, leaders), wrong_rule)
+
+    @classmethod
+    def single(cls, wrong_rule: str = "", *, acceptors: int = 3, leaders: int = 2) -> Lab:
+        """Return the textbook case: one instance, L1 wants X, L2 wants Y, and nothing is sent."""
+        return cls._at(_built_in(SINGLE_START, acceptors, leaders), wrong_rule)
+
+    @classmethod
+    def from_cluster(
+        cls,
+        cluster: Cluster,
+        at: int | None = None,
+        progress: Progress | None = None,
+        wrong_rule: str = "",
+    ) -> Lab:
+        """Continue a copy of a cluster, which keeps running; see `from_past`."""
+        if cluster.past is not None and at is None:
+            cluster.past.wait_for(cluster.trace.next_seq - 1)
+        return cls.from_past(cluster.past, at, progress, wrong_rule)
+
+    @classmethod
+    def from_past(
+        cls,
+        past: Past | None,
+        at: int | None = None,
+        progress: Progress | None = None,
+        wrong_rule: str = "",
+    ) -> Lab:
+        """Continue a run from its journal.
+
+        Args:
+            past: the journal.
+            at: the `seq` of an event. The default is the end, or the last accept if no message is
+                under way at the end.
+            progress: called with the events done and their total. It may raise to cancel.
+            wrong_rule: the name of a wrong rule to switch to.
+        """
+        if past is None:
+            raise LabError("this cluster keeps no past: it needs past_bytes and the built-in store")
+        return cls._at(past_origin(past, at, progress), wrong_rule)
+
+    @classmethod
+    def from_recording(
+        cls,
+        path: Path | str,
+        at: int | None = None,
+        progress: Progress | None = None,
+        wrong_rule: str = "",
+    ) -> Lab:
+        """Continue a recorded run; see `from_past`."""
+        return cls._at(recording_origin(Path(path), at, progress), wrong_rule)
+
+    @classmethod
+    def from_scenario(
+        cls,
+        scenario: Scenario | Path | str,
+        at: int | None = None,
+        after: int | None = None,
+        wrong: bool = False,
+        wrong_rule: str = "",
+    ) -> Lab:
+        """Continue a scenario, by default before its first step. Its message rules end there.
+
+        Args:
+            scenario: a scenario, its id or its file.
+            at: the `seq` of the event to stop at.
+            after: the number of the last step to play.
+            wrong: whether the scenario runs under its own wrong rule.
+            wrong_rule: the name of a wrong rule to switch to.
+        """
+        try:
+            if not isinstance(scenario, Scenario):
+                scenario = shipped_scenario(str(scenario)) or read_scenario(Path(scenario))
+            return cls._at(scenario_origin(scenario, at, after, wrong), wrong_rule)
+        except ScenarioError as error:
+            raise LabError(str(error)) from error
+
+    @classmethod
+    def _at(cls, origin: Origin, wrong_rule: str) -> Lab:
+        lab: Lab = cls.__new__(cls)
+        lab._begin(origin, wrong_rule)
+        return lab
+
+    def _begin(self, origin: Origin, wrong_rule: str) -> None:
+        self._origin = origin
+        self.entries: list[Entry] = []
+        self.moves: tuple[str, ...] = ()
+        self.offsets = [0]
+        self.outcome = ""
+        self._snapshots: dict[int, LabWorld] = {}  # by the number of moves; never advanced
+        self._choices: list[Choice] | None = None
+        self._first_rule = wrong_rule  # the argument of a `rules` action before the first move
+        self._restore(0)
+        self._ends = [self._end()]
+        self._current = 0
+        self._is_end_stale = False  # whether the present is beyond `_ends[_current]`
+
+    def fork(self) -> Lab:
+        """Return an independent lab at the same moment, with the same moves and branches."""
+        other: Lab = copy.copy(self)
+        other.entries, other.offsets = self.entries.copy(), self.offsets.copy()
+        other._snapshots, other._ends = self._snapshots.copy(), self._ends.copy()
+        other._world = self._world.copy([other.entries.append])
+        return other
+
+    # --- events and checks ---------------------------------------------------------------
+
+    @property
+    def note(self) -> str:
+        """One line that says why the lab began at another moment than asked for, or empty."""
+        return self._origin.note
+
+    @property
+    def header(self) -> Entry:
+        """The first entry of the trace."""
+        return self._origin.header()
+
+    @property
+    def begins(self) -> int:
+        """The `seq` of the last event before the lab."""
+        return self._origin.cut.seq
+
+    def history(self, first: int = 0) -> Iterator[Entry]:
+        """Yield the events before the lab, from the number `first` on."""
+        if first <= 0:
+            yield self.header
+        yield from self._origin.history(max(first, 1))
+
+    def moves_before(self, seq: int) -> int:
+        """Return how many moves it takes to reach the event `seq`."""
+        return min(bisect_left(self.offsets, seq - self.begins), len(self.moves))
+
+    @property
+    def checker(self) -> SafetyChecker:
+        """The checker of the whole run up to the present. An undo replaces it."""
+        return self._world.checker
+
+    @property
+    def violations(self) -> list[Violation]:
+        """The violations of invariants so far; see also `linearizability`."""
+        return self.checker.violations.copy()
+
+    def linearizability(self) -> Violation | None:
+        """Check what the clients saw. Raises NotDecided if the search gives up."""
+        return self._origin.check_linearizable(self.entries)
+
+    def check(self, expected: Expectations) -> list[Check]:
+        """Check the present against a scenario's `[expect]` table."""
+        entries = [*self.history(), *self.entries]
+        sent = {e.event.message: e.event.body for e in entries if isinstance(e.event, Sent)}
+        agreement, violations = self.checker.agreement, self._all_violations()
+        return [*check_expectations(expected, entries, self.entries, sent, agreement, violations)]
+
+    def _all_violations(self) -> list[Violation]:
+        found = self.violations
+        with contextlib.suppress(NotDecided):
+            found += filter(None, [self.linearizability()])
+        return found
+
+    # --- state ---------------------------------------------------------------------------
+
+    @property
+    def config(self) -> ProtocolConfig:
+        """The names of the nodes, the quorums and the other protocol parameters."""
+        return self._world.cluster.shape
+
+    @property
+    def is_single(self) -> bool:
+        """Whether this is the textbook case with one instance."""
+        return self._world.is_single
+
+    @property
+    def wrong_rule(self) -> str:
+        """The name of the wrong rule in force; empty under the right rules."""
+        return self._world.wrong_rule
+
+    @property
+    def now(self) -> float:
+        """The virtual time in seconds."""
+        return self._world.now
+
+    @property
+    def faults(self) -> FaultPlan:
+        """A copy of the fault plan."""
+        return FaultPlan.from_dict(self._world.faults.to_dict())
+
+    @property
+    def written_off(self) -> tuple[str, ...]:
+        """The leaders that are gone for good."""
+        return self._world.cluster.written_off
+
+    @property
+    def unanswered(self) -> int:
+        """How many commands wait for an answer."""
+        return self._world.unanswered
+
+    @property
+    def primary(self) -> str:
+        """The running primary with the highest number; empty if there is none."""
+        leading = [each for each in self._world.leaders if each.state is LeaderState.PRIMARY]
+        return max(leading, key=lambda leader: leader.number).name if leading else ""
+
+    @property
+    def focus(self) -> int:
+        """The instance that was last proposed; the lowest, if one turn proposed several."""
+        proposals: list[Entry] = self.checker.recent.of_kind(Proposed)
+        instance, seq = 1, 0
+        for entry in reversed(proposals):
+            if entry.seq < seq - 2:  # at most a `gap_found` lies between those of one turn
+                break
+            assert isinstance(entry.event, Proposed)
+            instance, seq = entry.event.instance, entry.seq
+        return instance
+
+    def status(self, node: str) -> str:
+        """Return up, failed, paused, crashed or broken."""
+        return self._world.node(self._known(node)).status
+
+    def role(self, node: str) -> Role:
+        """Return a node's role, which the caller must not change."""
+        return self._world.node(self._known(node)).role
+
+    def _known(self, node: str) -> str:
+        if node not in self._world.cluster.nodes:
+            raise LabError(f"there is no node {node!r}")
+        return node
+
+    def chosen(self) -> dict[int, str]:
+        """Return the first value chosen in each instance that no leader knew at the start."""
+        roles = (state.node.role for state in self._origin.cut.nodes.values())
+        known = max(role.log.chosen_up_to for role in roles if isinstance(role, PaxosLeader))
+        events = (e.event for e in (*self.checker.recent.of_kind(ValueChosen), *self.entries))
+        instances = {
+            e.instance for e in events if isinstance(e, ValueChosen) and e.instance > known
+        }
+        values = {i: self.checker.agreement.chosen(i) for i in sorted(instances)}
+        return {i: value_text(value) for i, value in values.items() if value is not None}
+
+    def acceptors(self, instance: int | None = None) -> list[AcceptorState]:
+        """Return each acceptor's promise and vote in an instance, by default in `focus`."""
+        instance = instance or self.focus
+        states = []
+        for name in self.config.acceptor_names:
+            role = self._world.cluster.remembered_role(name)
+            assert isinstance(role, PaxosAcceptor)
+            slot = role.instance_state(instance)
+            promised = None if slot.promised == ZERO else slot.promised
+            vote = (slot.accepted_number, slot.accepted_value)
+            is_compacted = instance <= role.compacted
+            states.append(
+                AcceptorState(name, self.status(name), instance, promised, *vote, is_compacted)
+            )
+        return states
+
+    def pending(self) -> list[Envelope]:
+        """Return the messages that can be delivered, oldest first."""
+        return self._world.pending()
+
+    def choices(self) -> list[Choice]:
+        """Return what can happen next: rounds of messages, newest first, then the next timer."""
+        if self._choices is None:
+            events = (e.event for e in self.entries[self.offsets[-2] if self.moves else 0 :])
+            new_ids = {event.message for event in events if isinstance(event, Sent | Duplicated)}
+            self._choices = list_choices(self._world, new_ids)
+        return self._choices.copy()
+
+    # --- moves ---------------------------------------------------------------------------
+
+    def do(self, *actions: str) -> list[Entry]:
+        """Make one move of one or more scenario actions, and return its events."""
+        return self._move("\n".join(actions), by_content=False)
+
+    def submit(self, value: str) -> list[Entry]:
+        """Submit `value` to the newest primary, or else to the likeliest next one."""
+        running = sorted(self._world.leaders, key=lambda leader: leader.number)
+        fallback = running[-1].name if running else self.config.leader_names[-1]
+        return self.do(submit_move(value, self.primary or fallback))
+
+    def take_over(self, leader: str = "") -> list[Entry]:
+        """Make a leader begin phase 1; by default the follower whose last attempt is oldest."""
+        candidates = [
+            each
+            for each in self._world.leaders
+            if (
+                not each.log.knows(INSTANCE)
+                if self.is_single
+                else each.state is LeaderState.FOLLOWING
+            )
+        ]
+        if not leader and not candidates:
+            reason = "knows the chosen value" if self.is_single else "already leads, or tries to"
+            raise LabError(f"no leader can take over: each is down or {reason}")
+        return self.do(f"claim {leader or min(candidates, key=lambda each: each.number).name}")
+
+    def replay(self, moves: Iterable[str]) -> list[int]:
+        """Make moves from another branch, finding their messages by content.
+
+        Returns:
+            The positions of the moves that were impossible, and were skipped.
+        """
+        skipped = []
+        for position, move in enumerate(moves):
+            try:
+                self._move(move, by_content=True)
+            except LabError:
+                skipped.append(position)
+        return skipped
+
+    def _move(self, move: str, *, by_content: bool) -> list[Entry]:
+        self._advance(move, by_content=by_content)
+        self._find_branch()
+        return self.entries[self.offsets[-2] :]
+
+    def _advance(self, move: str, *, by_content: bool = False) -> None:
+        lines = actions_of(move)
+        if not lines:
+            raise LabError("the move is empty")
+        actions = [parse_line(line) for line in lines]
+        for position, line in enumerate(lines):
+            if by_content:
+                lines[position] = match_by_content(line, self._world)
+            if error := self._world.execute(parse_line(lines[position])):
+                if (
+                    position
+                    or len(self.entries) > self.offsets[-1]
+                    or (isinstance(actions[0], NodeAction) and len(actions[0].nodes) > 1)
+                ):
+                    self._restore(len(self.moves))
+                raise LabError(error)
+        self.moves += ("\n".join(lines),)
+        self.offsets.append(len(self.entries))
+        self._choices = None
+        self.outcome = self._outcome(actions[-1]) if isinstance(actions[-1], PassTime) else ""
+        if len(self.entries) - self.offsets[max(self._snapshots, default=0)] >= SNAPSHOT_SPACING:
+            self._snapshots[len(self.moves)] = self._world.copy()
+            if len(self._snapshots) > MAX_SNAPSHOTS:
+                del self._snapshots[min(self._snapshots)]
+
+    def _outcome(self, action: PassTime) -> str:
+        world = self._world
+        if action.seconds is not None or self.checker.violations:
+            return ""
+        is_idle = self.offsets[-1] == self.offsets[-2] if action.delivers else world.news is None
+        is_stuck = action.delivers and world.unanswered > 0
+        if not (is_idle or is_stuck):
+            return ""
+        if not world.has_timers:
+            subject = "the textbook case" if world.is_single else "this scenario"
+            return f"Nothing more happens by itself: {subject} has no timers."
+        if is_stuck:
+            return f"There is still no answer to {counted(world.unanswered, 'command')}."
+        return "Nothing is left to do." if action.delivers else "Nothing new happened."
+
+    # --- undo and branches ---------------------------------------------------------------
+
+    def undo(self) -> bool:
+        """Take back the last move; return False if there is none."""
+        if not self.moves:
+            return False
+        self.rewind(len(self.moves) - 1)
+        return True
+
+    def redo(self) -> bool:
+        """Make the next move of this branch again; return False at its end."""
+        undone = self._ends[self._current].moves[len(self.moves) :]
+        if undone:
+            self.do(undone[0])
+        return bool(undone)
+
+    def rewind(self, count: int) -> None:
+        """Go back to the moment after `count` moves. Another move from there starts a branch."""
+        if not 0 <= count <= len(self.moves):
+            raise LabError(f"there is no move {count}: the last is {len(self.moves)}")
+        self._store_end()
+        if count < len(self.moves):
+            self._restore(count)
+
+    def go_to(self, moves: Iterable[str]) -> None:
+        """Go to the moment that `moves` reach from the lab's start."""
+        before = self.moves
+        try:
+            self._travel(tuple(moves))
+        except LabError:
+            self._travel(before)
+            raise
+        self._find_branch()
+
+    @property
+    def branch(self) -> str:
+        """The name of the current branch."""
+        return branch_name(self._current)
+
+    def branches(self) -> list[Branch]:
+        """Return all branches, each with the instances in which they differ."""
+        self._store_end()
+        return compare(self._ends, self._current)
+
+    def switch(self, name: str) -> None:
+        """Go to the end of the branch called `name`."""
+        names = [branch_name(index) for index in range(len(self._ends))]
+        if name not in names:
+            raise LabError(f"there is no branch {name!r}: choose from {', '.join(names)}")
+        self._store_end()
+        self._current = names.index(name)
+        end = self._ends[self._current]
+        if end.first_rule != self._first_rule:
+            self._restart_under(end.first_rule)
+        self._travel(end.moves)
+
+    def switch_rules(self, wrong_rule: str) -> list[str]:
+        """Make the same moves under other rules, as a branch; return those that were impossible."""
+        parse_line(f"rules {wrong_rule or 'right'}")
+        kept = (
+            [line for line in actions_of(move) if not isinstance(parse_line(line), SwitchRules)]
+            for move in self.moves
+        )
+        moves = ["\n".join(lines) for lines in kept if lines]
+        self._store_end()
+        is_original = self._world.rules_called(wrong_rule) == self._origin.cut.config.rules
+        self._restart_under("" if is_original else wrong_rule or "right")
+        self._find_branch()
+        return [moves[position] for position in self.replay(moves)]
+
+    def _restart_under(self, rule: str) -> None:
+        self._first_rule, self._snapshots = rule, {}
+        self._restore(0)
+
+    def _travel(self, moves: tuple[str, ...]) -> None:
+        shared = 0
+        while shared < min(len(moves), len(self.moves)) and moves[shared] == self.moves[shared]:
+            shared += 1
+        self.rewind(shared)
+        for move in moves[shared:]:
+            self._advance(move)
+
+    def _restore(self, count: int) -> None:
+        """Rebuild the world after `count` moves, from the last snapshot before them."""
+        self._snapshots = {n: world for n, world in self._snapshots.items() if n <= count}
+        base = max(self._snapshots, default=0)
+        again, self.moves = self.moves[base:count], self.moves[:base]
+        self.entries, self.offsets = self.entries[: self.offsets[base]], self.offsets[: base + 1]
+        if base:
+            self._world: LabWorld = self._snapshots[base].copy([self.entries.append])
+        else:
+            self._world = LabWorld(self._origin.cut, [self.entries.append])
+            if self._first_rule:
+                self._world.execute(parse_line(f"rules {self._first_rule}"))
+        for move in again:
+            self._advance(move)
+        self._choices, self.outcome = None, ""
+
+    def _find_branch(self) -> None:
+        """Make the branch current that holds or leads to the present, or start a new one."""
+        if self._is_end_stale:
+            return
+        for index in (self._current, *range(len(self._ends))):
+            end = self._ends[index]
+            shared = min(len(end.moves), len(self.moves))
+            if end.first_rule == self._first_rule and end.moves[:shared] == self.moves[:shared]:
+                self._current, self._is_end_stale = index, len(self.moves) > shared
+                return
+        if self._ends[self._current].moves:  # a branch without moves is not worth keeping
+            self._current = len(self._ends)
+        self._ends[self._current : self._current + 1] = [self._end()]
+
+    def _store_end(self) -> None:
+        if self._is_end_stale:
+            self._ends[self._current], self._is_end_stale = self._end(), False
+
+    def _end(self) -> BranchEnd:
+        violation = self._main_violation() if self.moves else ""
+        chosen = decisions(self.entries, self.checker)
+        return BranchEnd(self._first_rule, self.moves, self.wrong_rule, violation, chosen)
+
+    def _main_violation(self) -> str:
+        rules = [violation.rule for violation in self.violations or self._all_violations()]
+        return ONE_VALUE if ONE_VALUE in rules else next(iter(rules), "")
+
+    # --- files ---------------------------------------------------------------------------
+
+    def save(
+        self, path: Path | str, overwrite: bool = False, progress: Progress | None = None
+    ) -> list[Path]:
+        """Save the moves so far as a scenario, and return the files written.
+
+        A lab from a cluster or a recording also writes its past, as NAME.jsonl.zst. If the
+        beginning of that past is gone, it writes only this file, with the events that are left.
+
+        Raises:
+            FileExistsError: a file exists, and `overwrite` is not set.
+            LabError: the files cannot be written.
+        """
+        moves = (f"rules {self._first_rule}", *self.moves) if self._first_rule else self.moves
+        branch = SavedBranch(moves, self.entries, self.chosen(), self._main_violation())
+        return save_branch(self._origin, branch, Path(path), overwrite, progress)
+
+
+def _built_in(source: str, acceptors: int, leaders: int) -> Origin:
+    for kind, count in (("acceptors", acceptors), ("leaders", leaders)):
+        if not 1 <= count <= MAX_NODES[kind]:
+            raise LabError(f"the lab has 1 to {MAX_NODES[kind]} {kind}, not {count}")
+    return built_in_origin(Setup(acceptors, leaders, timers=source == DEFAULT_START, source=source))

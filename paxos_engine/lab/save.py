@@ -1,0 +1,134 @@
+"""Writes a branch of the lab as a scenario file, with a recording of its past if it needs one."""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+import tempfile
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import closing
+from dataclasses import fields, replace
+from itertools import chain, islice
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from paxos_engine.journal.recorded import recording_of
+from paxos_engine.journal.replay import Hole
+from paxos_engine.lab.moves import actions_of
+from paxos_engine.roles.events import Entry
+from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Setup
+from paxos_engine.scenarios.origins import Origin
+from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_engine.simulation.cut import LabError
+from paxos_engine.simulation.past_cut import CHUNK, Progress
+from paxos_engine.trace.recorder import RecorderError, TraceWriter
+
+RECORDING_SUFFIX: Final = ".jsonl.zst"
+
+
+class SavedBranch(NamedTuple):
+    """The moves of a branch, its events, and the outcome that the scenario expects."""
+
+    moves: Sequence[str]
+    entries: Sequence[Entry]
+    chosen: Mapping[int, str]
+    violates: str
+
+
+def save_branch(
+    origin: Origin, branch: SavedBranch, path: Path, overwrite: bool, progress: Progress | None
+) -> list[Path]:
+    """Write the files of a branch and return their paths; see `Lab.save`."""
+    if os.path.isdir(path):
+        raise LabError(f"{path} is a directory: give the name of a file")
+    if path.suffix.lower() != ".toml":
+        path = path.with_name(f"{path.name}.toml")
+    recording, past = path.with_suffix(RECORDING_SUFFIX), origin.past
+    files: dict[Path, str | Iterable[Entry]]
+    if past is None:
+        files = {path: _scenario_text(path, _relative_start(origin.start, path), branch)}
+    elif past.oldest > 0:
+        files = {recording: chain([origin.header()], origin.history(1), branch.entries)}
+    else:
+        files = {
+            path: _scenario_text(path, replace(origin.start, source=recording.name), branch),
+            recording: recording_of(past, origin.cut.seq, origin.positions),
+        }
+    for target in files:
+        if not overwrite and os.path.lexists(target):
+            raise FileExistsError(errno.EEXIST, "the file already exists", str(target))
+    try:
+        # A failed or cancelled save leaves the old files as they were.
+        with tempfile.TemporaryDirectory(prefix=".lab-", dir=path.parent) as folder:
+            for target, content in files.items():
+                _write(Path(folder, target.name), content, origin.cut.seq, progress)
+            for target in reversed(files):
+                Path(folder, target.name).replace(target)
+    except (OSError, RecorderError, Hole, UnicodeError) as error:
+        raise LabError(f"cannot save {path}: {getattr(error, 'strerror', '') or error}") from error
+    return [*files]
+
+
+def _write(
+    path: Path, content: str | Iterable[Entry], total: int, progress: Progress | None
+) -> None:
+    if isinstance(content, str):
+        path.write_text(content, encoding="utf-8")
+        return
+    entries = iter(content)
+    with closing(TraceWriter(path)) as writer:
+        while chunk := list(islice(entries, CHUNK)):
+            writer.write(chunk)
+            if progress is not None:
+                progress(min(chunk[-1].seq, total), total)
+
+
+def _relative_start(start: Setup, path: Path) -> Setup:
+    """Return `start` with the path of its scenario as seen from the new file."""
+    if start.source in BUILT_IN_STARTS or shipped_scenario(start.source) is not None:
+        return start
+    source = Path(start.source)
+    if not source.is_file():
+        raise LabError(f"this lab continues {source}, but there is no such file")
+    if source.resolve() == path.resolve():
+        raise LabError(f"this lab continues {path.name}, so save it under another name")
+    return replace(start, source=os.path.relpath(source.resolve(), path.parent.resolve()))
+
+
+def _scenario_text(path: Path, start: Setup, branch: SavedBranch) -> str:
+    outcome = f'They violate "{branch.violates}".' if branch.violates else "The run stays safe."
+    lines = [
+        f"id = {_toml(path.stem.strip() or 'lab')}",
+        'title = "A branch from the lab"',
+        'question = "Where do these moves lead?"',
+        f"answer = {_toml(outcome)}",
+        "",
+        "[start]",
+        *_start_lines(start),
+    ]
+    for move in branch.moves:
+        actions = actions_of(move)
+        lines += ["", "[[step]]", f"do = {_toml(actions[0] if len(actions) == 1 else actions)}"]
+    if not branch.moves:
+        lines += ["", "[[step]]", 'say = "The lab begins here."']
+    lines += ["", "[expect]"]
+    if branch.chosen:
+        pairs = ", ".join(f"{instance} = {_toml(text)}" for instance, text in branch.chosen.items())
+        lines.append(f"chosen = {{ {pairs} }}")
+    if branch.violates:
+        lines.append(f"violates = {_toml(branch.violates)}")
+    return "\n".join(lines) + "\n"
+
+
+def _start_lines(start: Setup) -> Iterator[str]:
+    yield f"from = {_toml(start.source)}"
+    default = Setup(source=start.source, timers=start.source == DEFAULT_START, hold=start.hold)
+    for field in fields(Setup):
+        if (value := getattr(start, field.name)) != getattr(default, field.name):
+            yield f"{field.name} = {_toml(value)}"
+
+
+def _toml(value: object) -> str:
+    """Format a string, number, flag or list. JSON is valid TOML for these, except for DEL."""
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")

@@ -1,0 +1,337 @@
+"""A simulated cluster that begins at a cut and holds each message until a move decides its fate.
+
+Between two moves, every message in flight is held and the event queue is empty. So a copy of the
+world behaves exactly like the original.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.client import PaxosClient
+from paxos_engine.roles.config import RIGHT, Rules
+from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.scenarios.actions import (
+    Action,
+    MessageAction,
+    NetworkProfile,
+    NodeAction,
+    PassTime,
+    Submit,
+    SwitchRules,
+    nodes_in,
+)
+from paxos_engine.scenarios.patterns import NODE
+from paxos_engine.scenarios.scripted_world import NEVER, ScriptedWorld
+from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader, single_instance_rules
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.simulation.cut import RunCut
+from paxos_engine.simulation.plan import SimulationPlan
+from paxos_engine.simulation.world import Sink
+
+HOUSEKEEPING: Final = frozenset(
+    {
+        *(msg.Heartbeat, msg.HeartbeatReply, msg.PreVote, msg.PreVoteReply),
+        *(msg.CatchUpRequest, msg.CatchUpReply, msg.SnapshotRequest, msg.SnapshotChunk),
+    }
+)
+"""The messages that deliver themselves, unless a `hold` names them."""
+
+LATENCY: Final = 0.001
+"""Seconds that a message takes during `run-on`."""
+
+MAX_RUN_ON: Final = 10.0
+MAX_WAIT: Final = 2.5
+"""Virtual seconds after which `run-on` and `wait` give up. A gap is filled after two."""
+
+MAX_INSTANT_DELIVERIES: Final = 10_000
+"""Ends an exchange of released messages that would go on for ever while no time passes."""
+
+_NEWS: Final = frozenset({ev.Prepared, ev.Yielded, ev.FellSilent, ev.Learned, ev.ValueChosen})
+"""The events that end a `wait`, besides a message that is not housekeeping."""
+
+
+class LabWorld(ScriptedWorld):
+    """The cluster and network of the lab.
+
+    Args:
+        cut: the state to begin with. It is copied.
+        sinks: callbacks for each new trace entry.
+        checked: whether to check safety. A short look ahead saves the copy of the checker.
+    """
+
+    def __init__(self, cut: RunCut, sinks: Iterable[Sink] = (), *, checked: bool = True) -> None:
+        self._cut = cut
+        self._checked = checked
+        self.checker = cut.checker.copy() if checked else SafetyChecker(cut.config.quorums)
+        self.news: ev.Entry | None = None  # the event that ended the last `wait`
+        self.interrupt: Callable[[], bool] = bool  # ends any run when it returns True
+        self._decisions = self.checker.agreement.report_decisions()
+        self._automatic: deque[Envelope] = deque()
+        self._network: FaultPlan | None = None  # decides fates during `run-on`
+        super().__init__(SimulationPlan(0, cut.config, latency=(LATENCY, LATENCY)), sinks)
+
+    def _begin(self, command: str) -> None:
+        cut = self._cut
+        self.now, self.count = cut.now, cut.seq
+        self._held, self._sent = [*cut.in_flight], [*cut.sent]
+        self.faults = FaultPlan.from_dict(cut.faults)
+        self.faults.on_change = self._faults_changed
+        self.cluster.written_off = cut.written_off
+        self.cluster.disk_delay = self.faults.disk_delay
+        self.cluster.slow_disks = {name: self.faults.disk_delay_of(name) for name in cut.nodes}
+        self.cluster.resume(cut.nodes, cut.config.rules)
+
+    def copy(self, sinks: Iterable[Sink] = (), *, checked: bool = True) -> LabWorld:
+        """Return an independent copy that reports to other sinks."""
+        other = LabWorld(self.cut(self.checker), sinks, checked=checked)
+        other._cut = self._cut  # or each copy would keep all its ancestors alive
+        other._message_rules = self._message_rules.copy()
+        return other
+
+    # --- state ---------------------------------------------------------------------------
+
+    @property
+    def is_single(self) -> bool:
+        """Whether this is the textbook case with one instance."""
+        return issubclass(self.cluster.shape.rules.leader, SingleInstanceLeader)
+
+    @property
+    def wrong_rule(self) -> str:
+        """The name of the wrong rule in force; empty under the right rules."""
+        rules = self.cluster.shape.rules
+        return next(name for name in ("", *WRONG_RULES) if self.rules_called(name) == rules)
+
+    @property
+    def leaders(self) -> list[PaxosLeader]:
+        """The leaders that are up."""
+        roles = (node.role for node in self.cluster.nodes.values() if node.status == "up")
+        return [role for role in roles if isinstance(role, PaxosLeader)]
+
+    @property
+    def unanswered(self) -> int:
+        """How many commands of running clients have no answer."""
+        roles = (node.role for node in self.cluster.nodes.values() if node.status == "up")
+        return sum(role.unanswered for role in roles if isinstance(role, PaxosClient))
+
+    @property
+    def has_timers(self) -> bool:
+        """Whether the nodes send heartbeats and repeat messages by themselves."""
+        return self.cluster.shape.timing.heartbeat_every < NEVER
+
+    def pending(self) -> list[Envelope]:
+        """Return the held messages that wait for a move, without those to nodes that are down."""
+        return [e for e in self._held if self.node(e.to).status == "up" and self._is_held(e)]
+
+    def held_matching(self, action: MessageAction) -> list[Envelope]:
+        """Return the held messages that a move names; only running nodes get deliveries."""
+        matching = super().held_matching(action)
+        if action.verb == "deliver":
+            return [e for e in matching if self.node(e.to).status == "up"]
+        return matching
+
+    # --- moves ---------------------------------------------------------------------------
+
+    def execute(self, action: Action) -> str:
+        """Execute a move; return an error message, or "" on success."""
+        for name in sorted(nodes_in(action)):
+            if NODE.fullmatch(name) and name not in self.cluster.nodes:
+                return f"there is no node {name!r}"
+        if not isinstance(action, MessageAction | SwitchRules):
+            self._release_automatic()
+        error = self._execute(action)
+        if not error and not isinstance(action, SwitchRules):
+            self._release_automatic()
+        self._clear_queue()
+        return error
+
+    def _execute(self, action: Action) -> str:
+        match action:
+            case PassTime(delivers=True):
+                self._run_on(action.seconds)
+            case PassTime():
+                self._wait(action.seconds)
+            case SwitchRules(name):
+                self.cluster.resume(self.cluster.states(), self.rules_called(name))
+            case NetworkProfile(name):
+                self.faults.set_profile(name)
+            case MessageAction(verb="delay"):
+                return "a message waits until it is delivered, so it needs no delay"
+            case _:
+                return super().execute(action)
+        return ""
+
+    def rules_called(self, name: str) -> Rules:
+        """Return the classes for a wrong rule, or for the right rules if `name` is empty."""
+        rules = WRONG_RULES[name].rules if name else RIGHT
+        return single_instance_rules(rules) if self.is_single else rules
+
+    def _submit(self, action: Submit) -> str:
+        if self.is_single:
+            return "there is only one instance, and each leader already has its value"
+        before = len(self._held)
+        error = super()._submit(action)
+        requests, self._held = self._held[before:], self._held[:before]
+        for request in requests:
+            (self._held if self._rule_for(request) else self._automatic).append(request)
+        return error
+
+    def _run_node_action(self, action: NodeAction, name: str) -> str:
+        node = self.node(name)
+        leader = node.role
+        is_claim = action.kind == "suspect" and node.status == "up"
+        if is_claim and isinstance(leader, SingleInstanceLeader):
+            if leader.log.knows(INSTANCE):
+                return f"{name} already knows which value is chosen"
+            self.cluster.turn(name, [], [leader.claim], self.cluster.clocks[name].local(self.now))
+            return ""
+        if action.kind == "recover" and node.disk.refusal:
+            return f"{name} cannot come back: {node.disk.refusal}"
+        try:
+            return super()._run_node_action(action, name)
+        except AssertionError as error:  # a restart from records that a wrong rule wrote
+            node.break_down(f"AssertionError: {error}")
+            return ""
+
+    # --- time ----------------------------------------------------------------------------
+
+    def run(self, until: float, stop: Callable[[], bool] = lambda: False) -> bool:
+        """Fire timers up to the time `until`; return whether `stop` returned True."""
+
+        def after_event() -> bool:
+            self._deliver_automatic()
+            return stop() or self.interrupt()
+
+        for name in self.cluster.nodes:
+            self._schedule_wakeup(name)
+        stopped = stop() or super().run(until, after_event)
+        self._clear_queue()
+        return stopped
+
+    def _clear_queue(self) -> None:
+        self._held += self._arriving()
+        self._events.clear()
+        self._wakes.clear()
+        self.steps.clear()
+
+    def _wait(self, seconds: float | None) -> None:
+        self.news, end = None, self.now + MAX_WAIT
+        if seconds is None:
+            self.run(end, lambda: self.news is not None or self._is_idle_until(end))
+        else:
+            self.run(self.now + seconds)
+
+    def _run_on(self, seconds: float | None) -> None:
+        self._network = FaultPlan.from_dict({**self.faults.to_dict(), "seed": self.count})
+        held, self._held = self._held, []
+        for envelope in held:
+            if self._is_held(envelope):
+                self._held.append(envelope)
+            else:
+                self._dispatch(envelope.sender, envelope.to, [envelope])
+        was_safe, end = not self.checker.violations, self.now + MAX_RUN_ON
+
+        def is_over() -> bool:
+            broke = was_safe and bool(self.checker.violations)
+            return broke or self._is_idle_until(end) or self._is_settled()
+
+        if seconds is None:
+            self.run(end, is_over)
+        else:
+            self.run(self.now + seconds)
+        self._network = None
+
+    def _is_idle_until(self, end: float) -> bool:
+        return all(t > end for t, _ in self._wakes.values()) and self.is_quiet
+
+    def _is_settled(self) -> bool:
+        """Return whether all is answered, and a primary leads that has nothing left to do."""
+        if self.unanswered or not self.is_quiet:
+            return False
+        active = [leader for leader in self.leaders if leader.state is not LeaderState.FOLLOWING]
+        if not self.has_timers:
+            return True
+        work = ("retransmission", "promises", "gap")
+        newest = max(active, key=lambda leader: leader.number, default=None)
+        return newest is not None and all(newest.timers[name] is None for name in work)
+
+    # --- the network ---------------------------------------------------------------------
+
+    def _is_held(self, envelope: Envelope) -> bool:
+        rule = self._rule_for(envelope) if self._message_rules else None
+        if rule is not None and rule.verb in ("hold", "release"):
+            return rule.verb == "hold"
+        return self._network is None and type(envelope.message) not in HOUSEKEEPING
+
+    def _send(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
+        blocked = self.faults.blocked(sender, to)
+        passing: list[Envelope] = []
+        for envelope in envelopes:
+            (self._held if self._is_held(envelope) and not blocked else passing).append(envelope)
+        if passing:
+            self._dispatch(sender, to, passing)
+
+    def _dispatch(
+        self, sender: str, to: str, envelopes: list[Envelope], delay: float = 0.0
+    ) -> None:
+        if self._network is None:
+            self._automatic.extend(envelopes)
+        else:
+            self._carry(self._network.fate(sender, to), sender, to, envelopes)
+
+    def _arrive(self, to: str, envelopes: list[Envelope]) -> None:
+        if self.node(to).status == "paused":
+            self._held += envelopes
+        else:
+            super()._arrive(to, envelopes)
+
+    def _release_automatic(self) -> None:
+        """Deliver the housekeeping that was in flight at the cut, or waited for a paused node."""
+        held, self._held = self._held, []
+        for envelope in held:
+            (self._held if self._is_held(envelope) else self._automatic).append(envelope)
+        self._deliver_automatic()
+        self._clear_queue()
+
+    def _deliver_automatic(self) -> None:
+        for _ in range(len(self._automatic) + MAX_INSTANT_DELIVERIES):
+            if not self._automatic or self.interrupt():
+                break
+            envelope = self._automatic.popleft()
+            if reason := self.faults.blocked(envelope.sender, envelope.to):
+                self._publish(envelope.to, ev.Lost(envelope.id, envelope.sender, reason))
+            else:
+                self._arrive(envelope.to, [envelope])
+        self._held += self._automatic
+        self._automatic.clear()
+
+    # --- the trace -----------------------------------------------------------------------
+
+    def _publish(self, node: str, *events: ev.Event) -> None:
+        for event in events:
+            self.count += 1
+            entry = ev.Entry(self.count, self.now, node, event)
+            if self._checked:
+                self.checker.observe(entry)
+            if self.news is None and _is_news(event):
+                self.news = entry
+            self._emit(entry)
+        # The checker has counted the votes from before the cut, so it tells what is chosen.
+        if self._decisions:
+            decisions = self._decisions.copy()
+            self._decisions.clear()
+            self._publish(node, *decisions)
+
+
+def _is_news(event: ev.Event) -> bool:
+    if isinstance(event, ev.Sent):
+        return type(event.body) not in HOUSEKEEPING
+    return type(event) in _NEWS

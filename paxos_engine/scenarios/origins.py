@@ -1,0 +1,157 @@
+"""The moments at which a lab can begin: the built-in starts, a live run, or a recording."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Final
+
+from msgspec import structs
+
+from paxos_engine.checks.linearizability import ClientHistory
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.journal.codec import JournalError
+from paxos_engine.journal.past import Past
+from paxos_engine.journal.recorded import load_past
+from paxos_engine.journal.replay import InputPosition
+from paxos_engine.roles.config import RIGHT
+from paxos_engine.roles.events import Answered, Entry, Header, Sent, Submitted, Violation
+from paxos_engine.roles.messages import Accept
+from paxos_engine.scenarios.actions import parse_action
+from paxos_engine.scenarios.lab_world import HOUSEKEEPING
+from paxos_engine.scenarios.model import SINGLE_START, Setup
+from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
+from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_instance_rules
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.simulation.cut import LabError, RunCut
+from paxos_engine.simulation.past_cut import Progress, cut_past, network_at
+from paxos_engine.trace.json_codec import TraceFormatError
+
+LAB_COMMAND: Final = "paxos-tui lab"
+
+
+@dataclass(frozen=True, slots=True)
+class Origin:
+    """A cut, with the run that led to it.
+
+    Args:
+        cut: the state to continue from.
+        start: the `[start]` table that names this moment. It has no source for a journal.
+        entries: the trace up to the cut; only the header if there is a `past`.
+        past: the journal of a live or recorded run.
+        positions: how far the inputs of each node in `past` lie before the cut.
+        note: one line for the user, if the cut is not where they may expect it.
+        clients_from: the first entry that counts for linearizability.
+    """
+
+    cut: RunCut
+    start: Setup
+    entries: Sequence[Entry]
+    past: Past | None = None
+    positions: Sequence[InputPosition] = ()
+    note: str = ""
+    clients_from: int = 0
+
+    def header(self, command: str = LAB_COMMAND) -> Entry:
+        """Return the run's header with another command line."""
+        first = self.entries[0]
+        return structs.replace(first, event=structs.replace(first.event, command=command))
+
+    def history(self, first: int) -> Iterator[Entry]:
+        """Yield the entries from number `first` up to the cut."""
+        if self.past is not None:
+            return self.past.entries(first, self.cut.seq)
+        return (entry for entry in self.entries if entry.seq >= first)
+
+    def check_linearizable(self, later: Iterable[Entry]) -> Violation | None:
+        """Check what clients saw, up to the end of the `later` entries.
+
+        After a journal, the store counts as unknown at the cut, and only new commands are judged.
+
+        Raises:
+            NotDecided: the search gave up.
+        """
+        history, submitted = ClientHistory(), set()
+        history.inherited = self.clients_from > 0
+        for entry in (*(e for e in self.entries if e.seq >= self.clients_from), *later):
+            event = entry.event
+            if isinstance(event, Submitted):
+                submitted.add((event.client, event.sequence))
+            if not isinstance(event, Answered) or (event.client, event.sequence) in submitted:
+                history.observe(entry)
+        return history.check()
+
+
+def built_in_origin(start: Setup) -> Origin:
+    """Return the default start or the textbook start, with the cluster that `start` describes."""
+    entries: list[Entry] = []
+    if start.source == SINGLE_START:
+        setup = replace(start, timers=False, distinguished=True)
+        world = ScriptedWorld(plan_of(setup, single_instance_rules(RIGHT)), [entries.append])
+        for node in world.cluster.nodes.values():
+            if isinstance(node.role, SingleInstanceLeader):
+                wanted = node.role.wanted
+                world.publish(CLIENT, Submitted(CLIENT, wanted.sequence, wanted))
+    else:
+        setup = replace(start, primary=start.primary or "L1", hold=())
+        world = ScriptedWorld(plan_of(setup, RIGHT), [entries.append])
+        if error := world.set_up(setup):
+            raise LabError(error)
+        world.execute(parse_action(f"submit X at {setup.primary}"))
+        before = world.count
+        world.run(world.now + 10, lambda: any(map(_sends_accept, entries[before:])))
+    assert isinstance(entries[0].event, Header)
+    checker = SafetyChecker.of(entries[0].event)
+    for entry in entries:
+        checker.observe(entry)
+    return Origin(world.cut(checker), start, entries)
+
+
+def _sends_accept(entry: Entry) -> bool:
+    return isinstance(entry.event, Sent) and isinstance(entry.event.body, Accept)
+
+
+def past_origin(past: Past, at: int | None, progress: Progress | None = None) -> Origin:
+    """Cut a journal at entry `at`, or else at its end, or at its last accept if the end is quiet.
+
+    Raises:
+        LabError: the run cannot be continued there.
+    """
+    progress = progress or _ignore
+    if not past.run_config.tells_messages:
+        raise LabError("this run does not trace its messages, so it cannot be continued")
+    if not past.wait_for(max(at or 0, 0)) or past.header is None or (at or 0) < 0:
+        raise LabError(past.error or f"there is no event {at or 0:,}: the last is {past.newest:,}")
+    note = ""
+    if at is None:
+        at = past.last_event
+        network = network_at(past, at, progress)
+        is_quiet = all(type(e.message) in HOUSEKEEPING for e in network.in_flight())
+        if is_quiet and network.last_accept > past.oldest:
+            at = network.last_accept
+            note = "No message was under way, so the lab went back to the last accept."
+    cut, positions = cut_past(past, at, progress)
+    try:
+        FaultPlan.from_dict(cut.faults)
+    except ValueError as error:
+        raise LabError(f"this moment cannot be continued: {error}") from error
+    return Origin(cut, Setup(at=cut.seq), [past.header], past, positions, note, cut.seq + 1)
+
+
+def recording_origin(path: Path, at: int | None, progress: Progress | None = None) -> Origin:
+    """Cut a recording, which may have been made under a wrong rule; see `past_origin`."""
+    rules = (RIGHT, *(rule.rules for rule in WRONG_RULES.values()))
+    report = progress or _ignore
+    try:
+        past = load_past(path, rules, lambda seq: report(min(seq, at or seq), at or 0))
+    except OSError as error:
+        raise LabError(f"{path} cannot be read: {error.strerror or error}") from error
+    except (JournalError, TraceFormatError) as error:
+        raise LabError(str(error)) from error
+    return past_origin(past, at, progress)
+
+
+def _ignore(done: int, total: int) -> None:
+    """Report no progress."""

@@ -1,0 +1,138 @@
+"""Cuts a live or recorded run at one entry, by replaying its journal from checkpoints."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
+from itertools import islice
+from typing import Final, NamedTuple, TypeAlias
+
+from paxos_engine.checks.run_state import NetworkState, RunState
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.journal.codec import JournalError
+from paxos_engine.journal.durable import durable_records
+from paxos_engine.journal.past import Past
+from paxos_engine.journal.replay import Hole, InputPosition, JournalReplay
+from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.roles.events import Entry, Header, Skipped
+from paxos_engine.simulation.cut import LabError, RunCut
+from paxos_engine.simulation.disk import SimulatedDisk
+from paxos_engine.simulation.nodes import NodeState, SkewedClock
+from paxos_engine.trace.json_codec import TIME_DECIMALS
+
+Progress: TypeAlias = Callable[[int, int], object]
+"""Called with the events done and their total (0 if unknown). It may raise to cancel."""
+
+CHUNK: Final = 2_000
+"""Entries between two reports of progress."""
+
+LONG_REPLAY: Final = 20_000
+"""Entries between the checkpoints that a long replay leaves for the next cut."""
+
+
+class PastCut(NamedTuple):
+    """A cut, and how far each node's inputs were replayed to reach it."""
+
+    cut: RunCut
+    positions: Sequence[InputPosition]
+
+
+def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
+    """Cut at the first entry from `at` on after which no node is within a turn.
+
+    Raises:
+        LabError: the run cannot be continued there.
+    """
+    try:
+        replay, state = _replay_to(past, at, progress)
+        if not replay.is_between_turns:  # the journal ends within a turn
+            replay, state = _replay_to(past, _last_complete(past, at), progress)
+        elif replay.seq < at:
+            raise Hole(past.error or f"the recorded inputs end at event {replay.seq:,}")
+        if past.ends_at(replay.seq):
+            replay.apply_silent_inputs()
+        nodes = {
+            node.role.name: _node_state(past, index, node, replay.clock_offsets[index])
+            for index, node in enumerate(replay.nodes)
+        }
+    except (Hole, JournalError) as error:
+        raise LabError(f"this moment cannot be continued: {error}") from error
+    # Recordings round times. A live run and its recording must continue from the same one.
+    now = (math.floor(round(replay.now, TIME_DECIMALS) * 1000) + 1) / 1000
+    network, in_flight = state.network, state.network.in_flight()
+    cut = RunCut(
+        past.run_config.shape,
+        replay.seq,
+        now,
+        nodes,
+        in_flight,
+        network.faults,
+        network.written_off,
+        state.checker,
+        in_flight,
+    )
+    return PastCut(cut, replay.positions)
+
+
+def network_at(past: Past, at: int, progress: Progress) -> NetworkState:
+    """Return the state of the network after entry `at`. Raises LabError at a hole."""
+    seq, state = _state_before(past, at)
+    network = state.network.copy()
+    for chunk in _chunks(past.entries(seq + 1, at)):
+        network.observe_all(chunk)
+        progress(chunk[-1].seq - seq, at - seq)
+    return network
+
+
+def _replay_to(past: Past, at: int, progress: Progress) -> tuple[JournalReplay, RunState]:
+    first, checkpoint = _state_before(past, at)
+    state, replay = checkpoint.copy(), past.replay_from(at)
+    replay.stop_at = at
+    begin = saved = min(first, replay.seq)
+    for entries in (past.entries(first + 1, replay.seq), replay):
+        for chunk in _chunks(entries):
+            new = [entry for entry in chunk if entry.seq > first]
+            state.network.observe_all(new)
+            for entry in new:
+                state.checker.observe(entry)
+            if new and new[-1].seq >= saved + LONG_REPLAY:
+                saved = new[-1].seq
+                past.add_state(saved, state.copy())
+            progress(min(chunk[-1].seq, at) - begin, at - begin)
+    return replay, state
+
+
+def _last_complete(past: Past, at: int) -> int:
+    """Return the last entry before `at` after which no node is within a turn."""
+    replay = past.replay_from(max(past.oldest, at - CHUNK))
+    replay.stop_at = at
+    complete = [entry.seq for entry in replay if replay.is_between_turns]
+    if not complete:
+        raise Hole("the record ends while a node is still at work")
+    return complete[-1]
+
+
+def _state_before(past: Past, at: int) -> tuple[int, RunState]:
+    if found := past.state_before(at):
+        return found
+    assert past.header is not None
+    assert isinstance(past.header.event, Header)
+    return -1, RunState(SafetyChecker.of(past.header.event), NetworkState())
+
+
+def _chunks(entries: Iterator[Entry]) -> Iterator[list[Entry]]:
+    while chunk := list(islice(entries, CHUNK)):
+        if hole := next((entry for entry in chunk if type(entry.event) is Skipped), None):
+            raise LabError(
+                f"this moment cannot be continued: events from {hole.seq:,} on are missing"
+            )
+        yield chunk
+
+
+def _node_state(past: Past, index: int, node: ReplayNode, clock_offset: float) -> NodeState:
+    load = cache(durable_records(past, index, node))
+    disk = SimulatedDisk.continuing(node.role.name, node.node.disk, load)
+    is_simulated = past.run_config.coalesce_bytes is None  # real nodes share one clock
+    clock = SkewedClock(offset=round(clock_offset, 3) if is_simulated else 0.0)
+    return NodeState(node.node, disk, node.next_id, clock)
