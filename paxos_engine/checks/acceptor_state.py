@@ -239,7 +239,7 @@ class TrackedAcceptor:
 
 
 class AcceptorTracker(InvariantCheck):
-    """Maintains an `AcceptorState` per node; reports no violations itself.
+    """Maintains a `TrackedAcceptor` per node; reports no violations itself.
 
     The tracker must observe each entry before the checks that query it.
     """

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import threading
 from bisect import bisect_left
 from collections import deque
@@ -41,6 +42,8 @@ CHECKPOINT_TIME_RATIO: Final = 20
 
 CHECKPOINT_SPACING: Final = 2_048
 """The minimum number of entries between two checkpoints."""
+
+_log = logging.getLogger(__name__)
 
 
 class Past:
@@ -95,7 +98,7 @@ class Past:
             try:
                 self._blocks.append(block)
             except OSError as error:
-                self.error = f"the temporary file could not be written: {error.strerror or error}"
+                self._report_file_error("written", error)
             if entries and isinstance(entries[0].event, Header):
                 self.header = entries[0]
             self._cache.extend(entries)
@@ -219,7 +222,7 @@ class Past:
             try:
                 block = self._blocks.read(number)
             except OSError as error:
-                self.error = f"the temporary file could not be read: {error.strerror or error}"
+                self._report_file_error("read", error)
                 raise LookupError(self.error) from error
         return unpack_block(block)
 
@@ -267,6 +270,13 @@ class Past:
         return JournalReplay(self, found[1])
 
     # --- inside --------------------------------------------------------------------------
+
+    def _report_file_error(self, operation: str, error: OSError) -> None:
+        """Set `error`, and log the first failure with its traceback."""
+        message = f"the temporary file could not be {operation}: {error.strerror or error}"
+        if not self.error:
+            _log.warning("the past is incomplete: %s", message, exc_info=error)
+        self.error = message
 
     def _cached_from(self, first: int) -> list[Entry]:
         """Return the entries from `first` on if all are cached, otherwise an empty list."""

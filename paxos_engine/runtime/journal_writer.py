@@ -5,7 +5,6 @@ The writer has its own thread. Nodes never wait for it: if it lags too far, the 
 
 from __future__ import annotations
 
-import logging
 from collections import deque
 from collections.abc import Sequence
 from functools import partial
@@ -40,8 +39,6 @@ CHECKPOINT_TIME_RATIO: Final = 100
 
 More frequent checkpoints make seeking faster, because replay starts at the preceding checkpoint.
 """
-
-_log = logging.getLogger(__name__)
 
 
 class JournalWriter:
@@ -146,10 +143,7 @@ class JournalWriter:
         if self._records and written:
             self._publish_inputs(written)
         if self.past is not None and (entries or written):
-            known_error = self.past.error
             self.past.take(written, entries)
-            if self.past.error and not known_error:
-                _log.warning("the past is incomplete: %s", self.past.error)
             if self.past.newest >= self._next_checkpoint_seq:
                 self._next_checkpoint_seq = self.past.newest + CHECKPOINT_SPACING
                 self._input_queue.request_checkpoints()

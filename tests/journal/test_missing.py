@@ -37,17 +37,20 @@ def saved(folder: Path, lines: list[bytes]) -> Path:
 
 
 @pytest.mark.parametrize("lost", [0, 2])
-def test_a_failed_write_leaves_a_marked_hole(monkeypatch: pytest.MonkeyPatch, lost: int) -> None:
+def test_a_failed_write_leaves_a_marked_hole(
+    monkeypatch: pytest.MonkeyPatch, lost: int, caplog: pytest.LogCaptureFixture
+) -> None:
     write = BlockStore._write
 
-    def full_once(reel: BlockStore, block: bytes) -> object:
-        if len(reel) == lost:
+    def full_once(store: BlockStore, block: bytes) -> object:
+        if len(store) == lost:
             raise OSError(errno.ENOSPC, "No space left on device")
-        return write(reel, block)
+        return write(store, block)
 
     monkeypatch.setattr(BlockStore, "_write", full_once)
     entries, past = simulate(generate_plan(1))
     found = [*past.entries(0, past.newest)]
+    assert caplog.text.count("in full_once") == 1
     (hole,) = [entry for entry in found if isinstance(entry.event, Skipped)]
     assert found == [*entries[: hole.seq], hole, *entries[-CACHED:]]
     assert hole.event == Skipped(len(entries) - CACHED - hole.seq)
