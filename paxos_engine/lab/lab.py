@@ -351,11 +351,11 @@ class Lab:
         """Make one move of one or more scenario actions, and return its events."""
         return self._move("\n".join(actions), by_content=False)
 
-    def submit(self, value: str) -> list[Entry]:
-        """Submit `value` to the newest primary, or else to the likeliest next one."""
+    def submit(self, *values: str) -> list[Entry]:
+        """Submit values, in one move, to the newest primary, or else to the likeliest next one."""
         running = sorted(self._world.leaders, key=lambda leader: leader.number)
         fallback = running[-1].name if running else self.config.leader_names[-1]
-        return self.do(submit_move(value, self.primary or fallback))
+        return self.do(*(submit_move(value, self.primary or fallback) for value in values))
 
     def take_over(self, leader: str = "") -> list[Entry]:
         """Make a leader begin phase 1; by default the follower whose last attempt is oldest."""
