@@ -78,10 +78,21 @@ def write_cluster(spec: ClusterSpec) -> None:
     """
     directory, device = spec.directory, SystemDevice()
     with storage_errors(directory):
-        if (directory / CLUSTER_FILE).exists():
-            raise ConfigError(f"{directory} already holds a cluster: give a new directory")
+        refuse_existing(directory)
         make_directory(directory, device)
-        if not (directory / KEY_FILE).exists():
-            secret = ClusterKey.generate().secret
-            write_atomically(directory / KEY_FILE, secret + b"\n", device, mode=0o600)
+        write_key(directory)
         write_atomically(directory / CLUSTER_FILE, spec.to_toml().encode(), device)
+
+
+def refuse_existing(directory: Path) -> None:
+    """Raise ConfigError if `directory` holds a cluster of either kind, or any disk of one."""
+    patterns = (CLUSTER_FILE, "cluster.json", "state/*/node.json", "data/*/log-*")
+    if any(any(directory.glob(pattern)) for pattern in patterns):
+        raise ConfigError(f"{directory} already holds a cluster: give a new directory")
+
+
+def write_key(directory: Path) -> None:
+    """Write a new key, unless there is one."""
+    if not (directory / KEY_FILE).exists():
+        secret = ClusterKey.generate().secret
+        write_atomically(directory / KEY_FILE, secret + b"\n", SystemDevice(), mode=0o600)

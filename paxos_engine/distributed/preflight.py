@@ -16,6 +16,7 @@ from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.transport import bind_error
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.manifest import RETIRED_NAME
 
 PEER_TIMEOUT: Final = 1.0
 """Seconds to wait for the nodes of other supervisors, which may not be running yet."""
@@ -25,7 +26,7 @@ _log = logging.getLogger(__name__)
 
 def check_not_retired(spec: ClusterSpec) -> None:
     """Refuse a cluster that has a successor."""
-    if (marker := spec.directory / "retired").exists():
+    if (marker := spec.directory / RETIRED_NAME).exists():
         note = read_small_file(marker).partition("\n")[0]
         raise StorageError(f"{spec.directory} is retired and must not run again: {note}")
 
@@ -96,6 +97,12 @@ def prepare_disks(
         elif state.incarnation:
             used.append(store.name)
     names = " ".join(store.name for store in missing)
+    if missing and spec.predecessor:
+        raise StorageError(
+            f"{spec.directory} has no disk for {names}, and an empty one would lack the history:"
+            " before the first start, move data/NAME and state/NAME here from where init --from"
+            " ran; after a lost disk, run init --from again"
+        )
     if new and used:
         remedy = f"use --new only for {names}" if missing else "leave out --new"
         raise StorageError(f"{used[0]} already has a disk in {spec.directory}: {remedy}")

@@ -54,6 +54,7 @@ class _Document(msgspec.Struct, forbid_unknown_fields=True):
     phase1: int = 0
     phase2: int = 0
     options: Options = Options()
+    predecessor: str = ""
 
 
 @dataclass(frozen=True)
@@ -68,6 +69,7 @@ class ClusterSpec:
         phase2: the phase 2 quorum size; 0 for a majority.
         machine: the state machine as `module:Class`; empty for the key-value store.
         options: timing and limits.
+        predecessor: the id of the cluster whose history the disks started with, if any.
 
     Raises:
         ConfigError: a value is invalid.
@@ -80,6 +82,7 @@ class ClusterSpec:
     phase2: int = 0
     machine: str = ""
     options: Options = field(default_factory=Options)
+    predecessor: str = ""
 
     def __post_init__(self) -> None:
         if not re.fullmatch("[0-9a-f]{16}", self.id):
@@ -197,6 +200,7 @@ class ClusterSpec:
             "# Every machine needs the same copy of this file, and cluster.key.",
             "# Once disks exist, only addresses, clients and options may change.",
             f'id = "{self.id}"',
+            *([f'predecessor = "{self.predecessor}"'] if self.predecessor else []),
             f'machine = "{self.machine}" # module:Class, or empty for the key-value store',
             f"phase1 = {self.phase1} # quorum sizes; 0 is a majority",
             f"phase2 = {self.phase2}",
@@ -284,7 +288,9 @@ def parse_spec(text: str, directory: Path) -> ClusterSpec:
             raise ConfigError("[nodes] names a node twice, in upper and in lower case")
         written_off = tuple(name.upper() for name in raw.options.written_off)
         options = msgspec.structs.replace(raw.options, written_off=written_off)
-        return ClusterSpec(directory, raw.id, nodes, raw.phase1, raw.phase2, raw.machine, options)
+        return ClusterSpec(
+            directory, raw.id, nodes, raw.phase1, raw.phase2, raw.machine, options, raw.predecessor
+        )
     except (ValueError, RecursionError, msgspec.ValidationError) as error:
         message = str(error).replace("`$.", "`").removeprefix("Object ")[:300]
         printable = "".join(each if each.isprintable() else "?" for each in message)

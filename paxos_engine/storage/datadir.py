@@ -24,6 +24,7 @@ from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
 from paxos_engine.storage.manifest import (
     NAME,
+    RETIRED_NAME,
     TEMP_NAME,
     Manifest,
     ManifestState,
@@ -159,6 +160,11 @@ class DataDir:
                     f"{path} is missing beside {min(nodes)}: restore it, or give a new --data-dir"
                 )
             return None
+        if found.state == "retired":
+            raise StorageError(
+                f"{self.path} is retired and must not run again: {self.path / RETIRED_NAME} names"
+                " its successor"
+            )
         if found.state == "creating":
             self._refuse_if_used()
             return None

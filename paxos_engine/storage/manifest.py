@@ -22,10 +22,12 @@ refuse the directory, which they would otherwise run with the wrong quorums."""
 
 NAME: Final = "cluster.json"
 TEMP_NAME: Final = "cluster.json.new"
+RETIRED_NAME: Final = "retired"
+"""The file that names the successor of a cluster which must not run again."""
 
 MAX_BYTES: Final = 1 << 20
 
-ManifestState: TypeAlias = Literal["creating", "ready"]
+ManifestState: TypeAlias = Literal["creating", "ready", "retired"]
 """No node sends a message before "ready", so until then the WALs can safely be recreated."""
 
 
@@ -96,7 +98,7 @@ def read_manifest(directory: Path) -> Manifest | None:
     checksum = found.pop("checksum", None)
     if checksum != _checksum(found) or version not in (1, FORMAT):
         raise DamagedLog(f"{path} is damaged: it does not match its checksum; restore it")
-    if found.get("state") not in ("creating", "ready"):
+    if found.get("state") not in ("creating", "ready", "retired"):
         raise StorageError(f"{path} has a state that this program does not know: restore it")
     return Manifest(
         found["cluster"],

@@ -51,7 +51,14 @@ _phase1_option, _phase2_option = _QUORUM_OPTIONS
 )
 @_phase1_option
 @_phase2_option
-def init(directory: Path, hosts: tuple[str, ...], **options: Any) -> None:
+@click.option(
+    "--from",
+    "source",
+    type=click.Path(exists=True, path_type=Path),
+    metavar="OLD",
+    help="Take over the history and settings of this stopped cluster or --data-dir, and retire it.",
+)
+def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options: Any) -> None:
     """Create a cluster whose nodes run as processes.
 
     This writes cluster.toml and the secret cluster.key into DIR. Copy both to every machine that
@@ -61,19 +68,35 @@ def init(directory: Path, hosts: tuple[str, ...], **options: Any) -> None:
 
     if hosts and not merge_lists(hosts):
         raise click.UsageError("--hosts is empty: name the machines, or leave it out")
+    if source is not None:
+        _init_successor(directory, source, hosts=merge_lists(hosts), **options)
+        return
     with one_line_errors():
         spec = plan_cluster(directory, hosts=merge_lists(hosts), **options)
-        _refuse_old_disks(directory)
         write_cluster(spec)
     _print_summary(spec)
     start = "Copy both files to each host, and run there" if hosts else "Start it with"
     click.echo(f"{start}: paxos-tui up {shlex.quote(str(directory))} --new")
 
 
-def _refuse_old_disks(directory: Path) -> None:
-    has_disks = (directory / "cluster.json").exists() or any(directory.glob("state/*/node.json"))
-    if has_disks:
-        raise click.ClickException(f"{directory} already holds a cluster: give a new directory")
+def _init_successor(directory: Path, source: Path, **options: Any) -> None:
+    from paxos_engine.distributed.successor import create_successor
+
+    with one_line_errors():
+        successor = create_successor(directory, source, **options)
+    for warning in successor.warnings:
+        click.echo(f"paxos-tui: {warning}", err=True)
+    if successor.instances is None:
+        click.echo(f"{directory} is the successor of {source} already. Nothing was changed.")
+    else:
+        _print_summary(successor.spec)
+        click.echo(f"The new disks hold the history up to instance {successor.instances}.")
+        click.echo(f"{source} is retired. Never start a copy of it, on any machine.")
+    start = "Start it with"
+    if len({address.host for address in successor.spec.nodes.values()}) > 1:
+        click.echo("Move data/NAME and state/NAME of each node to its host.")
+        start = "Copy cluster.toml and cluster.key to each host, and run there"
+    click.echo(f"{start}: paxos-tui up {shlex.quote(str(directory))}")
 
 
 def _print_summary(spec: ClusterSpec) -> None:

@@ -1,0 +1,124 @@
+"""Recovers the history of a stopped cluster from its surviving disks, without changing them.
+
+This is phase 1 with files in place of messages. No promise is needed, as no node runs again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from paxos_engine.distributed.node_store import storage_errors
+from paxos_engine.roles.effects import (
+    AcceptRecord,
+    ChosenRecord,
+    CompactedRecord,
+    Record,
+    RoundRecord,
+    SnapshotRecord,
+)
+from paxos_engine.roles.log import ReplicatedLog, Snapshot
+from paxos_engine.roles.machine import StateMachine
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.values import NOOP
+from paxos_engine.storage.disk import DamagedLog, StorageError
+from paxos_engine.storage.record_codec import unpack
+from paxos_engine.storage.wal import SEAL, log_files
+from paxos_engine.storage.wal_format import read_log
+
+
+@dataclass(frozen=True, slots=True)
+class History:
+    """Instances 1 to `last`: the newest snapshot, if any, and every entry after it."""
+
+    snapshot: Snapshot | None
+    entries: Sequence[ChosenRecord]
+    last: int
+
+    def leader_records(self) -> list[Record]:
+        """Return the WAL of a leader that has learned this history."""
+        used = RoundRecord(max((entry.number.round for entry in self.entries), default=0))
+        snapshots = [SnapshotRecord(self.snapshot)] if self.snapshot else []
+        return [used, *snapshots, *self.entries]
+
+    def acceptor_records(self) -> list[Record]:
+        """Return the WAL of an acceptor that votes only on later instances."""
+        return [CompactedRecord(self.last)] if self.last else []
+
+    def apply(self, machine: Callable[[], StateMachine]) -> ReplicatedLog:
+        """Return the log after applying this history; StateMachineError if `machine` fails."""
+        log = ReplicatedLog(machine)
+        if self.snapshot and not log.install(self.snapshot) and log.restore_error:
+            raise log.restore_error
+        for entry in self.entries:
+            log.learn(entry.instance, entry.number, entry.value)
+        for _ in log.apply_ready():
+            pass
+        return log
+
+
+def read_wal(directory: Path, cluster: str, node: str, high_water: int) -> list[Record]:
+    """Return a node's records; StorageError if they are missing, foreign, damaged or outdated."""
+    with storage_errors(directory):
+        files = log_files(directory) if directory.is_dir() else []
+        if not files:
+            raise StorageError(f"{directory} holds no log")
+        path = files[-1]
+        contents = read_log(path.read_bytes(), str(path))
+    header = contents.header
+    if (header.cluster, header.node) != (cluster, node):
+        raise StorageError(f"{path} belongs to {header.node} of cluster {header.cluster}")
+    try:
+        records = [unpack(body) for body in contents.bodies if body != SEAL]
+    except ValueError as error:
+        raise StorageError(f"{path}: {error}") from error
+    if header.mark + len(records) - header.checkpoint < high_water:
+        raise DamagedLog(f"{path} is an older copy, or has lost its end")
+    return records
+
+
+def recover_history(wals: Mapping[str, Sequence[Record]], quorums: Quorums) -> History:
+    """Return a history that has every chosen value in its instance.
+
+    Values that were accepted but not chosen may be in it too, as after any takeover.
+
+    Raises:
+        StorageError: the WALs are too few to be sure of that.
+    """
+    acceptors = [wals[name] for name in quorums.acceptors if name in wals]
+    needed = len(quorums.acceptors) - quorums.phase2 + 1  # meets every phase 2 quorum
+    if len(acceptors) < needed:
+        raise StorageError(
+            f"it takes the disks of {needed} of {len(quorums.acceptors)} acceptors to find every"
+            f" answered command, and {len(acceptors)} can be used"
+        )
+    records = [record for wal in wals.values() for record in wal]
+    snapshots = (each.snapshot for each in records if isinstance(each, SnapshotRecord))
+    snapshot = max(snapshots, key=lambda each: each.applied, default=None)
+    base = snapshot.applied if snapshot else 0
+    learned = {each.instance: each for each in records if isinstance(each, ChosenRecord)}
+    # Up to here, too few acceptors still have their votes.
+    dropped = sorted(map(_compacted_up_to, acceptors))[needed - 1]
+    if any(instance not in learned for instance in range(base + 1, dropped + 1)):
+        raise StorageError(
+            f"the acceptors have dropped the instances up to {dropped}, and no usable disk of a"
+            " leader has them all"
+        )
+    known = _highest_votes(records) | learned
+    last = max([base, *known])
+    entries = [
+        known.get(instance) or ChosenRecord(instance, known[last].number, NOOP)
+        for instance in range(base + 1, last + 1)
+    ]
+    return History(snapshot, entries, last)
+
+
+def _compacted_up_to(records: Iterable[Record]) -> int:
+    return max((each.up_to for each in records if isinstance(each, CompactedRecord)), default=0)
+
+
+def _highest_votes(records: Iterable[Record]) -> dict[int, ChosenRecord]:
+    votes = [record for record in records if isinstance(record, AcceptRecord)]
+    votes.sort(key=lambda vote: vote.number)
+    return {vote.instance: ChosenRecord(vote.instance, vote.number, vote.value) for vote in votes}

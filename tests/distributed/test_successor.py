@@ -1,0 +1,202 @@
+"""`paxos-tui init NEW --from OLD` keeps every answered command, wherever it is interrupted."""
+
+from __future__ import annotations
+
+import itertools
+import shutil
+import tarfile
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig, StorageError, connect
+from paxos_engine.distributed import predecessor, preflight
+from paxos_engine.distributed.keys import load_key
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.spec import Options, load_spec
+from paxos_engine.distributed.successor import create_successor
+from paxos_engine.storage.device import SystemDevice
+from paxos_engine.storage.manifest import read_manifest
+from tests.distributed.harness import TIMEOUT, LocalCluster
+from tests.released.write import KEYS, ROUNDS
+from tests.tui.command import call
+
+RELEASES = sorted(Path(__file__).parents[1].glob("released/*/data.tar.xz"))
+SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}
+
+
+@pytest.fixture(autouse=True)
+def _no_waiting_for_old_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(predecessor, "PROBE_SECONDS", 0.0)
+
+
+def increment(directory: Path, times: int, **options: int) -> Path:
+    """Run a one-process cluster on a data directory."""
+    with Cluster(ClusterConfig(2, 3, data_dir=directory, **options)) as cluster:
+        for _ in range(times):
+            cluster.submit("incr n").result(TIMEOUT)
+    return directory
+
+
+def stored(directory: Path, key: str = "n") -> int:
+    """Return the value of `key` in a leader that starts from its disk."""
+    spec = load_spec(directory)
+    with NodeStore(spec, "L1") as store:
+        disk, leader = store.open_disk(), spec.protocol.make("L1", 1)
+        leader.restore(disk.records(), disk.mark)
+    return int(leader.log.machine.apply(f"get {key}").result)
+
+
+def logs(directory: Path) -> dict[Path, bytes]:
+    return {path.relative_to(directory): path.read_bytes() for path in directory.rglob("log-*")}
+
+
+def refusal(new: Path, old: Path, *options: str) -> str:
+    code, _, error = call("init", str(new), "--from", str(old), *options)
+    assert (code, error.count("\n")) == (2, 1), error
+    return error
+
+
+def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    first = increment(tmp_path / "first", 25, snapshot_every=10)
+    second, third = tmp_path / "second", tmp_path / "third"
+    create_successor(second, first, leaders=1, acceptors=2, clients=1)
+    with LocalCluster(second), connect(second, TIMEOUT) as connection:
+        assert connection.submit("incr n").result(TIMEOUT).result == "26"
+        assert "already running" in refusal(third, second)
+        with monkeypatch.context() as patch:
+            patch.setattr(predecessor, "PROBE_SECONDS", TIMEOUT)
+            copy = shutil.copytree(
+                second, tmp_path / "copy", ignore=shutil.ignore_patterns("events", "*.new")
+            )
+            assert "L1 still runs at" in refusal(third, copy)
+    shutil.rmtree(second / "data/A1")
+    done = call("init", str(third), "--from", str(second), "--acceptors", "1")
+    assert (done.returncode, "left out A1" in done.stderr) == (0, True)
+    assert load_key(third) != load_key(second)
+    assert "is retired" in call("up", str(second)).stderr
+    with LocalCluster(third), connect(third, TIMEOUT) as connection:
+        assert connection.submit("incr n").result(TIMEOUT).result == "27"
+
+
+@pytest.mark.parametrize("archive", RELEASES, ids=lambda path: path.parent.name)
+@pytest.mark.parametrize("ending", ["stopped", "killed"])
+def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:
+    with tarfile.open(archive) as files:
+        files.extractall(tmp_path, filter="data")
+    old, new = tmp_path / ending, tmp_path / "new"
+    for lost in ("L1", "L2", "A1"):
+        shutil.rmtree(old / lost)
+    before = logs(old)
+    create_successor(new, old)
+    answered = KEYS * ROUNDS - 1
+    if ending == "killed":
+        answered = int(archive.with_name("answered.json").read_text())
+    assert all(stored(new, f"k{key}") > answered - KEYS for key in range(KEYS))
+    assert logs(old) == before
+
+
+def interrupt_at(step: int, patch: pytest.MonkeyPatch) -> None:
+    """Make the `step`th change to the file system, and every later one, raise; a write is torn."""
+    steps = itertools.count()
+
+    def guard(operation: Callable[..., None]) -> Callable[..., None]:
+        def guarded(device: SystemDevice, *arguments: object) -> None:
+            if (current := next(steps)) < step:
+                return operation(device, *arguments)
+            if current == step and operation.__name__ == "write":
+                descriptor, data, offset = arguments
+                operation(device, descriptor, data[: len(data) // 2], offset)
+            raise KeyboardInterrupt
+
+        return guarded
+
+    for name in ("write", "truncate", "sync", "rename", "unlink", "mkdir", "sync_directory"):
+        patch.setattr(SystemDevice, name, guard(getattr(SystemDevice, name)))
+
+
+@pytest.mark.parametrize("kind", ["data directory", "processes"])
+def test_it_can_be_repeated_after_an_interruption_at_any_step(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kind: str
+) -> None:
+    for name in ("sync", "sync_directory"):
+        monkeypatch.setattr(SystemDevice, name, lambda device, target: None)
+    original = increment(tmp_path / "data", 3)
+    if kind == "processes":
+        original = create_successor(tmp_path / "processes", original, **SMALLEST).spec.directory
+    for step in itertools.count():
+        old, new = shutil.copytree(original, tmp_path / f"old{step}"), tmp_path / f"new{step}"
+        with monkeypatch.context() as patch:
+            interrupt_at(step, patch)
+            try:
+                create_successor(new, old, **SMALLEST)
+                break
+            except KeyboardInterrupt:
+                pass
+        if (new / "cluster.toml").exists():  # never may both be able to start
+            assert (old / "retired").exists()
+            assert kind == "processes" or read_manifest(old).state == "retired"
+        create_successor(new, old, **SMALLEST)
+        assert (stored(new), logs(old)) == (3, logs(original)), step
+        load_key(new)
+    assert step > 40
+
+
+def test_a_repetition_includes_what_was_answered_in_between(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    old, new = increment(tmp_path / "old", 1), tmp_path / "new"
+    with monkeypatch.context() as patch:
+        interrupt_at(40, patch)
+        with pytest.raises(KeyboardInterrupt):
+            create_successor(new, old)
+    assert stored(create_successor(new, increment(old, 1)).spec.directory) == 2
+
+
+def test_a_cluster_gets_only_one_successor(tmp_path: Path) -> None:
+    old, new = increment(tmp_path / "old", 1), tmp_path / "new"
+    assert "already holds a cluster" in refusal(old, old)
+    assert "holds no cluster" in refusal(new, tmp_path)
+    assert "cannot be loaded" in refusal(new, old, "--machine", "no_such_module:Machine")
+    create_successor(new, old)
+    assert "Nothing was changed" in call("init", str(new), "--from", str(old)).stdout
+    assert f"in {new}: use that one" in refusal(tmp_path / "rival", old)
+    with pytest.raises(StorageError, match="is retired"):
+        increment(old, 1)
+
+
+def test_an_older_copy_of_a_disk_does_not_count(tmp_path: Path) -> None:
+    old, new = increment(tmp_path / "old", 1), tmp_path / "new"
+    backup = shutil.copytree(old / "A1", tmp_path / "backup")
+    increment(old, 5)
+    for lost in ("A1", "A2"):
+        shutil.rmtree(old / lost)
+    backup.rename(old / "A1")
+    error = refusal(new, old)
+    assert "2 of 3 acceptors" in error
+    assert "older copy" in error
+    assert not new.exists()
+    assert not (old / "retired").exists()
+
+
+def test_settings_are_inherited_unless_given(tmp_path: Path) -> None:
+    old = increment(tmp_path / "old", 1, phase1=3, phase2=1)
+    first = create_successor(tmp_path / "first", old).spec
+    first = replace(first, options=Options(batch=8, written_off=("L1",)))
+    (first.directory / "cluster.toml").write_text(first.to_toml())
+    second = create_successor(tmp_path / "second", first.directory).spec
+    assert (second.nodes, second.phase1, second.phase2) == (first.nodes, 3, 1)
+    assert second.options == Options(batch=8)
+    third = create_successor(tmp_path / "third", second.directory, acceptors=5).spec
+    assert third.protocol.quorums.phase2 == 3
+
+
+def test_a_host_that_lacks_its_new_disks_gets_no_empty_ones(tmp_path: Path) -> None:
+    create_successor(tmp_path / "new", increment(tmp_path / "old", 1))
+    elsewhere = replace(load_spec(tmp_path / "new"), directory=tmp_path / "elsewhere")
+    with pytest.raises(StorageError, match="would lack the history"):
+        preflight.prepare_disks(elsewhere, [NodeStore(elsewhere, "A1")], set(), new=True)
