@@ -70,8 +70,15 @@ class Child:
         silence = time.monotonic() - self._reported_at
         if report.status == "up" and silence > UNRESPONSIVE_SECONDS:
             report = NodeStatus(self.name, "unresponsive", f"silent for {silence:.0f} s")
+        if silence > node_process.REPORT_SECONDS + self._spec.options.election_timeout:
+            report = replace(report, leading=False)
         pid = None if self._process is None else self._process.pid
         return replace(report, pid=pid, incarnation=self._incarnation, seen=self._seen)
+
+    @property
+    def will_restart(self) -> bool:
+        """Whether the process has ended although nobody asked for that."""
+        return self._restart_at < math.inf
 
     def start(self) -> None:
         """Start the process; the node is broken if that fails."""

@@ -72,7 +72,8 @@ class Connection:
         """Submit a value, and return a future of the reply, which comes once it is applied.
 
         The command takes effect once, or the future raises `OutcomeUnknown`. That happens if the
-        client node which took it is lost; later commands go to another. Without a quorum it waits.
+        client node which took it is lost, or reaches no leader for `timeout` seconds; later
+        commands go to another. Without a quorum of acceptors, the command waits.
 
         Callbacks of the future run on the connection's thread, and must not wait for an answer.
 

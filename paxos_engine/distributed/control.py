@@ -29,7 +29,8 @@ class NodeStatus(Struct, frozen=True):
         log_full: whether a leader refuses commands until other leaders take snapshots.
         unreachable: the peers to which it cannot send.
         seen: the peers that it has ever heard from.
-        refusal: why it last refused a datagram, if it ever did.
+        refusal: what it last refused from a peer, and why.
+        blocked: the nodes from which its fault plan cuts it off.
     """
 
     name: str
@@ -43,6 +44,7 @@ class NodeStatus(Struct, frozen=True):
     unreachable: tuple[str, ...] = ()
     seen: tuple[str, ...] = ()
     refusal: str = ""
+    blocked: tuple[str, ...] = ()
 
 
 class GetStatus(Struct, tag=True):

@@ -25,7 +25,7 @@ from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.pump import ZmqPump
-from paxos_engine.distributed.rpc import RpcServer
+from paxos_engine.distributed.rpc import RpcClient, RpcServer
 from paxos_engine.distributed.services import (
     HistoryService,
     ReadHistory,
@@ -33,9 +33,10 @@ from paxos_engine.distributed.services import (
     SubmitService,
     is_leading,
 )
+from paxos_engine.distributed.session_renewal import RenewingClient
 from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.transport import READABLE, Listeners
-from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.faults.plan import FaultPlan, FaultRules
 from paxos_engine.inputs import FILL_GAPS
 from paxos_engine.roles.config import Rules
 from paxos_engine.roles.events import Answered, Event, FaultsChanged, WrittenOff
@@ -97,11 +98,14 @@ class NodeProcess:
         self._stopping = False
         self._faults = FaultPlan()
         self._unreachable: tuple[str, ...] = ()
+        self._blocked: tuple[str, ...] = ()
         self._service: SubmitService | HistoryService | None = None
         events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
         self._events = resources.enter_context(contextlib.closing(events))
         # A fresh client id: replies cached for an earlier incarnation must not match new commands.
-        protocol = replace(spec.protocol, run=secrets.token_hex(6))
+        protocol = replace(
+            spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
+        )
         if name in spec.leaders:
             protocol = replace(protocol, rules=Rules(machine=spec.load_machine()))
         store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
@@ -123,7 +127,11 @@ class NodeProcess:
             running.node.restore(store.note, is_first=True)
         if name in spec.clients:
             server = RpcServer(listeners, spec, name, "service", Submit)
-            self._service = SubmitService(server, running, self._reaches_leader)
+            leaders = [
+                resources.enter_context(RpcClient(spec, launch.key, leader))
+                for leader in spec.leaders
+            ]
+            self._service = SubmitService(server, running, self._reaches_leader, leaders)
         elif name in spec.leaders:
             server = RpcServer(listeners, spec, name, "service", ReadHistory)
             self._service = HistoryService(server, running, self._clock)
@@ -161,6 +169,8 @@ class NodeProcess:
                 service.send_replies()
             if self._clock() >= report_at and running.node.error is None:
                 self._report()
+                if isinstance(service, SubmitService):
+                    service.renewal.tick(self._clock())
                 report_at = self._clock() + REPORT_SECONDS
         if running.node.error is not None:
             raise running.node.error
@@ -183,6 +193,11 @@ class NodeProcess:
         match order:
             case SetFaults():
                 self._pump.plan = self._faults = FaultPlan.from_dict(order.plan)
+                rules = FaultRules(
+                    groups=tuple(map(frozenset, order.plan["groups"])),
+                    cuts=frozenset((sender, to) for sender, to in order.plan["cuts"]),
+                )
+                self._blocked = tuple(n for n in self._spec.nodes if rules.blocked(self._name, n))
                 self._events.publish("network", FaultsChanged(order.plan, order.reason))
             case Control("pause"):
                 running.pause()
@@ -211,6 +226,7 @@ class NodeProcess:
             unreachable=self._unreachable,
             seen=tuple(self._pump.seen),
             refusal=refusal,
+            blocked=self._blocked,
         )
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))

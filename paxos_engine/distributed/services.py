@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import secrets
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Annotated, Final, TypeAlias
 
 from msgspec import Meta, Struct
 
-from paxos_engine.distributed.rpc import Caller, RpcServer
+from paxos_engine.distributed.rpc import Caller, RpcClient, RpcServer
+from paxos_engine.distributed.session_renewal import RenewingClient, SessionRenewal
 from paxos_engine.inputs import GIVE_UP
-from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
@@ -124,12 +124,17 @@ class SubmitService:
     """Passes the commands of programs to a client node, and returns their outcomes."""
 
     def __init__(
-        self, server: RpcServer, running: RunningNode, reaches_leader: Callable[[], bool]
+        self,
+        server: RpcServer,
+        running: RunningNode,
+        reaches_leader: Callable[[], bool],
+        leaders: Sequence[RpcClient],
     ) -> None:
-        assert isinstance(running.role, PaxosClient)
+        assert isinstance(running.role, RenewingClient)
         self.server = server
         self.submissions = Submissions(lambda: running.post(self._submit_queued))
         self._running, self._client = running, running.role
+        self.renewal = SessionRenewal(self._client, leaders)
         self._reaches_leader = reaches_leader
         self._nonce = secrets.token_bytes(8)
         self._outcomes: dict[bytes, list[CommandOutcome]] = defaultdict(list)  # by connection
@@ -170,6 +175,7 @@ class SubmitService:
 
     def _on_outcome(self, connection: bytes, number: int, reply: Reply | OutcomeUnknown) -> None:
         if isinstance(reply, Reply):
+            self.renewal.last_used = reply.instance
             result = pack_value(reply.result)
             outcome = CommandOutcome(number, result, reply.sequence, reply.instance)
         else:

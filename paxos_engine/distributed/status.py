@@ -110,6 +110,10 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
             time.sleep(RETRY_SECONDS)
 
 
+def _reaches(sender: NodeStatus, to: NodeStatus) -> bool:
+    return to.name not in sender.unreachable + sender.blocked
+
+
 def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") -> ClusterStatus:
     """Decide from the status of each node whether the cluster can choose."""
     up = {node.name: node for node in nodes if node.status == "up"}
@@ -134,6 +138,6 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
         reason = f"the log of {primary.name} is full; start the other leaders, or set written_off"
     elif not clients:
         reason = "no client node is up to take commands"
-    elif all(primary.name in c.unreachable or c.name in primary.unreachable for c in clients):
+    elif not any(_reaches(client, primary) and _reaches(primary, client) for client in clients):
         reason = f"no client node is connected to the primary, {primary.name}"
     return ClusterStatus(nodes, primary.name if primary else None, reason, warning)

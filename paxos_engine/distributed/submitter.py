@@ -66,6 +66,7 @@ class _Link:
     error: str = ""
     heard_at: float = 0.0
     progress_at: float = 0.0
+    ready_at: float = 0.0
     pinged_at: float | None = None  # None once anything has been heard since
     unconfirmed: int = 0  # requests sent since anything was heard
 
@@ -195,6 +196,10 @@ class Submitter:
             self._contact.set()
         link.token, link.ready, link.error = reply.token, reply.ready, ""
         link.heard_at, link.pinged_at, link.unconfirmed = time.monotonic(), None, 0
+        if reply.ready or reply.outcomes:
+            link.ready_at = link.heard_at
+        elif link.heard_at - link.ready_at > self._timeout:
+            self._abandon(link, f"{link.rpc.node} is not running or reaches no leader")
         for each in reply.outcomes:
             if (callback := link.pending.pop(each.number, None)) is None:
                 continue

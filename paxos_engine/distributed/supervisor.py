@@ -98,8 +98,8 @@ class Supervisor:
             child.start()
         while not self._stopping:
             nodes = self._serve()
-            for node in nodes:
-                if node.status == "broken":
+            for child, node in zip(self._children, nodes, strict=True):
+                if node.status == "broken" or (child.will_restart and not self._stopping):
                     raise NodeFailure(f"{node.name} cannot start: {node.reason}")
             if all(node.status != "starting" for node in nodes):
                 return True

@@ -24,7 +24,7 @@ MAX_MESSAGE_BYTES: Final = 1 << 20
 """The largest message that a listener accepts. ZeroMQ disconnects whoever sends more."""
 
 MAX_REPLY_BYTES: Final = 16 << 20
-"""The largest message that a caller accepts; only chunks of event files come near it."""
+"""The largest message that a caller accepts; a page of the longest results fits."""
 
 MAX_QUEUED: Final = 512
 """How many messages may wait in each direction of a connection."""
@@ -34,6 +34,8 @@ MAX_QUEUED_REPLIES: Final = 4096
 
 REDIAL_SECONDS: Final = 10.0
 """How long a connection may be down before its host name is resolved again."""
+
+RESOLVE_RETRY_SECONDS: Final = 1.0
 
 _OPTIONS: Final = {
     zmq.LINGER: 0,
@@ -149,9 +151,10 @@ class Dialer:
         return True
 
     def _resolve(self) -> None:
+        delay = RESOLVE_RETRY_SECONDS
         with contextlib.suppress(OSError):  # the owner reports the peer as unreachable
-            self._resolved = self.address.resolve()
-        self._redial_at = time.monotonic() + REDIAL_SECONDS
+            self._resolved, delay = self.address.resolve(), REDIAL_SECONDS
+        self._redial_at = time.monotonic() + delay
 
 
 def is_readable(socket: Socket) -> bool:

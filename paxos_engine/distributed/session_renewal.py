@@ -1,0 +1,52 @@
+"""Makes an idle client node open a new session before its old one can expire.
+
+Sessions expire after a number of instances. While programs use one client node, the others would
+lose theirs unnoticed, and their next commands would end with an unknown outcome.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from typing import Final
+
+from paxos_engine.distributed.control import GetStatus, NodeStatus
+from paxos_engine.distributed.rpc import RpcClient, RpcError
+from paxos_engine.roles.client import PaxosClient
+from paxos_engine.roles.sessions import SESSION_TTL
+
+MAX_IDLE_INSTANCES: Final = SESSION_TTL // 4
+"""Well below the expiry, because the leaders' progress is known only with a delay."""
+
+POLL_SECONDS: Final = 0.5
+
+
+class RenewingClient(PaxosClient):
+    """A client that can leave its session."""
+
+    def leave_session(self) -> None:
+        """Open a new session with the next command; do nothing while commands use this one."""
+        if not self.unanswered:
+            self._session = 0
+
+
+class SessionRenewal:
+    """Follows the progress of `leaders` through their control ports, without blocking."""
+
+    def __init__(self, client: RenewingClient, leaders: Sequence[RpcClient]) -> None:
+        self.last_used = 0  # the instance of the client's latest reply
+        self._client, self._leaders = client, leaders
+        self._poll_at = 0.0
+
+    def tick(self, now: float) -> None:
+        """If it is time, read the leaders' last answers and ask again."""
+        if now < self._poll_at:
+            return
+        self._poll_at = now + POLL_SECONDS
+        for leader in self._leaders:
+            with contextlib.suppress(RpcError):  # `status` reports a differing cluster file
+                while (response := leader.receive()) is not None:
+                    applied = response.result(NodeStatus).applied or 0
+                    if applied - self.last_used > MAX_IDLE_INSTANCES:
+                        self._client.leave_session()
+            leader.send(GetStatus())
