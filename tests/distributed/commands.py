@@ -1,0 +1,24 @@
+"""Runs commands in the test's own process, which saves an interpreter start for each."""
+
+from __future__ import annotations
+
+from unittest import mock
+
+import click
+from click.testing import CliRunner, Result
+
+from paxos_tui.cli import cli
+
+
+def run(*arguments: object) -> Result:
+    with mock.patch("logging.basicConfig"):
+        return CliRunner().invoke(cli, [*map(str, arguments)], standalone_mode=False)
+
+
+def mistake(*arguments: object) -> str:
+    """Return the one line with which a command is refused."""
+    result = run(*arguments)
+    assert isinstance(result.exception, click.ClickException), result
+    assert result.exception.message.isprintable()
+    assert not result.output
+    return result.exception.message
