@@ -217,7 +217,9 @@ def _seconds(seconds: float) -> str:
 
 
 def _request(row: Row, messages: list[RowMessage], at: int) -> Iterator[LabelPart]:
-    forwards = any(client != row.node for client, _ in requested_keys(row.letters[0].body))
+    # With disks, the commands of node C1 carry an id such as C1-3fa9c2.
+    clients = (client for client, _ in requested_keys(row.letters[0].body))
+    forwards = any(row.node not in (client, client.partition("-")[0]) for client in clients)
     what = "forwards" if forwards else "request"
     yield LabelPart(f"{what} again" if row.again else what, "what")
     yield _values(row)

@@ -7,7 +7,7 @@ Python reserves has a trailing underscore here, but not in JSON.
 
 from __future__ import annotations
 
-from typing import Any, ClassVar, TypeAlias
+from typing import Any, ClassVar, Final, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import asdict
@@ -421,12 +421,25 @@ class Recovered(Event, frozen=True):
     forgotten: str = "nothing"
 
 
+_PROCESS_LOST: Final = "its memory and its unsynced records (its process ended: "
+
+
 class Crashed(Event, frozen=True):
     """A node stopped by a crash, power cut, wipe or error; `forgotten` describes the lost state."""
 
     name: ClassVar[str] = "crashed"
     kind: str
     forgotten: str
+
+    @classmethod
+    def by_exit(cls, reason: str) -> Crashed:
+        """Return the event for a process that ended; its unsynced records were only in memory."""
+        return cls("power cut", f"{_PROCESS_LOST}{reason})")
+
+    @property
+    def exit_reason(self) -> str:
+        """The `reason` given to `by_exit`, such as "killed by SIGKILL"; empty for other crashes."""
+        return self.forgotten.partition(_PROCESS_LOST)[2].removesuffix(")")
 
 
 class Restarted(Event, frozen=True):

@@ -207,6 +207,8 @@ def _environment_text(event: ev.Event) -> str:
             return f"receives a message from {from_}"
         case ev.Synced(mark):
             return f"has synced {counted(mark, 'record')} to disk so far"
+        case ev.Crashed(exit_reason=reason) if reason:
+            return f"goes down ({reason}), and loses its memory and its unsynced records"
         case ev.Crashed(kind, forgotten) if kind in CRASH_CAUSES:
             return f"goes down in {CRASH_CAUSES[kind]}, and loses {forgotten}"
         case ev.Crashed(kind):

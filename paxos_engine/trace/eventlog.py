@@ -162,23 +162,24 @@ class EventWriter:
             _path(self._directory, segment).unlink()
 
 
-def record_exit(directory: Path, reason: str, life: int | None = None) -> None:
+def record_exit(directory: Path, reason: str, life: int) -> None:
     """Append `crashed` for a process that has ended, which also marks its events as complete.
 
     Args:
         directory: the node's directory for events.
         reason: how the process ended, such as "killed by SIGKILL".
-        life: the process's life; by default the last one that has files.
+        life: the number of that process.
     """
     try:
         segments = _segments(directory)
-        if not segments or life not in (None, segments[-1][0]):
+        if not segments or life < segments[-1][0]:
             return
-        # Records that were not synced were still in the process's memory, as in a power cut.
-        crashed = Crashed("power cut", f"its memory, and what was not yet on disk ({reason})")
+        crashed = Crashed.by_exit(reason)
         block = _encode_block(_newest_block(directory)[1], [(time.time(), "", crashed)])
-        # A new segment, because the last one may end in a torn block.
-        with _create(_path(directory, (segments[-1][0], segments[-1][1] + 1))) as file:
+        # A new segment, because the last one may end in a torn block. A process that ended before
+        # it had a file has done nothing.
+        number = segments[-1][1] + 1 if life == segments[-1][0] else 0
+        with _create(_path(directory, (life, number))) as file:
             file.write(block)
     except OSError as error:
         _log.warning("cannot write events to %s: %s", directory, error.strerror)

@@ -97,7 +97,8 @@ class NodeView:
     @property
     def standing(self) -> str:
         """The node's status as a short label, naming the kind of crash if any."""
-        if self.status == "crashed":
+        event = self.changed.event if self.changed else None
+        if self.status == "crashed" and not (isinstance(event, ev.Crashed) and event.exit_reason):
             words = {"wipe": "wiped", "power cut": "power cut"}
             return words.get(self.status_reason, "crashed")
         return self.status

@@ -86,8 +86,15 @@ def test_a_block_torn_by_sigkill_is_no_hole(tmp_path: Path, torn: int) -> None:
 def test_a_life_whose_end_nobody_saw_is_a_hole(tmp_path: Path) -> None:
     live(tmp_path, 1, range(1))
     record_exit(tmp_path, "died before it had a file", 2)
-    live(tmp_path, 2, range(1))
-    assert [type(event) for event in read(tmp_path)] == [Dropped, Skipped, Dropped]
+    assert [type(event) for event in read(tmp_path)] == [Dropped, Skipped, Crashed]
+
+
+def test_a_process_that_is_killed_while_it_starts_is_no_hole(tmp_path: Path) -> None:
+    live(tmp_path, 1, range(0))
+    record_exit(tmp_path, "stopped", 1)
+    record_exit(tmp_path, "killed by SIGKILL", 2)
+    live(tmp_path, 3, range(1))
+    assert [type(event) for event in read(tmp_path)] == [Crashed, Crashed, Dropped]
 
 
 def test_a_full_disk_is_a_hole_and_one_warning(
@@ -110,7 +117,7 @@ def test_a_full_disk_is_a_hole_and_one_warning(
 def test_damage_never_invents_an_event_or_hides_a_hole(tmp_path: Path) -> None:
     live(tmp_path, 1, range(5))
     (path,) = tmp_path.iterdir()
-    record_exit(tmp_path, "stopped")
+    record_exit(tmp_path, "stopped", 1)
     complete, original = read(tmp_path), path.read_bytes()
     for seed in range(200):
         rng = random.Random(seed)

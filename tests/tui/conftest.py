@@ -18,6 +18,7 @@ from paxos_engine import Cluster
 from tests.tui.clock import Clock
 
 WITH_A_CLUSTER = {
+    "test_attach.py": "the console on a cluster of processes",
     "test_node_faults.py": "nodes that break under load, with real disks",
     "test_check.py": "a recording of the demo",
     "test_cli.py": "paxos-tui run, and signals",

@@ -6,6 +6,7 @@ from typing import Final
 
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
+from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 OFFERS: Final = (
@@ -18,6 +19,8 @@ OFFERS: Final = (
 def is_untouched(timeline: Timeline) -> bool:
     """Return whether this is a running cluster to which nothing was submitted yet."""
     view = timeline.latest
+    if isinstance(timeline, AttachedTimeline):
+        return False  # a real cluster is no place for first experiments
     return timeline.is_live and not (view.pending or view.answered or view.unknown)
 
 
