@@ -33,6 +33,7 @@ MAY_IMPORT = {
         *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
         "journal",
     },
+    "lessons": {"roles", "scenarios", "lab"},
     "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
     "scenarios": {
         "roles",

@@ -16,6 +16,7 @@ from typing import Final, NamedTuple
 from paxos_engine.journal.recorded import recording_of
 from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
+from paxos_engine.lab.narration import describe_move
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Setup
 from paxos_engine.scenarios.origins import Origin
@@ -110,6 +111,7 @@ def _scenario_text(path: Path, start: Setup, branch: SavedBranch) -> str:
     for move in branch.moves:
         actions = actions_of(move)
         lines += ["", "[[step]]", f"do = {_toml(actions[0] if len(actions) == 1 else actions)}"]
+        lines.append(f"say = {_toml(describe_move(move))}")
     if not branch.moves:
         lines += ["", "[[step]]", 'say = "The lab begins here."']
     lines += ["", "[expect]"]

@@ -281,7 +281,7 @@ class _TableParser:
         if not moves:
             raise table.error("", '[puzzle] needs solution = ["..."], a list of moves')
         for move in moves:
-            self._parse_checked(table, "solution", move, self._parse_action)
+            self._parse_checked(table, "solution", move, partial(parse_action, in_lab=True))
         return Puzzle(
             table.number("after", steps, 0, steps),
             under == "wrong",

@@ -1,0 +1,59 @@
+"""Puts the lab's moves into words, for exports, saved branches and lessons."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_engine.lab.moves import actions_of, parse_line
+from paxos_engine.roles.messages import KINDS
+from paxos_engine.scenarios import actions
+from paxos_engine.trace.wording import counted, listed
+
+MAX_DESCRIBED: Final = 5
+"""The actions of one move that get a sentence; a burst has hundreds."""
+
+_NODE_SENTENCES: Final = {
+    "fail": "Make {} fail",
+    "recover": "Bring {} back",
+    "power cut": "Cut the power of {}",
+    "wipe": "Wipe the disk of {}",
+    "suspect": "Let {} start phase 1",
+    "fill gaps": "Let {} fill its gaps",
+}
+
+
+def describe_move(move: str) -> str:
+    """Return a sentence for each action of a move: "Lose accept #2 from L1 to A1."."""
+    lines = actions_of(move)
+    sentences = [_describe(line) for line in lines[:MAX_DESCRIBED]]
+    if len(lines) > MAX_DESCRIBED:
+        sentences.append(counted(len(lines) - MAX_DESCRIBED, "more action"))
+    return " ".join(f"{text[0].upper()}{text[1:]}." for text in sentences)
+
+
+def _describe(line: str) -> str:
+    match action := parse_line(line):
+        case actions.MessageAction():
+            return _describe_messages(action)
+        case actions.NodeAction() if action.kind in _NODE_SENTENCES:
+            return _NODE_SENTENCES[action.kind].format(listed(action.nodes))
+        case actions.PassTime(seconds=None):
+            return "Let everything run" if action.delivers else "Wait for the next timer"
+        case actions.SwitchRules(name=name):
+            rules = "right rules" if name in ("", "right") else f"wrong rule {name}"
+            return f"Switch to the {rules}"
+    return line.strip()  # the other actions read well as they are written
+
+
+def _describe_messages(action: actions.MessageAction) -> str:
+    pattern, fields = action.pattern, dict(action.pattern.filters)
+    words = [
+        "duplicate" if action.verb == "double" else action.verb,
+        listed(sorted(KINDS[kind] for kind in pattern.kinds)) if pattern.kinds else "everything",
+        f"#{fields['instance']}" if "instance" in fields else "",
+        fields.get("value", ""),
+        fields.get("number", ""),
+        f"from {listed(sorted(pattern.senders))}" if pattern.senders else "",
+        f"to {listed(sorted(pattern.receivers))}" if pattern.receivers else "",
+    ]
+    return " ".join(filter(None, words))

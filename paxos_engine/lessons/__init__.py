@@ -1,0 +1,1 @@
+"""Lessons: scenarios with a task, which the learner solves in the lab."""

@@ -1,0 +1,112 @@
+"""Repeats a learner's moves under the right rules, and finds the move at which they differ."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from itertools import zip_longest
+
+from paxos_engine.lab import Lab
+from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.roles import events
+from paxos_engine.scenarios.expectations import value_text
+
+
+@dataclass(frozen=True, slots=True)
+class Divergence:
+    """The first move that has another effect under the right rules.
+
+    Args:
+        move: its number among the learner's moves, from 1.
+        played: how many of `Comparison.moves` lead up to and include it.
+        wrong: what a node did under the wrong rule.
+        right: what it does under the right rules.
+    """
+
+    move: int
+    played: int
+    wrong: str
+    right: str
+
+
+@dataclass(frozen=True, slots=True)
+class Comparison:
+    """The learner's moves under the right rules.
+
+    Args:
+        moves: those that are still possible, as they are written there.
+        divergence: None if the rules made no difference.
+        outcome: a sentence that says how these moves end.
+    """
+
+    moves: tuple[str, ...]
+    divergence: Divergence | None
+    outcome: str
+
+
+def compare_with_right_rules(lesson: Lesson, wrong: Lab) -> Comparison:
+    """Repeat the moves of `wrong` from the start of the task, under the right rules."""
+    right = lesson.lab_after(lesson.puzzle.after)
+    divergence = None
+    for number, move in enumerate(wrong.moves, 1):
+        start = len(right.entries)
+        is_impossible = bool(right.replay([move]))
+        if divergence is None:
+            before = wrong.entries[wrong.offsets[number - 1] : wrong.offsets[number]]
+            if found := _first_difference(before, right.entries[start:]):
+                instead = "the move is impossible" if is_impossible else found[1]
+                divergence = Divergence(number, len(right.moves), found[0], instead)
+    return Comparison(right.moves, divergence, _outcome(lesson, right))
+
+
+def _outcome(lesson: Lesson, lab: Lab) -> str:
+    if not lesson.unmet(lab):
+        return "The same moves meet the goal under the right rules too."
+    chosen = ", ".join(f"{value} in #{instance}" for instance, value in lab.chosen().items())
+    verdict = "are still not safe" if lab.violations else "do no harm"
+    return f"Now the same moves {verdict}. Chosen: {chosen or 'nothing'}."
+
+
+def _first_difference(
+    wrong: Iterable[events.Entry], right: Iterable[events.Entry]
+) -> tuple[str, str] | None:
+    """Return what the first node that acts differently does under each of the rules."""
+    ours, theirs = _decisions(wrong), _decisions(right)
+    for node in ours | theirs:
+        pairs = zip_longest(ours.get(node, []), theirs.get(node, []), fillvalue="keeps waiting")
+        for one, other in pairs:
+            if one != other:
+                return f"{node} {one}", f"{node} {other}"
+    return None
+
+
+def _decisions(entries: Iterable[events.Entry]) -> dict[str, list[str]]:
+    by_node: dict[str, list[str]] = {}
+    for entry in entries:
+        if text := _describe(entry.event):
+            by_node.setdefault(entry.node, []).append(text)
+    return by_node
+
+
+def _describe(event: events.Event) -> str:
+    """Describe a protocol decision without its node; return "" for any other event."""
+    text = ""
+    match event:
+        case events.Promised():
+            reported = ", ".join(value_text(report.value) for report in event.reported)
+            text = f"promises {event.number} and reports {reported or 'no vote'}"
+        case events.Proposed():
+            text = f"proposes {value_text(event.value)} in #{event.instance} under {event.number}"
+        case events.AcceptedValue():
+            text = f"accepts {value_text(event.value)} under {event.number}"
+        case events.Rejected():
+            text = f"refuses {event.number}, because it has promised {event.promised}"
+        case events.Learned():
+            text = f"concludes that {value_text(event.value)} is chosen in #{event.instance}"
+        case events.Applied(duplicate_of=None):
+            text = f"applies {value_text(event.command)} in #{event.instance}"
+        case events.Applied():
+            text = f"skips #{event.instance}, because it repeats #{event.duplicate_of}"
+        case events.Answered():
+            text = f"gets the answer {event.result!r}"
+    return text

@@ -1,0 +1,101 @@
+"""A lesson: its labs, its goal, and the check that it can be solved."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.roles.events import Sent
+from paxos_engine.scenarios.expectations import Check
+from paxos_engine.scenarios.model import Expectations, Puzzle, Scenario, ScenarioStep
+from paxos_engine.scenarios.parser import ScenarioError
+
+
+@dataclass(frozen=True, slots=True)
+class Lesson:
+    """A scenario with a puzzle, and its position in the course, from 1."""
+
+    number: int
+    scenario: Scenario
+    puzzle: Puzzle
+
+    @property
+    def wrong_rule(self) -> str:
+        """The wrong rule under which the task runs, or ""."""
+        return self.scenario.wrong_rule if self.puzzle.wrong else ""
+
+    def introduction(self) -> list[tuple[int, ScenarioStep]]:
+        """Return the steps before the task, with their numbers. No question is left out."""
+        numbered = enumerate(self.scenario.steps, 1)
+        steps = [(n, step) for n, step in numbered if step.under != "wrong"]
+        last = max([self.puzzle.after, *(n for n, step in steps if step.prediction)])
+        return [(n, step) for n, step in steps if n <= last]
+
+    def lab_after(self, steps: int) -> Lab:
+        """Return a lab after some steps of the introduction, which follows the right rules."""
+        return Lab.from_scenario(self.scenario, after=steps)
+
+    def lab(self) -> Lab:
+        """Return a lab at the start of the task, where a wrong rule takes effect."""
+        return Lab.from_scenario(self.scenario, after=self.puzzle.after, wrong_rule=self.wrong_rule)
+
+    def unmet(self, lab: Lab) -> list[Check]:
+        """Return the parts of the goal that the events in `lab` do not meet."""
+        safety, *checks = lab.check(self.puzzle.goal)
+        # Under a wrong rule, a goal that names no invariant does not demand safety.
+        if self.puzzle.goal.violates or not self.puzzle.wrong:
+            checks.append(safety)
+        return [check for check in checks if not check.met]
+
+    def is_out_of_reach(self, lab: Lab) -> bool:
+        """Return whether something has happened that rules the goal out for good."""
+        goal = self.puzzle.goal
+        agreement = lab.checker.agreement
+        decided = {n: value for n, value in goal.chosen.items() if agreement.chosen(n) is not None}
+        final = Expectations(
+            goal.line, chosen=decided, unanswered=goal.unanswered, never=goal.never
+        )
+        _, *checks = lab.check(final)
+        return not all(check.met for check in checks)
+
+    def aside(self, lab: Lab) -> str:
+        """Return the text of the aside that the learner's moves triggered last, or ""."""
+        events = (entry.event for entry in (*lab.history(), *lab.entries))
+        messages = {event.message: event.body for event in events if isinstance(event, Sent)}
+        latest, text = 0, ""
+        for aside in self.scenario.asides:
+            if aside.under in ("both", "wrong" if self.puzzle.wrong else "right"):
+                seq = next((e.seq for e in lab.entries if aside.when.matches(e, messages)), 0)
+                if seq > latest:
+                    latest, text = seq, aside.say
+        return text
+
+    def verify(self) -> None:
+        """Check that the solution meets the goal, and that doing nothing does not.
+
+        Raises:
+            ScenarioError: names the file and the line of the mistake.
+        """
+        goal_line = self.puzzle.goal.line
+        for number, step in self.introduction():
+            self._check_steps(number, step.line)
+        self._check_steps(self.puzzle.after, goal_line)
+        lab = self.lab()
+        if not self.unmet(lab):
+            raise self._error(goal_line, "goal: it is met before the first move")
+        for line, move in self.puzzle.solution:
+            try:
+                lab.do(move)
+            except LabError as error:
+                raise self._error(line, f"solution: {move!r} is impossible: {error}") from error
+        if unmet := self.unmet(lab):
+            raise self._error(goal_line, f"goal: the solution does not meet it: {unmet[0]}")
+
+    def _check_steps(self, count: int, line: int) -> None:
+        try:
+            self.lab_after(count)
+        except LabError as error:
+            raise self._error(line, str(error).removeprefix(f"{self.scenario.file}: ")) from error
+
+    def _error(self, line: int, text: str) -> ScenarioError:
+        return ScenarioError(f"{self.scenario.file}:{line}: {text}")
