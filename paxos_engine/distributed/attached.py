@@ -22,7 +22,7 @@ from paxos_engine.distributed.control import Action, Control, SetFaults
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import load_spec
 from paxos_engine.faults.plan import FaultPlan
-from paxos_engine.roles.events import Violation
+from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.observers import make_header
@@ -105,7 +105,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self._connection: Connection | None = None
         self._catch_up = catch_up
         self._caught_up_at = self._renew_at = 0.0
-        self._error = ""
+        self._error = self._hole = ""
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, name="paxos-attached", daemon=True)
         ports = {name: address.port for name, address in spec.nodes.items()}
@@ -245,7 +245,8 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
     @property
     def checked(self) -> str:
         """Why the checker cannot confirm safety; empty while it sees every event."""
-        return self._error or self._watch.unchecked
+        # The checker names its first hole, whose size would soon be out of date.
+        return self._error or self._watch.error or (self._watch.unchecked and self._hole)
 
     @property
     def checked_rules(self) -> tuple[Invariant, ...]:
@@ -338,6 +339,10 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             self.violation = self._found.popleft()
             self._merge.insert("checker", self.violation)
         entries = self._merge.drain(max_entries)
+        for entry in entries:
+            if isinstance(entry.event, Skipped) and not self._hole:
+                cause = "attached late" if entry.seq == 1 else "events were skipped"
+                self._hole = entry.event.reason or cause
         self.past.extend(entries)
         self.trace.extend(entries)
         return len(entries)
