@@ -16,7 +16,14 @@ from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
 
 CallName: TypeAlias = Literal[
-    "submit", "open session", "ask first", "give up", "fill gaps", "write off", "suspect"
+    "submit",
+    "open session",
+    "ask first",
+    "give up",
+    "fill gaps",
+    "write off",
+    "suspect",
+    "snapshot",
 ]
 
 
@@ -53,6 +60,8 @@ def dispatch_call(call: Call, role: Role, now: float) -> Effects:
             return role.fill_gaps(now)
         case Call("write off", leaders), PaxosLeader():
             return role.write_off(leaders)
+        case Call("snapshot"), PaxosLeader():
+            return role.take_snapshot(now)
         case Call("suspect"), PaxosLeader():
             role.election.suspect_at = now
             return Effects()

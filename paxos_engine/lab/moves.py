@@ -34,11 +34,11 @@ def parse_line(line: str) -> Action:
         raise LabError(str(error)) from error
 
 
-def submit_move(value: str, leader: str) -> str:
+def submit_move(value: str, leader: str, client: str = "C1") -> str:
     """Write the move that submits `value` as it is."""
     if "\n" in value:
         raise LabError("a value in the lab must fit on one line")
-    return f"submit {shlex.quote(value)} at {leader}"
+    return f"submit {shlex.quote(value)} at {leader}" + ("" if client == "C1" else f" by {client}")
 
 
 def match_by_content(line: str, world: LabWorld) -> str:

@@ -101,6 +101,11 @@ class PaxosClient(Role):
         return self._sequence
 
     @property
+    def preferred_leader(self) -> str:
+        """The leader that gets the next request."""
+        return self._primary
+
+    @property
     def unanswered(self) -> int:
         """How many commands have no answer yet."""
         return len(self._waiting) + len(self._in_flight)

@@ -200,6 +200,12 @@ class PaxosLeader(Role):
             self._prepare("on demand", now, effects)
         return self._finish(effects, now)
 
+    def take_snapshot(self, now: float) -> Effects:
+        """Take a snapshot now, without waiting for `snapshot_every` instances."""
+        effects = self._effects()
+        self.learner.take_snapshot(effects)
+        return self._finish(effects, now)
+
     def write_off(self, leaders: Iterable[str]) -> Effects:
         """Stop waiting for the snapshots of permanently lost `leaders` (`SnapshotTracker`)."""
         self.snapshot_tracker.write_off(leaders)

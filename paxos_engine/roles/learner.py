@@ -230,8 +230,7 @@ class Learner:
             effects.events += rows
             assert self.log.applied_up_to == self.log.chosen_up_to, "nothing chosen may wait"
         if self.log.applied_up_to >= self.snapshot_applied + self._snapshot_every:
-            snapshot = self.log.take_snapshot()
-            self._persist_snapshot(snapshot, "taken", effects)
+            self.take_snapshot(effects)
         return rows
 
     # --- snapshots and compaction --------------------------------------------------------
@@ -240,6 +239,11 @@ class Learner:
     def snapshot_applied(self) -> int:
         """The last instance that the local snapshot covers; 0 if there is none."""
         return self.log.snapshot.applied if self.log.snapshot else 0
+
+    def take_snapshot(self, effects: Effects) -> None:
+        """Take and store a snapshot, unless the last one covers everything that is applied."""
+        if self.log.applied_up_to > self.snapshot_applied:
+            self._persist_snapshot(self.log.take_snapshot(), "taken", effects)
 
     def compact(self, up_to: int, effects: Effects) -> None:
         """Compact the log up to `up_to`, as far as the local snapshot covers it."""

@@ -130,6 +130,7 @@ NODE_VERBS: Final = {
     "fill-gaps": "fill gaps",
     "clock": "clock",
     "write-off": "write off",
+    "snapshot": "snapshot",
 }
 """Maps each verb that acts on nodes to the simulator's action kind."""
 

@@ -142,15 +142,19 @@ def past_origin(past: Past, at: int | None, progress: Progress | None = None) ->
 
 def recording_origin(path: Path, at: int | None, progress: Progress | None = None) -> Origin:
     """Cut a recording, which may have been made under a wrong rule; see `past_origin`."""
+    return past_origin(recorded_past(path, at, progress), at, progress)
+
+
+def recorded_past(path: Path, at: int | None, progress: Progress | None = None) -> Past:
+    """Load the journal of a recording, reporting progress towards `at`. Raises LabError."""
     rules = (RIGHT, *(rule.rules for rule in WRONG_RULES.values()))
     report = progress or _ignore
     try:
-        past = load_past(path, rules, lambda seq: report(min(seq, at or seq), at or 0))
+        return load_past(path, rules, lambda seq: report(min(seq, at or seq), at or 0))
     except OSError as error:
         raise LabError(f"{path} cannot be read: {error.strerror or error}") from error
     except (JournalError, TraceFormatError) as error:
         raise LabError(str(error)) from error
-    return past_origin(past, at, progress)
 
 
 def _ignore(done: int, total: int) -> None:

@@ -151,7 +151,7 @@ class ScriptedWorld(World):
         node = self.node(name)
         if action.kind == "write off":
             return self._write_off(name)
-        if action.kind in ("suspect", "fill gaps") and node.status == "up":
+        if action.kind in ("suspect", "fill gaps", "snapshot") and node.status == "up":
             if not isinstance(node.role, PaxosLeader):
                 return f"{name} is not a leader"
             if action.kind == "suspect" and node.role.state is not LeaderState.FOLLOWING:

@@ -249,6 +249,8 @@ class SimulatedNodes:
                 self.nodes[name].call(SUSPECT, self.clocks[name].local(t))
             case "fill gaps" if up:
                 self.call(name, FILL_GAPS, self.clocks[name].local(t))
+            case "snapshot" if up:
+                self.call(name, Call("snapshot"), self.clocks[name].local(t))
             case "deafen" if name not in self.deaf:
                 self.deaf.append(name)
             case _:
