@@ -1,0 +1,214 @@
+"""Generates random branches for the search, as a series of takeovers.
+
+Uniformly random moves seldom complete a phase. So a branch follows the protocol in outline: a
+leader claims, hears a quorum, proposes, and reaches some acceptors. Faults fall in between, and
+undelivered messages may arrive much later. Each branch uses only some kinds of faults (Groce et
+al., "Swarm Testing", 2012). Nothing here knows which rules are in force.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import random
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterator
+from typing import Final, TypeAlias
+
+from paxos_engine.lab.choices import move_for
+from paxos_engine.lab.lab import Lab
+from paxos_engine.lab.moves import submit_move
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.simulation.cut import LabError
+
+Moves: TypeAlias = Iterator[str]
+"""Each move is made before the next one is generated."""
+
+MAX_TAKEOVERS: Final = 5
+
+MAX_SINGLE_DELIVERIES: Final = 4
+"""More messages than this on one link, as after a burst, are delivered in one move."""
+
+RUN_BRIEFLY: Final = "run-on 0.01 s"
+RUN_WITH_RETRIES: Final = "run-on 0.5 s"
+"""A plain `run-on` would spend ten virtual seconds in every branch that is stuck."""
+
+LETTERS: Final = "YZWVUTSRQP"
+
+_ACCEPTS: Final = (msg.Accept, msg.Accepts)
+
+
+def play_random_branch(lab: Lab, rng: random.Random, stop: Callable[[Lab], object]) -> None:
+    """Make random moves in `lab`, until the branch ends or `stop` returns a true value."""
+    for move in _RandomBranch(lab, rng).moves():
+        with contextlib.suppress(LabError):
+            lab.do(move)
+        if stop(lab):
+            return
+
+
+class _RandomBranch:
+    def __init__(self, lab: Lab, rng: random.Random) -> None:
+        self._lab = lab
+        self._rng = rng
+        self._leaders = lab.config.leader_names
+        self._acceptors = lab.config.acceptor_names
+        self._quorums = lab.config.quorums
+        self._submitted = 0
+        self._uses_store = rng.random() < 0.3
+        self._duplicate_rate = rng.choice((0.0, 0.0, 0.0, 0.4))
+        self._learn_rate = rng.choice((0.0, 0.0, 0.5, 1.0))
+        faults = (self._restart, self._old_copy, self._late, self._timeout, self._compaction)
+        self._faults = [fault for fault in faults if rng.random() < 0.35]
+
+    def moves(self) -> Moves:
+        lab, rng = self._lab, self._rng
+        if rng.random() < 0.8:
+            yield from self._repair()
+        leader = lab.primary
+        if leader:
+            yield from self._phase_two(leader)
+        for _ in range(rng.randint(1, MAX_TAKEOVERS)):
+            others = [name for name in self._leaders if name != leader]
+            leader = rng.choice(others if others and rng.random() < 0.8 else self._leaders)
+            yield from self._phase_one(leader)
+            yield from self._phase_two(leader)
+        if rng.random() < 0.3:
+            yield RUN_WITH_RETRIES
+        if self._uses_store:
+            yield RUN_BRIEFLY
+            yield submit_move("get k", lab.primary or leader, lab.config.client_names[0])
+            yield RUN_BRIEFLY
+
+    def _repair(self) -> Moves:
+        """End the faults of the starting moment, which may leave no quorum."""
+        faults = self._lab.faults
+        if faults.is_partitioned:
+            yield "heal"
+        servers = (*self._leaders, *self._acceptors)
+        yield from (f"recover {name}" for name in servers if self._lab.status(name) != "up")
+        if delay := max(map(faults.disk_delay_of, servers)):
+            yield "slow-disks 0 s"
+            yield f"wait {delay:f} s"
+
+    # --- the protocol --------------------------------------------------------------------
+
+    def _phase_one(self, leader: str) -> Moves:
+        if self._role(leader).state is not LeaderState.FOLLOWING and not self._lab.is_single:
+            yield f"crash {leader}\nrestart {leader}"
+        yield f"claim {leader}"
+        yield from self._collect_promises(leader)
+        yield from self._maybe_faults()
+
+    def _collect_promises(self, leader: str) -> Moves:
+        asked = self._some_acceptors(self._quorums.phase1 - (self._rng.random() < 0.1))
+        for acceptor in asked:
+            yield from self._deliver((msg.Prepare,), leader, acceptor, leader)
+        for acceptor in asked:
+            yield from self._deliver((msg.Promise, msg.Nack), acceptor, leader, leader)
+
+    def _phase_two(self, leader: str) -> Moves:
+        lab, rng = self._lab, self._rng
+        for _ in range(0 if lab.is_single else rng.choice((0, 1, 1, 1, 2))):
+            yield submit_move(self._next_value(), leader, rng.choice(lab.config.client_names))
+        if lab.config.mode == "classic":
+            yield from self._collect_promises(leader)
+        quorum = self._quorums.phase2
+        voters = self._some_acceptors(
+            rng.choice((quorum, quorum, quorum - 1, rng.randrange(quorum)))
+        )
+        skip_oldest = rng.random() < 0.2  # leaves a gap
+        for acceptor in voters:
+            yield from self._deliver(_ACCEPTS, leader, acceptor, leader, skip_oldest)
+        if rng.random() < self._learn_rate:
+            for acceptor in voters:
+                yield from self._deliver((msg.Accepted,), acceptor, leader, leader)
+        yield from self._maybe_faults()
+
+    def _deliver(
+        self, kinds: Collection[type], sender: str, to: str, leader: str, skip_oldest: bool = False
+    ) -> Moves:
+        """Deliver the messages on one link that carry the present number of `leader`."""
+        number = self._role(leader).number
+        envelopes = [
+            each
+            for each in self._lab.pending()
+            if (each.sender, each.to) == (sender, to)
+            and type(each.message) in kinds
+            and getattr(each.message, "number", None) == number
+        ][skip_oldest:]
+        if len(envelopes) > MAX_SINGLE_DELIVERIES:
+            yield move_for("deliver", envelopes)
+            return
+        for envelope in envelopes:
+            if self._rng.random() < self._duplicate_rate:
+                yield move_for("double", [envelope])
+                yield move_for("deliver", [envelope])
+            yield move_for("deliver", [envelope])
+
+    # --- faults --------------------------------------------------------------------------
+
+    def _maybe_faults(self) -> Moves:
+        for fault in self._faults:
+            if self._rng.random() < 0.4:
+                yield from fault()
+
+    def _restart(self) -> Moves:
+        servers = (*self._leaders, *self._acceptors)
+        for name in self._rng.sample(servers, self._rng.randint(1, len(servers) // 2 + 1)):
+            yield f"power-cut {name}\nrestart {name}"
+
+    def _old_copy(self) -> Moves:
+        name = self._rng.choice(self._acceptors)
+        self._faults = [fault for fault in self._faults if fault != self._old_copy]
+        yield f"put-back {name} 0.5"
+        yield f"restart {name}"
+
+    def _late(self) -> Moves:
+        """Deliver most of what is left of one earlier round to the acceptors, or any message."""
+        rounds = defaultdict(list)
+        pending = self._lab.pending()
+        for envelope in pending:
+            if envelope.to in self._acceptors:
+                rounds[envelope.message].append(envelope)
+        late = self._rng.choice([*rounds.values(), self._rng.sample(pending, min(3, len(pending)))])
+        yield from (move_for("deliver", [each]) for each in late if self._rng.random() < 0.8)
+
+    def _timeout(self) -> Moves:
+        """Let timers fire, and deliver the requests that clients repeat."""
+        yield "wait 0.4 s"
+        requests = [e for e in self._lab.pending() if e.sender in self._lab.config.client_names]
+        yield from (move_for("deliver", [each]) for each in requests[-MAX_SINGLE_DELIVERIES:])
+
+    def _compaction(self) -> Moves:
+        """Take snapshots while one leader is away, and let heartbeats start the compaction."""
+        self._faults = [fault for fault in self._faults if fault != self._compaction]
+        away = self._rng.choice(self._leaders)
+        yield f"fail {away}"
+        yield f"write-off {away}"
+        yield from (f"claim {name}" for name in self._leaders if not self._lab.primary)
+        yield RUN_BRIEFLY
+        yield from (f"snapshot {name}" for name in self._leaders if name != away)
+        yield "wait 0.4 s"
+        yield f"recover {away}"
+        if self._rng.random() < 0.5:  # otherwise it catches up at once
+            yield from (f"cut {name}->{away}" for name in self._leaders if name != away)
+
+    # --- random choices ------------------------------------------------------------------
+
+    def _some_acceptors(self, count: int) -> list[str]:
+        up = [name for name in self._acceptors if self._lab.status(name) == "up"]
+        return self._rng.sample(up, min(count, len(up)))
+
+    def _next_value(self) -> str:
+        if self._uses_store:
+            return self._rng.choice(("incr k", "incr k", "get k"))
+        lap, letter = divmod(self._submitted, len(LETTERS))
+        self._submitted += 1
+        return f"{LETTERS[letter]}{lap or ''}"
+
+    def _role(self, leader: str) -> PaxosLeader:
+        role = self._lab.role(leader)
+        assert isinstance(role, PaxosLeader)
+        return role

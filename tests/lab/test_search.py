@@ -1,0 +1,102 @@
+"""Break it: the search for violations, and what it reports."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.checks.agreement import ONE_VALUE
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab.search import SAFETY_RULES, break_it
+from paxos_engine.roles.events import SnapshotMade
+from paxos_engine.scenarios.parser import read_scenario
+from paxos_engine.scenarios.runner import perform
+
+QUICK = ("small-quorum", "forget-votes", "compacted-is-empty", "highest-sequence")
+
+
+def first_finding(lab, rule):
+    steps = break_it(lab, rule)
+    return next(p for p in steps if p.stage in ("looking for two values", "done")).first
+
+
+def play(lab, finding):
+    for move in finding.moves:
+        lab.do(move)
+    assert finding.violation in [*lab.violations, lab.linearizability()]
+
+
+@pytest.mark.parametrize(
+    "rule", [pytest.param(r, marks=() if r in QUICK else pytest.mark.soak) for r in SAFETY_RULES]
+)
+def test_each_safety_rule_is_broken_by_moves_that_the_right_rules_survive(rule):
+    lab = Lab()
+    finding = first_finding(lab, rule)
+    assert (lab.moves, lab.entries) == ((), [])
+    play(lab, finding)
+    lab.switch_rules("")
+    assert (lab.violations, lab.linearizability()) == ([], None)
+
+
+@pytest.mark.parametrize("start", [Lab, Lab.single])
+def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start, tmp_path):
+    lab = start()
+    steps = [*break_it(lab, "own-value")]
+    end = steps[-1]
+    lengths = [len(step.two_values.moves) for step in steps if step.two_values]
+    assert lengths == sorted(lengths, reverse=True)
+    assert lengths[0] > lengths[-1] <= 10
+    assert end.first.violation.rule == "what is proposed is what the promises demand"
+    assert end.text == f"Under own-value, two values are chosen after {lengths[-1]} moves."
+    play(lab, end.best)
+    (path,) = lab.save(tmp_path / "broken.toml")
+    assert ONE_VALUE in [each.rule for each in perform(read_scenario(path)).violations]
+    with pytest.raises(LabError, match="two values are chosen already"):
+        break_it(lab)
+
+
+def test_a_search_continues_from_faults_and_from_a_first_violation():
+    lab = Lab(acceptors=5)
+    lab.do("fail A1,A2,A3", "partition L1", "slow-disks 0.5 s")
+    play(lab, first_finding(lab, "small-quorum"))
+    with pytest.raises(LabError, match="broken already"):
+        break_it(lab, "")
+    *_, end = break_it(lab)
+    play(lab, end.two_values)
+
+
+@pytest.mark.parametrize("mode", ["multi", pytest.param("classic", marks=pytest.mark.soak)])
+def test_a_search_begins_in_a_live_cluster(mode):
+    with Cluster(ClusterConfig(mode=mode, past_bytes=1 << 24)) as cluster:
+        cluster.submit("set k 5").result(30)
+        lab = Lab.from_cluster(cluster)
+    play(lab, first_finding(lab, "accept-below"))
+
+
+@pytest.mark.parametrize("tries", [15, pytest.param(500, marks=pytest.mark.soak)])
+def test_under_the_right_rules_it_reports_what_it_tried_also_when_cancelled(tries):
+    steps = [*break_it(Lab(), max_tries=tries)]
+    assert steps[-1].best is None
+    assert steps[2].text == f"Searching: 3 of {tries} branches."
+    for step, count in ((steps[2], 3), (steps[-1], tries)):
+        assert f"in {count} random branches under the right rules. That is no proof" in step.summary
+
+
+def test_a_seed_repeats_its_search():
+    assert first_finding(Lab(), "answer-first") == first_finding(Lab(), "answer-first")
+
+
+def test_rules_that_the_search_cannot_expose_are_explained():
+    with pytest.raises(LabError, match="only stops progress"):
+        break_it(Lab(), "never-again")
+    with pytest.raises(LabError, match="own-value"):
+        break_it(Lab(), "own-valeu")
+    assert "in two instances" in next(break_it(Lab.single(), "apply-twice")).summary
+
+
+def test_a_leader_takes_one_snapshot_on_demand():
+    lab = Lab()
+    events = [entry.event for entry in lab.do("snapshot L1", "snapshot L1")]
+    assert [event.applied for event in events if isinstance(event, SnapshotMade)] == [1]
+    with pytest.raises(LabError, match="A1 is not a leader"):
+        lab.do("snapshot A1")
