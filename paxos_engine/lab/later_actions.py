@@ -1,0 +1,165 @@
+"""Reads from a trace what was done to a cluster after a cut, and repeats it in the lab."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, Final, NamedTuple
+
+from paxos_engine.lab.lab import Lab
+from paxos_engine.lab.moves import submit_move
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.client import PaxosClient
+from paxos_engine.roles.messages import Request
+from paxos_engine.scenarios.scripted_world import NEVER
+from paxos_engine.simulation.cut import LabError
+from paxos_engine.simulation.past_cut import CHUNK, Progress
+from paxos_engine.trace.wording import counted
+
+MAX_SECONDS: Final = 60
+MAX_COMMANDS: Final = 2_000
+"""How much of the original run is repeated."""
+
+_CRASH_VERBS: Final = {"power cut": "power-cut", "wipe": "wipe"}
+
+_NODE_VERBS: Final = {
+    ev.Failed: "fail",
+    ev.Recovered: "recover",
+    ev.Paused: "pause",
+    ev.Resumed: "resume",
+    ev.Restarted: "restart",
+}
+
+
+class _Submission(NamedTuple):
+    client: str
+    sequence: int
+    value: str | bytes
+
+
+class LaterActions:
+    """The submissions, failures and partitions of a run after a cut, with their times.
+
+    Args:
+        lab: the lab at the cut.
+        entries: the original run from there on.
+        is_scripted: whether a scenario chose the leader of each command, instead of the client.
+        progress: called while reading and repeating.
+    """
+
+    def __init__(
+        self, lab: Lab, entries: Iterable[ev.Entry], is_scripted: bool, progress: Progress
+    ) -> None:
+        self._progress = progress
+        self._is_scripted = is_scripted
+        self._has_timers = lab.config.timing.heartbeat_every < NEVER
+        self._faults = lab.faults.to_dict()
+        self._written_off = set(lab.written_off)
+        self._actions: list[tuple[float, str | _Submission]] = []
+        self._first_asked: dict[tuple[str, int], str] = {}  # (client, sequence) -> leader
+        self._commands = 0
+        self._impossible: dict[int, str] = {}  # position in `_actions` -> reason
+        self._limit = self._read(entries, lab.now + MAX_SECONDS)
+
+    def repeat(self, lab: Lab) -> None:
+        """Do the actions at their times on a calm network, and run until all is answered."""
+        if lab.faults.profile != "calm":
+            lab.do("network calm")
+        for position, (t, action) in enumerate(self._actions):
+            self._progress(position, len(self._actions))
+            # Whole milliseconds, because a message needs one to arrive.
+            if (seconds := round(t - lab.now, 3)) > 0:
+                lab.do(f"run-on {seconds:.3f} s")
+            try:
+                lab.do(action if isinstance(action, str) else self._submit_move(lab, action))
+            except LabError as error:
+                self._impossible[position] = str(error)
+        lab.do("run-on")
+
+    def notes(self) -> list[str]:
+        """Return sentences on what was repeated, and what was not."""
+        commands = counted(self._commands, "later command")
+        others = counted(len(self._actions) - self._commands, "change")
+        notes = [
+            f"Both branches repeat {commands} and {others} to nodes or links, on a calm network."
+        ]
+        if self._limit:
+            notes.append(f"The rest of the run is left out: {self._limit}.")
+        if self._impossible:
+            reason = next(iter(self._impossible.values()))
+            notes.append(f"{len(self._impossible):,} of them could not be repeated: {reason}.")
+        return notes
+
+    def _read(self, entries: Iterable[ev.Entry], end: float) -> str:
+        """Collect the actions; return why reading stopped early, or ""."""
+        for done, entry in enumerate(entries):
+            if done % CHUNK == 0:
+                self._progress(done, 0)
+            match entry.event:
+                case _ if entry.t > end:
+                    return f"the limit is {MAX_SECONDS} s"
+                case ev.Skipped():
+                    return f"events from {entry.seq:,} on are missing"
+                case ev.Submitted(command=command) if not command.opens_session:
+                    if self._commands == MAX_COMMANDS:
+                        return f"the limit is {MAX_COMMANDS:,} commands"
+                    self._commands += 1
+                    submission = _Submission(entry.node, command.sequence, command.value)
+                    self._actions.append((entry.t, submission))
+                case ev.Sent(to=leader, body=Request(command)) if self._is_scripted:
+                    self._first_asked.setdefault((entry.node, command.sequence), leader)
+                case _:
+                    move = "\n".join(self._actions_for(entry.node, entry.event))
+                    is_repeat = move.startswith("give-up") and self._last_action() == move
+                    if move and not is_repeat:
+                        self._actions.append((entry.t, move))
+        return ""
+
+    def _last_action(self) -> str | _Submission:
+        return self._actions[-1][1] if self._actions else ""
+
+    def _actions_for(self, node: str, event: ev.Event) -> Iterator[str]:
+        match event:
+            case _ if type(event) in _NODE_VERBS:
+                yield f"{_NODE_VERBS[type(event)]} {node}"
+            case ev.Crashed(kind):
+                yield f"{_CRASH_VERBS.get(kind, 'crash')} {node}"
+            case ev.FaultsChanged(plan):
+                yield from _fault_actions(self._faults, plan)
+                self._faults = plan
+            case ev.WrittenOff(leaders, reason):
+                if not reason.endswith("wiped"):  # the wipe itself writes the leader off
+                    yield from (f"write-off {n}" for n in leaders if n not in self._written_off)
+                self._written_off = set(leaders)
+            case ev.Answered(result="given up", outcome="unknown"):
+                yield f"give-up {node}"
+            case ev.Prepared(reason="on demand"):
+                yield f"fill-gaps {node}"
+            case ev.Prepared(reason="takeover") if not self._has_timers:
+                yield f"claim {node}"
+
+    def _submit_move(self, lab: Lab, submission: _Submission) -> str:
+        client, sequence, value = submission
+        if isinstance(value, bytes):
+            raise LabError("a value in the lab must be text")
+        role = lab.role(client)
+        assert isinstance(role, PaxosClient)
+        asked = self._first_asked.get((client, sequence)) or self._first_asked.get((client, 0))
+        return submit_move(value, asked or role.preferred_leader, client)
+
+
+def _fault_actions(before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the actions that change partitions, cuts and disks. Random faults are left out."""
+
+    def changed(*keys: str) -> bool:
+        return any(before.get(key) != after.get(key) for key in keys)
+
+    if changed("groups", "cuts"):
+        if before.get("groups") or before.get("cuts"):
+            yield "heal"
+        if groups := after.get("groups"):
+            yield f"partition {' | '.join(','.join(group) for group in groups)}"
+        yield from (f"cut {sender}->{to}" for sender, to in after.get("cuts", ()))
+    if changed("disk_delay", "disk_delays"):
+        yield f"slow-disks {after.get('disk_delay', 0):f} s"
+        for node, seconds in after.get("disk_delays", {}).items():
+            yield f"slow-disks {seconds:f} s {node}"
