@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
-from benchmarks import console, headline, latency, throughput
+from benchmarks import cluster, console, headline, latency, throughput
 from benchmarks.harness import Spread
 from benchmarks.headline import Metric, cluster_metric
 from benchmarks.report import Results, format_spread, markdown, number
@@ -14,39 +14,56 @@ from benchmarks.versions import BASELINE
 
 @dataclass(frozen=True, slots=True)
 class Aim:
-    """A limit on the median ratio of a metric to a reference row."""
+    """A limit on the median ratio of a metric to a reference row, or on the metric itself."""
 
     metric: Metric
     bound: Literal["at most", "at least"]
     limit: float
-    reference: str
+    reference: str = ""
 
     def evaluate(self, results: Results) -> dict[str, Any]:
         """Return the aim and its verdict as JSON data."""
-        ratio = self.metric.ratio(results, self.reference)
+        figure = self.metric.find(results)
+        measured = (
+            figure.spread
+            if figure and not self.reference
+            else self.metric.ratio(results, self.reference)
+        )
         verdict, reason = "not measured", ""
-        if ratio:
+        if measured:
             met = (
-                ratio.median <= self.limit
+                measured.median <= self.limit
                 if self.bound == "at most"
-                else ratio.median >= self.limit
+                else measured.median >= self.limit
             )
             verdict = "met" if met else "missed"
-        elif self.metric.find(results):
+        elif figure:
             reason = "needs --baseline" if self.reference == BASELINE else f"needs {self.reference}"
+        elif self.metric.benchmark not in (*headline.BENCHMARKS, *results):
+            reason = f"needs --only {self.metric.benchmark}"
         return {
             "figure": f"{self.metric.label}, {self.metric.unit}",
             "bound": self.bound,
             "limit": self.limit,
-            "unit": f"x {self.reference}",
-            "measured": ratio.median if ratio else None,
-            "range": [ratio.low, ratio.high] if ratio else None,
+            "unit": f"x {self.reference}" if self.reference else self.metric.unit,
+            "measured": measured.median if measured else None,
+            "range": [measured.low, measured.high] if measured else None,
             "verdict": verdict,
             "reason": reason,
         }
 
 
 EXPLORE: Final = Metric("`explore`, with checks on", "simulator", "explore", "ours", "s")
+
+PROCESS_RATE: Final = Metric(
+    "nodes as processes", "cluster", cluster.THROUGHPUT, cluster.OURS, "commands/s"
+)
+PROCESS_MEMORY: Final = Metric(
+    "memory of the processes", "cluster", cluster.MEMORY, cluster.TOTAL, "late/early", cluster.OURS
+)
+PROCESS_TAKEOVER: Final = Metric(
+    "takeover after SIGKILL", "cluster", cluster.TAKEOVER, cluster.OURS, "heartbeat intervals"
+)
 
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 4, console.IDLE),
@@ -56,6 +73,9 @@ AIMS: Final = (
     Aim(cluster_metric(latency.FIVE_VOTERS), "at most", 1 / 1.25, BASELINE),
     Aim(cluster_metric(throughput.SMALL), "at least", 1.25, BASELINE),
     *(Aim(metric, "at least", 1, reference) for metric, reference in headline.IN_PROCESS),
+    Aim(PROCESS_RATE, "at least", 1, cluster.ONE_PROCESS),
+    Aim(PROCESS_MEMORY, "at most", 1.1),
+    Aim(PROCESS_TAKEOVER, "at most", 3),
 )
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import json
+import random
 import re
 import selectors
 import shutil
@@ -18,10 +19,11 @@ import threading
 import time
 import urllib.request
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any, Final
 
+from benchmarks.deployed import Deployed, takeover_figures
 from benchmarks.driver import OnReply, Window, closed_loop
 from benchmarks.syncobj import free_ports
 
@@ -31,6 +33,9 @@ NOTE: Final = "etcd: a process per member, every write synced; the client is Pyt
 
 MAX_OUTSTANDING: Final = 1_024
 """etcd is skipped above this many outstanding commands, because each needs a connection."""
+
+HEARTBEAT: Final = 0.1
+"""The default heartbeat interval of etcd, in seconds."""
 
 ELECTION_TIMEOUT: Final = 30.0
 """Seconds to wait for the members to connect and elect a leader."""
@@ -45,10 +50,31 @@ def load(
     outstanding: int, seconds: float, warm_up: float, nodes: int, size: int
 ) -> dict[str, float]:
     """Return throughput and latencies of `nodes` members with values of `size` bytes."""
-    with _cluster(nodes) as leader, Client(leader, outstanding, size) as client:
+    with deploy(outstanding, nodes, size) as system:
         window = Window(warm_up, seconds, outstanding)
-        closed_loop(client.submit, outstanding, window)
+        closed_loop(system.submit, outstanding, window)
         return window.figures()
+
+
+@contextmanager
+def deploy(outstanding: int, nodes: int, size: int) -> Iterator[Deployed]:
+    """Run `nodes` members, with `outstanding` connections to the leader."""
+    with _cluster(nodes) as (leader, members), Client(leader, outstanding, size) as client:
+        yield Deployed(client.submit, {"member": [member.pid for member in members.values()]})
+
+
+def takeover(nodes: int) -> dict[str, float]:
+    """Kill the leader, and return the time until another member answers a write."""
+    with _cluster(nodes) as (leader, members):
+        time.sleep(1 + random.random())
+        start = time.perf_counter()
+        members.pop(leader).kill()
+        url = f"http://127.0.0.1:{min(members)}/v3/kv/put"
+        while time.perf_counter() < start + ELECTION_TIMEOUT:
+            # A write that was forwarded to the dead leader would wait for seconds, so retry.
+            with suppress(OSError), urllib.request.urlopen(url, b'{"key": "a2V5"}', HEARTBEAT):
+                return takeover_figures(time.perf_counter() - start, HEARTBEAT)
+    raise RuntimeError(f"etcd: no takeover within {ELECTION_TIMEOUT:.0f} seconds")
 
 
 class Client:
@@ -118,8 +144,8 @@ def is_complete(response: bytes) -> bool:
 
 
 @contextmanager
-def _cluster(nodes: int) -> Iterator[int]:
-    """Run a cluster, and yield the client port of its leader."""
+def _cluster(nodes: int) -> Iterator[tuple[int, dict[int, subprocess.Popen[bytes]]]]:
+    """Run a cluster, and yield the client port of its leader and the members by client port."""
     ports = free_ports(2 * nodes)
     members = [
         (f"m{n}", f"http://127.0.0.1:{ports[n]}", f"http://127.0.0.1:{ports[nodes + n]}")
@@ -129,6 +155,7 @@ def _cluster(nodes: int) -> Iterator[int]:
     with ExitStack() as stack:
         # Use the working directory, as our cluster does: the temporary one may be in memory.
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=Path.cwd())))
+        started = []
         for name, peer, client in members:
             options = {
                 "name": name,
@@ -147,7 +174,9 @@ def _cluster(nodes: int) -> Iterator[int]:
             member = subprocess.Popen(["etcd", *flags], stdout=log, stderr=log)
             stack.callback(member.wait)
             stack.callback(member.kill)
-        yield _leader([client for _, _, client in members])
+            started.append(member)
+        leader = _leader([client for _, _, client in members])
+        yield leader, dict(zip(ports[nodes:], started, strict=True))
 
 
 def _leader(clients: list[str]) -> int:

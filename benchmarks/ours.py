@@ -8,10 +8,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from benchmarks.driver import Collector, OnReply, Submit, Window, closed_loop
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown, Reply, relax_collector
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.connection import Connection
 
 TIMEOUT = 60.0
 """Seconds within which a healthy cluster answers, however loaded the machine is."""
@@ -54,7 +57,7 @@ def value_of(size: int) -> str:
     return "v" * size
 
 
-def submitter(cluster: Cluster, value: str) -> Submit:
+def submitter(cluster: Cluster | Connection, value: str) -> Submit:
     """Return a function that submits `value` to `cluster`."""
 
     def submit(done: OnReply) -> None:

@@ -9,16 +9,22 @@ from __future__ import annotations
 import importlib.util
 import json
 import logging
+import os
+import random
 import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
-from collections.abc import Callable, Mapping
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+import psutil  # type: ignore[import-untyped]
+
+from benchmarks.deployed import Deployed, takeover_figures
 from benchmarks.driver import OnReply, Window, closed_loop
 
 PLAIN: Final = "PySyncObj"
@@ -65,6 +71,15 @@ def load(
     outstanding: int, seconds: float, warm_up: float, setting: str, deployment: Deployment
 ) -> dict[str, float]:
     """Return throughput and latencies in a closed loop; `setting` is a key of `SETTINGS`."""
+    with deploy(setting, deployment) as system:
+        window = Window(warm_up, seconds, outstanding)
+        closed_loop(system.submit, outstanding, window)
+        return window.figures()
+
+
+@contextmanager
+def deploy(setting: str, deployment: Deployment) -> Iterator[Deployed]:
+    """Run the replicas, with the leader in this process."""
     with ExitStack() as stack:
         leader = _leader(start_cluster(stack, SETTINGS[setting], deployment))
         value = "v" * deployment.size
@@ -75,9 +90,40 @@ def load(
 
             leader.put(value, callback=on_reply)
 
-        window = Window(warm_up, seconds, outstanding)
-        closed_loop(submit, outstanding, window)
-        return window.figures()
+        followers = [child.pid for child in psutil.Process().children()]
+        yield Deployed(submit, {"replica": [os.getpid(), *followers]})
+
+
+def takeover(nodes: int) -> dict[str, float]:
+    """Kill the leader's process, and return the time until a surviving replica gets an answer."""
+    from pysyncobj import SyncObjConf  # noqa: PLC0415 - an extra
+
+    with ExitStack() as stack:
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=Path.cwd())))
+        own, *others = addresses = [f"127.0.0.1:{port}" for port in free_ports(nodes)]
+        options = {
+            address: {**SETTINGS[PLAIN], "journalFile": str(directory / f"journal{index}")}
+            for index, address in enumerate(addresses)
+        }
+        children = {each: _spawn(stack, each, addresses, options[each]) for each in others}
+        replica = _start_replica(own, addresses, options[own] | FOLLOWER)
+        stack.callback(replica.destroy)
+        _wait_until(replica.isReady)
+        for name in FOLLOWER:  # another process leads, so this one may campaign from now on
+            setattr(replica.conf, name, getattr(SyncObjConf(), name))
+        time.sleep(1 + random.random())
+        leader = children.get(str(replica.getStatus()["leader"]))
+        if leader is None:
+            raise RuntimeError("PySyncObj: the leader changed by itself")
+        answered, start = threading.Event(), time.perf_counter()
+        leader.kill()
+        while time.perf_counter() < start + ELECTION_TIMEOUT:
+            # A command that was forwarded to the dead leader is lost, so retry.
+            replica.put("after", callback=lambda result, error: None if error else answered.set())
+            if answered.wait(0.05):
+                seconds = time.perf_counter() - start
+                return takeover_figures(seconds, replica.conf.appendEntriesPeriod)
+    raise RuntimeError(f"PySyncObj: no takeover within {ELECTION_TIMEOUT:.0f} seconds")
 
 
 def start_cluster(
@@ -92,16 +138,22 @@ def start_cluster(
         journal = str(directory / f"journal{index}") if deployment.durable else None
         options = {**setting, "journalFile": journal}
         if deployment.processes and index > 0:
-            arguments = json.dumps([address, addresses, options | FOLLOWER])
-            command = [sys.executable, "-m", __name__, arguments]
-            follower = stack.enter_context(
-                subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True)
-            )
-            stack.callback(follower.kill)
+            _spawn(stack, address, addresses, options | FOLLOWER)
         else:
             replicas.append(_start_replica(address, addresses, options))
             stack.callback(replicas[-1].destroy)
     return replicas
+
+
+def _spawn(
+    stack: ExitStack, address: str, addresses: list[str], options: Mapping[str, Any]
+) -> subprocess.Popen[bytes]:
+    command = [sys.executable, "-m", __name__, json.dumps([address, addresses, options])]
+    child = stack.enter_context(
+        subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True)
+    )
+    stack.callback(child.kill)
+    return child
 
 
 def _start_replica(address: str, addresses: list[str], options: Mapping[str, Any]) -> Any:
@@ -156,7 +208,7 @@ def free_ports(count: int) -> list[int]:
 
 
 def main() -> None:
-    """Run one follower until standard input closes, so that it cannot outlive its parent."""
+    """Run one replica until standard input closes, so that it cannot outlive its parent."""
     replica = _start_replica(*json.loads(sys.argv[1]))
     sys.stdin.read()
     replica.destroy()

@@ -46,9 +46,11 @@ def measure(scale: Scale, progress: Progress) -> list[Table]:
     return [table]
 
 
-def takeovers(failures: int, outstanding: int = 0) -> dict[str, float]:
+def takeovers(
+    failures: int, outstanding: int = 0, setup: ours.Setup | None = None
+) -> dict[str, float]:
     """Let primaries fail in turn; return the median time until a command is answered again."""
-    with ours.running(ours.Setup()) as cluster:
+    with ours.running(setup or ours.Setup()) as cluster:
         elapsed = [_takeover(cluster, outstanding) for _ in range(failures)]
         median = statistics.median(elapsed)
         intervals = median / cluster.config.heartbeat_every

@@ -1,0 +1,23 @@
+"""The benchmark of nodes as processes."""
+
+from __future__ import annotations
+
+import pytest
+
+from benchmarks import aims, cluster
+from benchmarks.harness import Table, make_rows
+from benchmarks.scale import QUICK
+
+
+@pytest.mark.parametrize(("intervals", "verdict"), [(2.9, "met"), (3.1, "missed")])
+def test_an_aim_without_a_reference_limits_the_figure(intervals: float, verdict: str) -> None:
+    aim = aims.Aim(aims.PROCESS_TAKEOVER, "at most", 3)
+    rows = make_rows({cluster.OURS: [{"heartbeat intervals": intervals}]})
+    assert aim.evaluate({"cluster": [Table(cluster.TAKEOVER, rows)]})["verdict"] == verdict
+    assert aim.evaluate({})["reason"] == "needs --only cluster"
+
+
+@pytest.mark.soak
+def test_a_quick_run_measures_all_three_aims() -> None:
+    results = {"cluster": list(cluster.measure(QUICK, lambda step: None))}
+    assert sum(aim["measured"] is not None for aim in aims.as_data(results)) == 3
