@@ -51,7 +51,7 @@ _LITERATURE: Final = {
     "history": "The chosen values, in the order of their instances.",
     "stable storage": "A disk: what is written there survives a crash. Promises and votes need it.",
     "safety": "Only a proposed value is chosen, only one, and nobody learns any other.",
-    "liveness": "Some value is chosen in the end. It needs a majority, and one leader left alone.",
+    "liveness": "Some value is chosen in the end. It needs a quorum, and one leader left alone.",
     "duel": "Two leaders keep outbidding each other in phase 1, so that nothing is chosen.",
     "nack": "An acceptor's refusal: it has promised a higher number.",
     "election": "How the leaders pick a primary. It matters for progress, not for safety.",
@@ -64,7 +64,7 @@ _LITERATURE: Final = {
     "p2": "Once a value is chosen, every chosen proposal with a higher number has that value.",
     "p2a": "Once a value is chosen, every accepted proposal with a higher number has that value.",
     "p2b": "Once a value is chosen, every proposal made with a higher number has that value.",
-    "p2c": "A leader proposes the highest-numbered value that a majority reports, if there is one.",
+    "p2c": "A leader proposes the highest-numbered value that a quorum reports, if there is one.",
     "raft": "A close relative of Multi-Paxos. It elects only a leader whose log is up to date.",
 }
 """Terms of "Paxos Made Simple" and of textbooks. They can be looked up, but get no footnotes."""
