@@ -85,7 +85,7 @@ def check_expectations(
 def value_text(value: Value | None) -> str:
     """Format a value in the syntax of scenario files."""
     values = [str(command.value) for command in commands_of(value or NOOP)]
-    return " + ".join(values) or "no-op"
+    return " + ".join(values) if values else "no-op"
 
 
 def _expect(text: str, met: bool, otherwise: str) -> Check:

@@ -85,6 +85,7 @@ class Performance:
         stopped: why the scenario was aborted; empty if it ran to the end.
         checks: the result of each expectation.
         turns: the entry with all inputs of the nodes, which comes last in a recording.
+        wrong_rule: the last wrong rule that was in force, also by a move of the lab; or empty.
     """
 
     scenario: Scenario
@@ -97,6 +98,7 @@ class Performance:
     stopped: str
     checks: tuple[Check, ...]
     turns: Entry | None = None
+    wrong_rule: str = ""
 
     @property
     def recording(self) -> tuple[Entry, ...]:
@@ -225,6 +227,7 @@ class _ScenarioRunner:
         command = f"paxos-tui play {name} --headless{' --wrong' * wrong}"
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
+        self._wrong_rule = scenario.wrong_rule if wrong else ""
         self._stop_at: int | None = None  # the entry at which to cut
         self._origin = _source_origin(scenario, depth) if scenario.start.source else None
         self._max_entries = MAX_ENTRIES
@@ -283,7 +286,7 @@ class _ScenarioRunner:
         stopped = stopped or self._play_steps()
         if self._is_too_long:
             stopped = f"the scenario was ended after {self._max_entries:,} events"
-        if not self._wrong and self._origin is None:
+        if not self._wrong_rule:
             stopped = describe_defects(self._world) or stopped
         assert self._checker is not None, "a trace begins with its header"
         violations, undecided = self._violations(self._checker)
@@ -307,6 +310,7 @@ class _ScenarioRunner:
             stopped,
             () if stopped else tuple(found),
             None if self._origin else turns,
+            self._wrong_rule,
         )
 
     def _play_steps(self, count: int | None = None) -> str:
@@ -360,6 +364,8 @@ class _ScenarioRunner:
             self._cursor = len(self._entries)
         actions = (action for action in step.do if not self._is_at_cut)
         error = next(filter(None, map(self._world.execute, actions)), "")
+        if isinstance(self._world, LabWorld):
+            self._wrong_rule = self._world.wrong_rule or self._wrong_rule
         if step.say:
             done = self._entries[-1].seq if step.do else seq
             self._narration.append(Told(seq, step.say, number, done))

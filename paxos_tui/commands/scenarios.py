@@ -10,7 +10,7 @@ from typing import Final
 
 import click
 
-from paxos_engine import write_trace
+from paxos_engine import Header, write_trace
 from paxos_engine.scenarios import (
     WRONG_RULES,
     Performance,
@@ -124,9 +124,12 @@ def report_lines(performance: Performance) -> Iterator[str]:
     scenario = performance.scenario
     yield from _labelled(scenario.id, scenario.title)
     yield from _labelled("question", scenario.question)
-    start = scenario.start
-    nodes = f"{counted(start.acceptors, 'acceptor')}, {counted(start.leaders, 'leader')}"
-    yield from _labelled("cluster", f"{nodes}, {start.mode} mode")
+    header = performance.entries[0].event
+    assert isinstance(header, Header), "a trace begins with its header"
+    nodes = (
+        f"{counted(len(header.acceptors), 'acceptor')}, {counted(len(header.leaders), 'leader')}"
+    )
+    yield from _labelled("cluster", f"{nodes}, {header.mode} mode")
     yield from _labelled("rules", _rules(performance))
     yield ""
     times = {entry.seq: entry.t for entry in performance.entries}
@@ -145,9 +148,9 @@ def report_lines(performance: Performance) -> Iterator[str]:
 
 
 def _rules(performance: Performance) -> str:
-    if not performance.wrong:
+    if not performance.wrong_rule:
         return "the right ones"
-    rule = WRONG_RULES[performance.scenario.wrong_rule]
+    rule = WRONG_RULES[performance.wrong_rule]
     return f"WRONG, {rule.name}: {rule.wrong}. Right: {rule.right}"
 
 

@@ -39,7 +39,7 @@ class NarratedScenario:
         synced and sent.
         """
         lines = self.performance.narration
-        next_seqs = [*(line.seq for line in lines[1:]), self.performance.entries[-1].seq + 1]
+        next_seqs = [*(line.seq for line in lines), self.performance.entries[-1].seq + 1][1:]
         return Narration(
             [
                 (
@@ -79,15 +79,17 @@ class NarratedScenario:
     @property
     def rules(self) -> str:
         """A short label for the rules in effect: right or wrong."""
-        return f"wrong rule {self.scenario.wrong_rule}" if self.performance.wrong else "right rules"
+        name = self.performance.wrong_rule
+        return f"wrong rule {name}" if name else "right rules"
 
     @property
     def about_rules(self) -> str:
         """A full description of the rules in effect."""
-        if not self.scenario.wrong_rule:
+        name = self.performance.wrong_rule or self.scenario.wrong_rule
+        if not name:
             return "Played under the right rules. This scenario has no wrong rule."
-        rule = WRONG_RULES[self.scenario.wrong_rule]
-        if self.performance.wrong:
+        rule = WRONG_RULES[name]
+        if self.performance.wrong_rule:
             return f"Played under a wrong rule, {rule.name}: {rule.wrong}. Right: {rule.right}."
         return f"Played under the right rules. The wrong one, {rule.name}: {rule.wrong}."
 
@@ -97,7 +99,7 @@ class NarratedScenario:
         performance = self.performance
         if not performance.good:
             return f"{performance.verdict[:1].upper()}{performance.verdict[1:]}."
-        if not performance.wrong:
+        if not performance.wrong_rule and performance.violation is None:
             return "No invariant was violated, and everything happened as expected."
         if performance.violation is None:
             harm = f", but {performance.stuck}" if performance.stuck else ""

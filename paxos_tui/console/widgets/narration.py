@@ -60,7 +60,7 @@ class NarrationPane(Drawn):
             outcome = f"{story.outcome} Press i for more."
         body = [Part(line, paint) for line in _wrapped(text, width, max_lines - 1 - bool(outcome))]
         if outcome:
-            good = "up" if story.performance.good and not story.performance.wrong else "fault"
+            good = "up" if story.performance.good and not story.performance.wrong_rule else "fault"
             body.append(Part(fit(visible(outcome), width).rstrip(), good))
         self._lines = [
             (Part("┃ ", "primary"), Part(Quoted(title), "primary"), Part(count, "dim")),
