@@ -4,8 +4,8 @@
         reply = cluster.submit("x").result(timeout=5)
         print(reply.instance, reply.result)
 
-Importing this package opens nothing and starts nothing. `paxos_engine.simulation` and
-`paxos_engine.scenarios` have public names of their own, and are imported separately.
+Importing this package opens nothing and starts nothing. The packages `lab`, `scenarios` and
+`simulation` have public names of their own, and are imported separately.
 """
 
 import os

@@ -56,7 +56,12 @@ MAY_IMPORT = {
 }
 """Engine package -> the other engine packages that it may import."""
 
-PUBLIC_PACKAGES = {"paxos_engine", "paxos_engine.scenarios", "paxos_engine.simulation"}
+PUBLIC_PACKAGES = {
+    "paxos_engine",
+    "paxos_engine.lab",
+    "paxos_engine.scenarios",
+    "paxos_engine.simulation",
+}
 """The packages that export the public API."""
 
 IO_MODULES = {

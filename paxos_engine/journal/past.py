@@ -106,6 +106,11 @@ class Past:
             self._add_start(number, seen)
             self._grown.notify_all()
 
+    def add_start(self, starts: Sequence[NodeStart]) -> None:
+        """Keep a checkpoint of all nodes that a replay has made. A recording has no others."""
+        with self._lock:
+            self._starts.add(starts[0].checkpoint.seq, starts)
+
     def add_state(self, seq: int, state: RunState) -> None:
         """Keep the checker and the network as of entry `seq`, so that a cut can start there."""
         oldest = self.oldest

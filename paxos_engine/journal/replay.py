@@ -66,7 +66,8 @@ class JournalReplay:
         self._next_block = min(node_start.block for node_start in start)
         self._inputs: list[deque[tuple[InputPosition, Input]]] = [deque() for _ in start]
         self._events: list[deque[Event]] = [deque() for _ in start]
-        self._stamps: deque[Stamps] = deque()
+        self._stamps: deque[tuple[int, Stamps]] = deque()  # each with its block
+        self._block = self._next_block  # of the last entry
         self._entries = self._replay(self.seq + 1)
 
     def __iter__(self) -> Iterator[Entry]:
@@ -84,6 +85,16 @@ class JournalReplay:
     def is_between_turns(self) -> bool:
         """Whether all events of the replayed turns have been yielded."""
         return not any(self._events)
+
+    def checkpoint(self) -> list[NodeStart] | None:
+        """Return a start for a replay from the next entry; None if there can be none here."""
+        # A replay reads no stamps from blocks before its first input.
+        if not self.is_between_turns or min(self.positions)[0] > self._block:
+            return None
+        return [
+            NodeStart(*position, NodeCheckpoint(self.seq + 1, node.copy()))
+            for position, node in zip(self.positions, self.nodes, strict=True)
+        ]
 
     def apply_silent_inputs(self) -> None:
         """Apply the remaining inputs of each node, up to the first that causes an event."""
@@ -131,7 +142,8 @@ class JournalReplay:
     def _all_stamps(self) -> Iterator[Stamps]:
         while self._stamps or self._load_block():
             if self._stamps:
-                yield self._stamps.popleft()
+                self._block, stamps = self._stamps.popleft()
+                yield stamps
 
     def _next_event(self, index: int, t: float) -> Event | None:
         events, inputs = self._events[index], self._inputs[index]
@@ -163,7 +175,7 @@ class JournalReplay:
             seen[index] += 1
             if (number, seen[index]) > self._start[index][:2]:
                 self._inputs[index].append(((number, seen[index]), item))
-        self._stamps.extend(stamps)
+        self._stamps.extend((number, each) for each in stamps)
         return True
 
 

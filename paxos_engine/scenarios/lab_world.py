@@ -193,7 +193,9 @@ class LabWorld(ScriptedWorld):
                 return f"{name} already knows which value is chosen"
             self.cluster.turn(name, [], [leader.claim], self.cluster.clocks[name].local(self.now))
             return ""
-        if action.kind == "recover" and node.disk.refusal:
+        if action.kind != "recover":
+            return super()._run_node_action(action, name)
+        if node.disk.refusal:
             return f"{name} cannot come back: {node.disk.refusal}"
         try:
             return super()._run_node_action(action, name)

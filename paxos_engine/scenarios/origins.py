@@ -31,6 +31,9 @@ from paxos_engine.trace.json_codec import TraceFormatError
 
 LAB_COMMAND: Final = "paxos-tui lab"
 
+_last_recording: Final[dict[tuple[Path, int, int, int], Past]] = {}
+"""The recording that was last cut. Its checkpoints make the next cut of it quick."""
+
 
 @dataclass(frozen=True, slots=True)
 class Origin:
@@ -150,11 +153,18 @@ def recorded_past(path: Path, at: int | None, progress: Progress | None = None) 
     rules = (RIGHT, *(rule.rules for rule in WRONG_RULES.values()))
     report = progress or _ignore
     try:
-        return load_past(path, rules, lambda seq: report(min(seq, at or seq), at or 0))
+        stat = path.stat()
+        version = (path.resolve(), stat.st_ino, stat.st_size, stat.st_mtime_ns)
+        past = _last_recording.get(version) or load_past(
+            path, rules, lambda seq: report(min(seq, at or seq), at or 0)
+        )
     except OSError as error:
         raise LabError(f"{path} cannot be read: {error.strerror or error}") from error
     except (JournalError, TraceFormatError) as error:
         raise LabError(str(error)) from error
+    _last_recording.clear()
+    _last_recording[version] = past
+    return past
 
 
 def _ignore(done: int, total: int) -> None:

@@ -282,7 +282,7 @@ class SimulatedNodes:
         return node.status == "broken" or bool(disk.refusal) or disk.is_damaged
 
     def _may_lose(self, name: str) -> bool:
-        lost = {*self.permanently_lost(), *self.deaf, name}
+        lost = {*self.permanently_lost(), *self.deaf, *self.written_off, name}
         survivors = [a for a in self.shape.acceptor_names if a not in lost]
         leaders = [leader for leader in self.shape.leader_names if leader not in lost]
         quorums = self.shape.quorums

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import cache
 from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
@@ -27,7 +28,7 @@ Progress: TypeAlias = Callable[[int, int], object]
 CHUNK: Final = 2_000
 """Entries between two reports of progress."""
 
-LONG_REPLAY: Final = 20_000
+LONG_REPLAY: Final = 10_000
 """Entries between the checkpoints that a long replay leaves for the next cut."""
 
 
@@ -44,7 +45,7 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
     Raises:
         LabError: the run cannot be continued there.
     """
-    try:
+    with _refusing():
         replay, state = _replay_to(past, at, progress)
         if not replay.is_between_turns:  # the journal ends within a turn
             replay, state = _replay_to(past, _last_complete(past, at), progress)
@@ -56,8 +57,6 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
             node.role.name: _node_state(past, index, node, replay.clock_offsets[index])
             for index, node in enumerate(replay.nodes)
         }
-    except (Hole, JournalError) as error:
-        raise LabError(f"this moment cannot be continued: {error}") from error
     # Recordings round times. A live run and its recording must continue from the same one.
     now = (math.floor(round(replay.now, TIME_DECIMALS) * 1000) + 1) / 1000
     network, in_flight = state.network, state.network.in_flight()
@@ -78,6 +77,9 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
 def network_at(past: Past, at: int, progress: Progress) -> NetworkState:
     """Return the state of the network after entry `at`. Raises LabError at a hole."""
     seq, state = _state_before(past, at)
+    if past.ends_at(at):  # a recording: replay it once, and leave checkpoints for the cut
+        with _refusing():
+            return _replay_to(past, at, progress)[1].network
     network = state.network.copy()
     for chunk in _chunks(past.entries(seq + 1, at)):
         network.observe_all(chunk)
@@ -85,12 +87,20 @@ def network_at(past: Past, at: int, progress: Progress) -> NetworkState:
     return network
 
 
+@contextmanager
+def _refusing() -> Iterator[None]:
+    try:
+        yield
+    except (Hole, JournalError) as error:
+        raise LabError(f"this moment cannot be continued: {error}") from error
+
+
 def _replay_to(past: Past, at: int, progress: Progress) -> tuple[JournalReplay, RunState]:
     first, checkpoint = _state_before(past, at)
     state, replay = checkpoint.copy(), past.replay_from(at)
     replay.stop_at = at
     begin = saved = min(first, replay.seq)
-    for entries in (past.entries(first + 1, replay.seq), replay):
+    for entries in (past.entries(first + 1, replay.seq), _leaving_checkpoints(past, replay)):
         for chunk in _chunks(entries):
             new = [entry for entry in chunk if entry.seq > first]
             state.network.observe_all(new)
@@ -101,6 +111,15 @@ def _replay_to(past: Past, at: int, progress: Progress) -> tuple[JournalReplay, 
                 past.add_state(saved, state.copy())
             progress(min(chunk[-1].seq, at) - begin, at - begin)
     return replay, state
+
+
+def _leaving_checkpoints(past: Past, replay: JournalReplay) -> Iterator[Entry]:
+    due = replay.seq + LONG_REPLAY
+    for entry in replay:
+        yield entry
+        if entry.seq >= due and (starts := replay.checkpoint()):
+            past.add_start(starts)
+            due = entry.seq + LONG_REPLAY
 
 
 def _last_complete(past: Past, at: int) -> int:
