@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import logging
 import math
 import os
 import secrets
 import signal
 import sys
 import time
-import traceback
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
@@ -52,6 +52,8 @@ from paxos_engine.wire.pump import PortInUse
 
 REPORT_SECONDS: Final = 0.1
 """The time between two status reports to the supervisor."""
+
+LOG_FORMAT: Final = "%(asctime)s %(levelname)s %(message)s"
 
 _ID_BITS: Final = 48
 _ID_BITS_PER_INCARNATION: Final = 36
@@ -249,6 +251,7 @@ def main(name: str, descriptor: int) -> int:
         # A node that is stuck in the user's code would never notice that its channel has closed.
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     os.set_inheritable(descriptor, False)
+    logging.basicConfig(format=LOG_FORMAT)
     relax_collector()
     channel = Connection(descriptor)
     try:
@@ -260,7 +263,7 @@ def main(name: str, descriptor: int) -> int:
         return 0  # the supervisor has gone
     except BaseException as error:  # the user's state machine may call sys.exit
         if not isinstance(error, ConfigError | StorageError | PortInUse):
-            traceback.print_exc()
+            logging.getLogger("paxos_engine.distributed").exception("%s is broken", name)
         with contextlib.suppress(OSError):
             channel.send_bytes(msgspec.msgpack.encode(NodeStatus(name, "broken", _describe(error))))
         return 1

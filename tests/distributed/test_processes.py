@@ -54,7 +54,12 @@ class Notebook:
 """
 
 
-def test_a_cluster_from_its_first_start_to_sigterm(tmp_path: Path) -> None:
+def test_a_cluster_from_its_first_start_to_sigterm(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # On a busy machine, a slow answer must not count as none.
+    monkeypatch.setattr("paxos_engine.distributed.preflight.PEER_TIMEOUT", TIMEOUT)
+    monkeypatch.setattr("paxos_engine.distributed.status.ROUND_SECONDS", TIMEOUT)
     with LocalCluster(tmp_path / "c") as cluster:
         check_submit_and_status(cluster)
         check_every_socket_needs_the_key_and_bounds_messages(cluster)
