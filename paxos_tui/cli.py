@@ -452,6 +452,28 @@ def play(
 
 
 @cli.command()
+@click.option("--single", is_flag=True, help="The textbook case: one instance, two proposers.")
+@console_options
+def lab(single: bool, theme: str, no_mouse: bool, plain: bool) -> None:
+    """Stop time, and decide what happens to each message.
+
+    First keys: . delivers the selected message and > its whole row, l and L lose them, p fails the
+    primary, T lets another leader take over, space runs on, backspace undoes, ? lists all keys.
+
+    In a running cluster, a recording or a scenario, O opens the lab at the cursor.
+    """
+    require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
+    from paxos_engine.lab import Lab  # noqa: PLC0415 - as above
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.lab import SINGLE_WELCOME, WELCOME, LabTimeline  # noqa: PLC0415 - as above
+
+    timeline = LabTimeline(Lab.single() if single else Lab())
+    timeline.remark = SINGLE_WELCOME if single else WELCOME
+    app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
+    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+
+
+@cli.command()
 @campaign_options
 @exhaustive_options
 def explore(

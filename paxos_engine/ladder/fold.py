@@ -211,6 +211,10 @@ class Ladder:
         other._times.extend(self._times)
         return other
 
+    def stop_merging(self) -> None:
+        """Give every further round its own row, however fast the rounds come."""
+        self._merges_rows = False
+
     def apply(self, entry: ev.Entry) -> None:
         """Update the rows with one trace entry."""
         handler = self._handlers.get(type(entry.event))

@@ -258,7 +258,23 @@ _DISPLAY: Final = (
     ),
 )
 
-ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_DISPLAY)
+_LAB: Final = (
+    Action(
+        *("enter.lab", "O", "O", "open the lab"),
+        "Stop time at the cursor and decide what happens next; the real run is untouched",
+        short="lab",
+    ),
+    Action(
+        *("enter.what_if", "I", "I", "what if"),
+        "Compare what happens with and without the messages at the cursor",
+    ),
+    Action(
+        *("enter.resume", "backspace", "backspace", "return to the lab"),
+        "Outside the lab: return to the lab that you left",
+    ),
+)
+
+ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LAB, *_DISPLAY)
 """All actions, in the order of the help screen."""
 
 PALETTE_ACTIONS: Final = (
@@ -280,6 +296,7 @@ SECTIONS: Final = {
     "nodes": "fail and recover nodes",
     "network": "the network",
     "time": "look back",
+    "enter": "try it yourself",
     "why": "understand",
     "look": "look around",
 }

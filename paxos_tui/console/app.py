@@ -20,16 +20,22 @@ from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
 from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.explain import ExplainHandler
+from paxos_tui.console.handlers.lab.branch import BranchHandler
+from paxos_tui.console.handlers.lab.entry import EntryHandler
+from paxos_tui.console.handlers.lab.faults import FaultHandler
+from paxos_tui.console.handlers.lab.moves import MoveHandler
 from paxos_tui.console.handlers.network import NetworkHandler
 from paxos_tui.console.handlers.nodes import NodeHandler
 from paxos_tui.console.handlers.processes import ProcessHandler
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
+from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.screens.work import WorkScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
 from paxos_tui.console.terminal import HangupSafeDriver
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
@@ -42,6 +48,7 @@ from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
 from paxos_tui.timeline.attached import AttachedTimeline
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
@@ -68,7 +75,11 @@ class PaxosApp(PaintingApp):
     """
 
     CSS = stylesheet()
-    BINDINGS: ClassVar = [QUIT_BINDING, SUSPEND_BINDING, *(action.binding for action in ACTIONS)]
+    BINDINGS: ClassVar = [
+        QUIT_BINDING,
+        SUSPEND_BINDING,
+        *(action.binding for action in (*LAB_ACTIONS, *SELECTION_ACTIONS, *ACTIONS)),
+    ]
     TITLE = "paxos-tui"
     COMMAND_PALETTE_BINDING = "ctrl+p"
     COMMANDS: ClassVar = {PaletteProvider}
@@ -106,10 +117,18 @@ class PaxosApp(PaintingApp):
         ui = self.viewer, self.main, self.dialogs
         self.time = SeekHandler(*ui)
         self.display_handler = DisplayHandler(*ui, self.theme_names)
+        explain = ExplainHandler(*ui, self.time)
+        self.lab_moves = MoveHandler(*ui, self.time, self.display_handler, explain)
+        self.lab_handlers: dict[str, object] = {
+            "lab": self.lab_moves,
+            "branch": BranchHandler(*ui),
+            **dict.fromkeys(("submit", "nodes", "network"), FaultHandler(*ui)),
+        }
         self.handlers: dict[str, object] = {
             "time": self.time,
             "look": self.display_handler,
-            "why": ExplainHandler(*ui, self.time),
+            "why": explain,
+            "enter": EntryHandler(*ui),
         }
         self.submit: SubmitHandler | None = None
         if cluster is not None:
@@ -193,7 +212,12 @@ class PaxosApp(PaintingApp):
         """The displayed timeline."""
         return self.viewer.timeline
 
+    @property
+    def _in_lab(self) -> bool:
+        return isinstance(self.timeline, LabTimeline)
+
     def _on_switch(self) -> None:
+        self.main.close_explanation()
         self.dialogs.clear_status()
         self.main.activate("ladder")
 
@@ -221,6 +245,10 @@ class PaxosApp(PaintingApp):
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
         handler_name, _, method = name.partition(".")
+        if self._in_lab and handler_name in self.lab_handlers:
+            if not isinstance(self.screen, WorkScreen):  # a click may arrive during a long move
+                getattr(self.lab_handlers[handler_name], method)(*args)
+            return
         handler = self.handlers.get(handler_name)
         if handler is None:
             self.dialogs.show_status(
@@ -249,6 +277,11 @@ class PaxosApp(PaintingApp):
             return False  # keys typed into the filter are text
         if parameters[:1] == ("look.screenshot",):
             return True  # users want screenshots of dialogs too, especially of a violation
+        name = str(parameters[0]) if parameters else ""
+        if name.startswith(("lab.", "branch.")) and not self._in_lab:
+            return False  # the key has its usual meaning
+        if name == "lab.line" and not self.main.is_ladder_active:
+            return False
         quits = parameters[:1] == ("look.quit",)
         return self.screen is self.main and (quits or not self.main.is_too_small)
 
@@ -263,9 +296,14 @@ class PaxosApp(PaintingApp):
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """Offer every action in the command palette, every scenario and every theme by name."""
         nodes = [*self.timeline.view.nodes]
-        for action in (*ACTIONS, *PALETTE_ACTIONS):
+        actions, handlers = [*ACTIONS, *PALETTE_ACTIONS], {*self.handlers}
+        if self._in_lab:
+            replaced = {action.key_label for action in LAB_ACTIONS}
+            actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
+            handlers.update(self.lab_handlers)
+        for action in actions:
             exists = action.name != "nodes.toggle" or action.args[0] in nodes
-            if action.name.partition(".")[0] in self.handlers and exists:
+            if action.name.partition(".")[0] in handlers and exists:
                 callback = partial(self.call_later, self.action_do, action.name, *action.args)
                 key = f" ({action.key_label})" if action.keys else ""
                 yield SystemCommand(action.title, help_text(self.timeline, action) + key, callback)
@@ -325,6 +363,8 @@ class PaxosApp(PaintingApp):
             self.submit.show_replies()
         self._index_new_events()
         self.time.tick(elapsed)
+        if self._in_lab:
+            self.lab_moves.tick(elapsed)
         self._watch_violation()
         self._catch_up()
         return True

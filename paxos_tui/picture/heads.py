@@ -47,9 +47,20 @@ PHASES: Final = {
 }
 """Labels for each leader phase, longest first."""
 
+PROPOSER_PHASES: Final = {
+    "preparing": ("phase 1", "ph. 1", "p1"),
+    "primary": ("phase 2", "ph. 2", "p2"),
+}
+
 
 def heads(
-    view: ClusterView, columns: Columns, focus: str = "", rows: int = 4, glyphs: Glyphs = GLYPHS
+    view: ClusterView,
+    columns: Columns,
+    focus: str = "",
+    rows: int = 4,
+    glyphs: Glyphs = GLYPHS,
+    *,
+    elections: bool = True,
 ) -> list[list[Part]]:
     """Return the header lines, most important first.
 
@@ -59,6 +70,7 @@ def heads(
         focus: the selected node.
         rows: the maximum number of lines.
         glyphs: the glyph set to draw with.
+        elections: False shows each leader as a proposer in phase 1 or 2, and none as primary.
     """
     names, status = _line("", columns), _line("state", columns)
     beat, number = _line("beat", columns), _line("number", columns)
@@ -66,7 +78,7 @@ def heads(
     isolated = {name for side in others for name in side} if rows < MIN_ROWS_FOR_SIDES else set()
     for name, x in columns.positions.items():
         node = view.nodes.get(name)
-        star = glyphs.leads if node is not None and node.leads else ""
+        star = glyphs.leads if elections and node is not None and node.leads else ""
         paint = "strong" if node is None or node.status == "up" else "down"
         names.centre(x, f"{name}{star}", "primary" if star else paint)
         if name == focus:
@@ -75,7 +87,9 @@ def heads(
             status.centre(x, _fitting(columns, "client"), "dim")
             continue
         labels, paint = (
-            _status_labels(node) if name not in isolated or node.status != "up" else CUT_OFF
+            _status_labels(node, elections)
+            if name not in isolated or node.status != "up"
+            else CUT_OFF
         )
         status.centre(x, _fitting(columns, *labels), paint)
         labels, paint = _heartbeat_labels(node, view.now, glyphs)
@@ -119,11 +133,13 @@ def _fitting(columns: Columns, *labels: str) -> str:
     return next((word for word in labels if len(word) < columns.step), "")
 
 
-def _status_labels(node: NodeView) -> tuple[tuple[str, ...], str]:
+def _status_labels(node: NodeView, elections: bool) -> tuple[tuple[str, ...], str]:
     if not node.status_seen:
         return ("not seen", "?"), "dim"
     if node.status != "up":
         return STATUS_LABELS[node.standing], "down"
+    if node.role == "leader" and not elections:
+        return PROPOSER_PHASES.get(node.phase, ("idle", "up")), "dim"
     if node.role == "leader":
         return PHASES[node.phase], "primary" if node.leads else "dim"
     return ("up",), "dim"

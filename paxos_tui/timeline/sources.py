@@ -106,7 +106,7 @@ class LiveSource:
 
     def read(self, place: Place) -> SourceReader:
         """Return the entries that follow `place`."""
-        return _SparseReader(self._after(seq_after(place.entry) - 1), place.line)
+        return SparseReader(self._after(seq_after(place.entry) - 1), place.line)
 
     def _after(self, seq: int) -> Iterator[Entry]:
         """Yield the entries after `seq`; `extend` may be called during the iteration."""
@@ -143,7 +143,7 @@ class _SequentialReader:
         return entry
 
 
-class _SparseReader(_SequentialReader):
+class SparseReader(_SequentialReader):
     """A reader that derives line numbers from `seq`, because entries may be missing."""
 
     def __next__(self) -> Entry:

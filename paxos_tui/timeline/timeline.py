@@ -8,10 +8,12 @@ from __future__ import annotations
 import time
 from bisect import bisect_right
 from collections.abc import Callable, Collection
+from pathlib import Path
 from typing import Final
 
-from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Violation
+from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
 from paxos_engine.ladder.rows import Row
+from paxos_engine.scenarios import Scenario
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
@@ -38,6 +40,7 @@ class Timeline:
 
     is_live = False
     story: NarratedScenario | None = None
+    origin: Past | Path | Scenario | None = None  # what a lab can rebuild the nodes from
 
     def __init__(
         self,
@@ -316,15 +319,19 @@ class Timeline:
         return row_at(rows, self.selected_seq)
 
     def _go_to(self, rows: list[Row], at: int, earliest: int = 0) -> None:
+        moment = max(self._moment_of(rows, at), earliest)
+        self._picked = rows[at].seq, moment
+        self.cursor.go_to_event(moment)
+
+    def _moment_of(self, rows: list[Row], at: int) -> int:
+        """Return the event at which the cursor stands on a row."""
         row = rows[at]
         moment = row.end
         if at + 1 < len(rows):
             moment = max(row.settled, min(moment, rows[at + 1].seq - 1))
         if row.violation is not None and at:  # it may fall between the previous row's votes
             moment = max(moment, rows[at - 1].chosen)
-        moment = max(moment, earliest)
-        self._picked = row.seq, moment
-        self.cursor.go_to_event(moment)
+        return moment
 
     # --- time ----------------------------------------------------------------------------
 
@@ -383,6 +390,7 @@ class LiveTimeline(Timeline):
     def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
+        self.origin = cluster.past if isinstance(cluster.past, Past) else None
 
     @property
     def verdict(self) -> SafetyVerdict:
@@ -413,6 +421,7 @@ class RecordedTimeline(Timeline):
 
     def __init__(self, source: Source, title: str) -> None:
         super().__init__(source, RecordedIndex(source), title)
+        self.origin = source.path if isinstance(source, TraceFile) else None
 
 
 class ScenarioTimeline(Timeline):
@@ -430,6 +439,7 @@ class ScenarioTimeline(Timeline):
         title = f"paxos-tui play {story.scenario.id}{wrong}"
         super().__init__(source, RecordedIndex(source), title, story.narration, story.speed)
         self.story = story
+        self.origin = story.scenario
 
     @property
     def violation(self) -> Violation | None:

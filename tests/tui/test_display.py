@@ -15,6 +15,7 @@ from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.dialogs import MESSAGE_SECONDS, WARNING_SECONDS
 from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.explain import ExplainHandler
+from paxos_tui.console.handlers.lab.entry import EntryHandler
 from paxos_tui.console.handlers.network import NetworkHandler
 from paxos_tui.console.handlers.nodes import NodeHandler
 from paxos_tui.console.handlers.seek import SeekHandler
@@ -42,7 +43,7 @@ def test_each_action_is_a_method_of_a_part_of_the_console() -> None:
         "network": NetworkHandler,
         "time": SeekHandler,
     }
-    parts |= {"look": DisplayHandler, "why": ExplainHandler}
+    parts |= {"look": DisplayHandler, "why": ExplainHandler, "enter": EntryHandler}
     for action in ACTIONS:
         part, _, method = action.name.partition(".")
         assert callable(getattr(parts[part], method)), action.name

@@ -17,6 +17,7 @@ from paxos_engine import (
     explain_instance,
     explain_node,
 )
+from paxos_engine.roles.events import Sent
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import Handler
@@ -33,6 +34,7 @@ from paxos_tui.console.widgets.instances import InstanceTable, NodeTable
 from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.legend import HEADINGS
+from paxos_tui.timeline.lab import LabTimeline
 
 MAX_LINES: Final = 12
 """Maximum number of sentences in the explanation of a violation."""
@@ -92,6 +94,12 @@ class ExplainHandler(Handler):
         oldest = next(iter(view.pending.values()))
         self._show(explain_command(self._evidence(), oldest.client, oldest.sequence))
 
+    def message(self, ident: str) -> None:
+        """Explain why the message `ident` was sent."""
+        _, entries = self.timeline.evidence()
+        sent = (e.seq for e in entries if isinstance(e.event, Sent) and e.event.message == ident)
+        self._event(next(sent, -1))
+
     # --- internals -----------------------------------------------------------------------
 
     def _row(self) -> None:
@@ -141,6 +149,7 @@ class ExplainHandler(Handler):
         main = self.main
         action = "nodes.write_off" if "write off" in explanation.remedy else "nodes.toggle"
         can_act = self.timeline.is_live and not refusal(self.timeline, action)
+        can_act |= isinstance(self.timeline, LabTimeline)
         keys = keys_for(explanation.remedy) if can_act else ""
         remedy = f"Press {keys}." if keys else ""
         main.explain(explanation, more, remedy, headings or main.active)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from collections.abc import Collection
+from functools import partial
 
 from paxos_engine import PROFILES
 from paxos_engine.runtime.gap_maker import GAP_VALUE, GapError, check_can_make_gap, make_gap
@@ -24,10 +26,7 @@ class NetworkHandler(ClusterHandler):
 
     def next_profile(self) -> None:
         """Step to the next fault profile."""
-        names = list(PROFILES)
-        now = self.cluster.faults.profile
-        position = names.index(now) if now in names else -1
-        self._set_profile(names[(position + 1) % len(names)])
+        self._set_profile(profile_after(self.cluster.faults.profile))
 
     def _set_profile(self, name: str) -> None:
         self.cluster.faults.set_profile(name)
@@ -46,25 +45,11 @@ class NetworkHandler(ClusterHandler):
         self.dialogs.ask(
             "Groups, such as L1,A1,A2 | L2,A3,A4,A5",
             self._partition,
-            validate=self._validate_groups,
+            validate=partial(validate_groups, self.cluster.nodes),
         )
 
-    def _validate_groups(self, text: str) -> str:
-        """Return an error message if `text` is not a valid partition, else ""."""
-        nodes = self.cluster.nodes
-        named = [node for group in parse_groups(text) for node in group]
-        unknown = sorted(set(named) - set(nodes))
-        if unknown:
-            return f"There is no {visible(unknown[0], 20)} in this cluster."
-        twice = next((node for node in named if named.count(node) > 1), "")
-        if twice:
-            return f"{twice} is in two groups."
-        return "" if all(parse_groups(text)) else "A group is empty."
-
     def _partition(self, text: str) -> None:
-        groups = parse_groups(text)
-        rest = set(self.cluster.nodes).difference(*groups)
-        self._apply_partition([*groups, rest] if rest else groups)
+        self._apply_partition(complete_groups(self.cluster.nodes, parse_groups(text)))
 
     def _apply_partition(self, groups: list[set[str]]) -> None:
         try:
@@ -124,6 +109,31 @@ class NetworkHandler(ClusterHandler):
             self._making_gap = False
 
 
+def profile_after(name: str) -> str:
+    """Return the name of the fault profile that follows `name`."""
+    names = list(PROFILES)
+    position = names.index(name) if name in names else -1
+    return names[(position + 1) % len(names)]
+
+
+def complete_groups(nodes: Collection[str], groups: list[set[str]]) -> list[set[str]]:
+    """Return `groups`, and one more for the nodes that are in none."""
+    rest = set(nodes).difference(*groups)
+    return [*groups, rest] if rest else groups
+
+
 def parse_groups(text: str) -> list[set[str]]:
     """Parse groups of node names, such as "L1,A1 | L2,A2"."""
     return [{*group.replace(",", " ").upper().split()} for group in text.split("|")]
+
+
+def validate_groups(nodes: Collection[str], text: str) -> str:
+    """Return an error message if `text` is not a valid partition, else ""."""
+    named = [node for group in parse_groups(text) for node in group]
+    unknown = sorted(set(named) - set(nodes))
+    if unknown:
+        return f"There is no {visible(unknown[0], 20)} in this cluster."
+    twice = next((node for node in named if named.count(node) > 1), "")
+    if twice:
+        return f"{twice} is in two groups."
+    return "" if all(parse_groups(text)) else "A group is empty."

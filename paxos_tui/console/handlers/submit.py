@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 import time
 from collections import deque
+from collections.abc import Callable
 from concurrent.futures import Future
+from functools import partial
 
 from paxos_engine import ClusterFailed, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
@@ -113,7 +115,10 @@ class SubmitHandler(ClusterHandler):
     def one(self) -> None:
         """Ask for a value and submit it."""
         self.dialogs.ask(
-            "Submit a value", self._submit_text, history=self._history, validate=self._refusal
+            "Submit a value",
+            self._submit_text,
+            history=self._history,
+            validate=partial(validate_lines, self._parse),
         )
 
     def _parse(self, line: str) -> str:
@@ -122,17 +127,6 @@ class SubmitHandler(ClusterHandler):
             return parse_value(line)
         check_value(line)
         return line
-
-    def _refusal(self, text: str) -> str:
-        """Return why `text` cannot be submitted; empty if it can."""
-        lines = numbered_lines(text)
-        for number, line in lines.items():
-            try:
-                self._parse(line)
-            except ValueError as error:
-                where = f"line {number:,}: " if len(lines) > 1 else ""
-                return f"Not submitted: {where}{error}."
-        return ""
 
     def _submit_text(self, text: str) -> None:
         """Submit `text`; several lines become one command each, after a confirmation."""
@@ -206,11 +200,11 @@ def numbered_lines(text: str) -> dict[int, str]:
     return {number: line for number, line in enumerate(lines, 1) if line.strip()}
 
 
-def validate_count(text: str) -> str:
+def validate_count(text: str, limit: int = 1_000_000) -> str:
     """Return an error message if `text` is not a valid burst size, else ""."""
-    if text.strip().isdecimal() and 1 <= int(text) <= 1_000_000:
+    if text.strip().isdecimal() and 1 <= int(text) <= limit:
         return ""
-    return f"{visible(text, 20)!r} is not a number from 1 to 1,000,000."
+    return f"{visible(text, 20)!r} is not a number from 1 to {limit:,}."
 
 
 def validate_rate(text: str) -> str:
@@ -222,3 +216,15 @@ def validate_rate(text: str) -> str:
     if 0.1 <= rate <= 5_000:
         return ""
     return f"{visible(text, 20)!r} is not a rate from 0.1 to 5000 per second."
+
+
+def validate_lines(parse: Callable[[str], str], text: str) -> str:
+    """Return why `text` cannot be submitted; empty if it can."""
+    lines = numbered_lines(text)
+    for number, line in lines.items():
+        try:
+            parse(line)
+        except ValueError as error:
+            where = f"line {number:,}: " if len(lines) > 1 else ""
+            return f"Not submitted: {where}{error}."
+    return ""

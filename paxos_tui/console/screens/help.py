@@ -15,6 +15,7 @@ from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, SECTIONS
+from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
 from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.paint import COLOURS, Painter
@@ -22,6 +23,7 @@ from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.text import visible
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 SIDE_BY_SIDE: Final = 104
@@ -59,6 +61,8 @@ class HelpText(Painter, Static):
         intro = Group(self._head("Paxos in six lines"), *map(Text, INTRO))
         glyphs = Group(self._head("signs"), self._legend(), Text(), self._colours())
         keys = Group(*self._keys())
+        if isinstance(self._timeline, LabTimeline):
+            intro = Group(self._head("keys in the lab"), self._lab_keys(), Text(), intro)
         if width < SIDE_BY_SIDE:
             return Group(intro, Text(), glyphs, Text(), keys)
         table = Table.grid(padding=(0, 3), expand=True)
@@ -75,6 +79,9 @@ class HelpText(Painter, Static):
             yield self._head(title)
             table = _two_columns()
             actions = [a for a in ACTIONS if a.name.partition(".")[0] == part]
+            if isinstance(self._timeline, LabTimeline):
+                replaced = {action.key_label for action in LAB_ACTIONS}
+                actions = [action for action in actions if action.key_label not in replaced]
             if any(action.key_label.isdecimal() for action in actions):
                 by_number = help_text(self._timeline, actions[0]).replace("A1", "A1 to A9")
                 table.add_row(Text("1 to 9", self.paint("primary")), Text(by_number))
@@ -90,6 +97,12 @@ class HelpText(Painter, Static):
         for keys, meaning in NAVIGATION_KEYS:
             table.add_row(Text(keys, self.paint("primary")), Text(meaning))
         yield table
+
+    def _lab_keys(self) -> Table:
+        table = _two_columns()
+        for keys, meaning in (*((a.key_label, a.help) for a in LAB_ACTIONS), *LAB_NAVIGATION_KEYS):
+            table.add_row(Text(keys, self.paint("primary")), Text(meaning))
+        return table
 
     def _legend(self) -> Table:
         table = _two_columns()

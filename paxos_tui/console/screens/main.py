@@ -15,6 +15,7 @@ from textual.widgets import Input, Static
 from paxos_engine import ClusterView, Explanation
 from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.screens.resizing import UsesLatestSize
+from paxos_tui.console.widgets.choice_pane import ChoicePane
 from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.do import Do
@@ -23,6 +24,7 @@ from paxos_tui.console.widgets.gap_pane import GapPane
 from paxos_tui.console.widgets.heads import Heads
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import Instances, NodeTable
+from paxos_tui.console.widgets.lab_panes import AcceptorPane, BranchPane, RemarkPane
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
@@ -38,6 +40,7 @@ from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 MIN_SIZE: Final = (60, 16)
@@ -68,6 +71,9 @@ PINNED: Final = ("gaps", "hearts")
 
 PANES: Final = ("ladder", "instances", *SIDE)
 """All panes, in tab order."""
+
+LAB_SIDE: Final = {"branches": "branches", **SIDE}
+LAB_PANES: Final = ("ladder", "branches", *PANES[1:])
 
 
 class MainScreen(UsesLatestSize, Screen[None]):
@@ -107,7 +113,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
             NodeTable("node"),
             MessageLogPane("log"),
         )
+        self.acceptors, self.choices, self.remark = AcceptorPane(), ChoicePane(), RemarkPane()
+        self.branches = BranchPane("branches")
         self._lists: dict[str, LineTable] = {
+            "branches": self.branches,
             "instances": self._instances,
             "node": self._node,
             "log": self._log,
@@ -129,15 +138,18 @@ class MainScreen(UsesLatestSize, Screen[None]):
         with Vertical(id="body"):
             with Vertical(id="picture"):
                 yield self._heads
+                yield self.acceptors
                 yield self._instances
                 yield self.ladder
+                yield self.choices
             with Vertical(id="side"):
                 yield self._tabs
-                for name in sorted(SIDE, key=lambda name: name in PINNED):
+                for name in sorted(LAB_SIDE, key=lambda name: name in PINNED):
                     yield self._lists[name]
             yield self.why
         yield Field(placeholder="words that a row must have: A1 accept, #4, pay Ann", id="filter")
         yield WelcomePane()
+        yield self.remark
         yield self._narration
         yield self._progress
         yield self._status
@@ -170,6 +182,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """The name of the active pane."""
         return self._active
 
+    @property
+    def is_ladder_active(self) -> bool:
+        """Whether the arrow keys belong to the ladder, and in the lab to the choices below it."""
+        return self._active == "ladder" and not self.why.has_focus
+
     def table(self) -> LineTable | None:
         """Return the active table, or None if the ladder is active."""
         return self._lists.get(self._active)
@@ -192,6 +209,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         columns = self._columns = self._lay_out_columns(timeline)
         view_changed = (timeline.follows, view) != self._seen
         self._seen = (timeline.follows, view)
+        lab = timeline if isinstance(timeline, LabTimeline) else None
+        self._show_lab(lab, columns)
         self._top.show(timeline)
         self._heads.show(view, columns, self.selected_node, self.glyphs)
         self._instances.columns = columns
@@ -203,18 +222,37 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
         self._update_titles(view)
-        self.set_class(not timeline.is_live, "-recorded")
+        self.set_class(not timeline.is_live and lab is None, "-recorded")
         self.set_class(timeline.story is not None, "-told")
         self.set_class(is_untouched(timeline), "-untouched")
         self.set_class(bool(partition_sides(view)), "-split")
-        if not timeline.is_live:
+        if self.has_class("-recorded"):
             self._progress.show(timeline)
             self._narration.show(timeline)
         self._status.show(timeline, notes, self.status_message())
         self.footer.show(footer_actions(timeline))
 
+    def _show_lab(self, lab: LabTimeline | None, columns: Columns) -> None:
+        if lab is not self.branches.timeline:
+            self.branches.timeline = lab
+            self.set_class(lab is not None, "-lab")
+            self.set_class(lab is not None and lab.is_single, "-single")
+            self.ladder.in_lab = lab is not None
+            self.ladder.shows_elections = not self.has_class("-single")
+            self._heads.shows_elections = self.ladder.shows_elections
+            self._tabs.set_names(LAB_SIDE if lab else SIDE)
+            self._bring_to_front("branches" if lab else "node")
+            self.call_after_refresh(self.redraw)
+        if lab is not None:
+            picked = self._instances.instance_at_cursor if self._active == "instances" else None
+            self.acceptors.show(lab, columns, picked)
+            self.choices.show(lab, columns)
+            self.remark.show(lab.remark)
+
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
         nodes = ordered(timeline.header, timeline.senders)
+        if isinstance(timeline, LabTimeline) and timeline.is_single:
+            nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
         columns = lay_out(nodes, width)
         if not columns.hidden:
@@ -285,7 +323,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def action_pane(self, step: int) -> None:
         """Activate the next or previous pane."""
-        self.activate(PANES[(PANES.index(self._active) + step) % len(PANES)])
+        panes = LAB_PANES if self.has_class("-lab") else PANES
+        self.activate(panes[(panes.index(self._active) + step) % len(panes)])
 
     def activate(self, name: str) -> None:
         """Show and focus the pane `name`."""
@@ -296,20 +335,24 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _focus_active(self) -> None:
         (self.table() or self.ladder).focus()
 
+    def _bring_to_front(self, name: str) -> None:
+        for other in LAB_SIDE:
+            self._lists[other].set_class(other == name, "-front")
+        self._tabs.show(name)
+
     def _mark_active(self, name: str) -> None:
         self._active = name
-        if name in SIDE:
-            for other in SIDE:
-                self._lists[other].set_class(other == name, "-front")
+        if name in LAB_SIDE:
+            self._bring_to_front(name)
         elif not any(pane.has_class("-front") for pane in self._lists.values()):
             self._node.add_class("-front")
-        self.set_class(name in SIDE, "-aside")
+        self.set_class(name in LAB_SIDE, "-aside")
         self.set_class(name == "instances", "-instances")
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Track the active pane, however it got the focus."""
         name = event.widget.id
-        if name in PANES and name != self._active:
+        if name in LAB_PANES and name != self._active:
             self._mark_active(name)
             self.call_after_refresh(self.redraw)
 
@@ -345,6 +388,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.why.focus()
         self.call_after_refresh(self.redraw)
 
+    def close_explanation(self) -> None:
+        """Close the explanation pane if it is open."""
+        if self.has_class("-why"):
+            self.remove_class("-why")
+            self._focus_active()
+            self.call_after_refresh(self.redraw)
+
     def _drawn_at_cursor(self) -> str:
         """Return the text of the node columns in the line under the cursor."""
         drawn: Sequence[Part] = ()
@@ -377,9 +427,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Leave the first that applies: explanation, filter, zoom, other pane, scenario."""
         field = self.query_one("#filter", Input)
         if self.has_class("-why"):
-            self.remove_class("-why")
-            self._focus_active()
-            self.call_after_refresh(self.redraw)
+            self.close_explanation()
         elif field.display or self.ladder.filter_text or self.ladder.cleared_seq:
             field.value = ""
             self.ladder.cleared_seq = 0
@@ -389,7 +437,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         elif self._active != "ladder":
             self.activate("ladder")
         else:
-            self.post_message(Do("look.back"))
+            self.post_message(Do("enter.leave" if self.has_class("-lab") else "look.back"))
         self.redraw()
 
     def _close_filter(self) -> None:

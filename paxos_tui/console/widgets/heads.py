@@ -22,13 +22,16 @@ class Heads(Drawn):
             super().__init__()
             self.node = node
 
+    shows_elections = True
     _lines: list[list[Part]]
     _columns: Columns | None = None
 
     def show(self, view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs) -> None:
         """Update the headers from `view`."""
         self._columns = columns
-        self._lines = heads(view, columns, focus, self.size.height, glyphs)
+        self._lines = heads(
+            view, columns, focus, self.size.height, glyphs, elections=self.shows_elections
+        )
         self.refresh_changed()
 
     @property

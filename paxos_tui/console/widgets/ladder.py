@@ -50,6 +50,8 @@ class LadderPane(Drawn, can_focus=True):
         Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
+    in_lab = False
+    shows_elections = True
     filter_text = ""
     cleared_seq = 0  # rows up to this event are hidden
     glyphs: Glyphs = GLYPHS
@@ -71,7 +73,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def shows(self, row: Row) -> bool:
         """Return whether a row matches the filter and has not been cleared."""
-        if row.seq <= self.cleared_seq:
+        if row.seq <= self.cleared_seq or (row.what == "leads" and not self.shows_elections):
             return False
         if not self.filter_text:
             return True
@@ -162,7 +164,7 @@ class LadderPane(Drawn, can_focus=True):
         later = [
             line for row in rows[max(at, begun) + 1 : at + height] for line in painter.later(row)
         ]
-        head = [LadderLine(0, tuple(_rule("later", painter.columns, "")))] if later else []
+        head = [LadderLine(0, tuple(heading_rule("later", painter.columns, "")))] if later else []
         self._top = before[0].row if before else 0
         return [*before, *head, *later][:height]
 
@@ -261,18 +263,20 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         legend, hint = "cleared", "escape shows all"
     else:
         for parts in ((legend, hint), (legend, "enter explains"), (legend,), (hint,), ()):
-            right = "  ".join((*parts, "tab: gap filling, heartbeats"))
+            right = "  ".join(
+                (*parts, "tab: branches" if pane.in_lab else "tab: gap filling, heartbeats")
+            )
             if cell_len(title + right) + 9 <= columns.width:
                 break
-        return _rule(title, columns, right)
-    return _rule(title, columns, "  ".join(word for word in (legend, hint) if word))
+        return heading_rule(title, columns, right)
+    return heading_rule(title, columns, "  ".join(word for word in (legend, hint) if word))
 
 
-def _rule(title: str, columns: Columns, right: str) -> list[Part]:
+def heading_rule(title: str, columns: Columns, right: str) -> list[Part]:
     """Return a horizontal rule with `title` on the left and `right`, if it fits, at the end."""
     free = columns.width - cell_len(title) - 5 - (cell_len(right) + 2 if right else 0)
     if free < 2:
-        return _rule(title, columns, "")
+        return heading_rule(title, columns, "")
     return [
         Part("── ", "dim"),
         Part(title, "strong"),

@@ -6,11 +6,12 @@ from collections.abc import Iterable, Sequence
 
 from rich.cells import cell_len
 
-from paxos_engine import Header
+from paxos_engine import Header, words
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, width_of
 from paxos_tui.picture.status import active_faults, status_sentences
 from paxos_tui.text import Quoted, counted, fit, visible
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 
@@ -54,8 +55,14 @@ class TopLine(Line):
         if timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))
-        if timeline.story is not None and timeline.story.performance.wrong:
-            signals.append(Part(f" WRONG RULE: {timeline.story.scenario.wrong_rule} ", "alarm"))
+        if timeline.story is not None and timeline.story.performance.wrong_rule:
+            signals.append(Part(f" WRONG RULE: {timeline.story.performance.wrong_rule} ", "alarm"))
+        if isinstance(timeline, LabTimeline):
+            hints.append(summary._replace(text=f"{max(timeline.header.quorum)} must agree"))
+            summary = Part("time stands still", "dim")
+            signals.insert(0, _lab_position(timeline))
+            if timeline.wrong_rule:
+                signals.append(Part(f" WRONG RULE: {timeline.wrong_rule} ", "alarm"))
         max_width = width - width_of([verdict])
         items = [summary, *signals, *hints]
         for optional in (summary, *hints, *signals):
@@ -79,17 +86,44 @@ class StatusLine(Line):
         if message.text:
             self.set_parts([Part(" "), _quoted(message)])
             return
-        is_over = not timeline.is_live and timeline.is_now
+        is_over = not (timeline.is_live or isinstance(timeline, LabTimeline)) and timeline.is_now
         leading, *others = status_sentences(timeline.view, is_over=is_over)
         redundant = [leading]
         if timeline.is_live and not timeline.is_now:
             past = Part("This is the past; the cluster keeps running.", "doubt")
             redundant = [past, leading]
         first = [Part(f"{note}.", "fault") for note in notes]
+        if isinstance(timeline, LabTimeline):
+            first += _lab_advice(timeline)
+            if timeline.is_single:
+                redundant, others = [], [_single_status(timeline)]
         fitting = fit_sentences(first, redundant, others, self.size.width - 1)
         self.set_parts(
             [Part(" "), *(piece for part in fitting for piece in (_quoted(part), Part(" ")))]
         )
+
+
+def _lab_position(lab: LabTimeline) -> Part:
+    position = f"branch {lab.branch}, move {lab.move_number}"
+    if lab.follows:
+        return Part(position, "strong")
+    return Part(f" {position} of {len(lab.moves)} ", "doubt")
+
+
+def _lab_advice(lab: LabTimeline) -> list[Part]:
+    if not lab.follows:
+        return [Part("This is the past: a new move starts a branch. End returns.", "strong")]
+    if lab.queued_moves:
+        left = counted(len(lab.queued_moves), "more move")
+        return [Part(f"Playing {left}. Space skips ahead, escape stops.", "strong")]
+    return []
+
+
+def _single_status(lab: LabTimeline) -> Part:
+    values = [visible(words(value), 20) for _, value in lab.view.chosen_values(lab.focus)]
+    if len(values) > 1:
+        return Part(f"{' and '.join(values)} are both chosen.", "fault")
+    return Part(f"{values[0]} is chosen.", "chosen") if values else Part("Nothing is chosen yet.")
 
 
 def fit_sentences(

@@ -34,9 +34,13 @@ class PaneTabs(Line):
         self._short = short
         self._active = ""
 
+    def set_names(self, names: Mapping[str, str]) -> None:
+        """Replace the tabs."""
+        self._names = dict(names)
+
     def show(self, active: str) -> None:
         """Paint the tabs; if `active` is not a tab, the previous tab stays marked."""
-        if active in self._names or not self._active:
+        if active in self._names or self._active not in self._names:
             self._active = active if active in self._names else next(iter(self._names))
         parts = []
         for name, title in self._titles():

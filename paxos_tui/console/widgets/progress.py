@@ -36,13 +36,14 @@ class Progress(Line):
         state = f"{glyph} {state}  " if width >= WIDE else f"{glyph} "
         head = [Part(state, "primary" if playing else "strong"), Part(count)]
         free = width - width_of([*head, Part(foot)])
-        bar = _bar(timeline.position, timeline.count, min(MAX_BAR, free - EVENT_WIDTH))
+        bar = progress_bar(timeline.position, timeline.count, min(MAX_BAR, free - EVENT_WIDTH))
         event = event_sentence(entry.event, timeline.view.messages)
         event_text = shorten_sentence(f"{entry.node} {event}", free - width_of(bar))
         self.set_parts([*head, *bar, Part(foot, "plain"), Part(visible(event_text), "dim")])
 
 
-def _bar(done: int, total: int, width: int) -> list[Part]:
+def progress_bar(done: int, total: int, width: int) -> list[Part]:
+    """Return a bar of `width` cells, or nothing if that is too narrow to read."""
     if width < MIN_BAR:
         return []
     filled = min(width, width * done // max(1, total))

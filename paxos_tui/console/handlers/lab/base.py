@@ -1,0 +1,99 @@
+"""Runs the lab's work off the UI thread, and brings the screen up to date afterwards."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import CancelledError
+from typing import TypeVar
+
+from paxos_engine.lab import Lab, LabError
+from paxos_tui.console.handlers.base import Handler
+from paxos_tui.console.screens.work import Job, WorkScreen
+from paxos_tui.text import sentence, visible
+from paxos_tui.timeline.lab import LabTimeline
+
+T = TypeVar("T")
+
+
+class JobHandler(Handler):
+    """A handler whose actions may take long."""
+
+    def run(self, job: Job[T], then: Callable[[T], None]) -> None:
+        """Run `job` and pass its result to `then`, or show why it was refused."""
+
+        def finish(_: object = None) -> None:
+            try:
+                result = job.future.result()
+            except LabError as error:
+                self.refuse(sentence(error))
+            except CancelledError:
+                self.dialogs.show_status("Cancelled.")
+            else:
+                then(result)
+
+        if job.start():
+            finish()
+        else:
+            self.dialogs.open(WorkScreen(job), finish)
+
+    def refuse(self, reason: str) -> None:
+        """Show why an action did nothing."""
+        self.dialogs.show_status(visible(reason, full=True), warning=True)
+
+
+class LabHandler(JobHandler):
+    """A handler that acts on the displayed lab."""
+
+    @property
+    def timeline(self) -> LabTimeline:
+        """The displayed lab."""
+        timeline = self.viewer.timeline
+        assert isinstance(timeline, LabTimeline), "these actions are dispatched only in the lab"
+        return timeline
+
+    def do(self, *actions: str) -> None:
+        """Make one move at the cursor."""
+        self.change(lambda lab: lab.do(*actions))
+
+    def change(self, work: Callable[[Lab], T], then: Callable[[T], None] | None = None) -> None:
+        """Take the lab back to the cursor, apply `work`, and show the result.
+
+        Args:
+            work: changes the lab, on a worker thread. If it raises `LabError`, nothing changes.
+            then: gets the result of `work` before the screen is painted.
+        """
+        timeline = self.timeline
+        timeline.finish_seek()
+        timeline.queued_moves.clear()
+        lab, number, branch = timeline.lab, timeline.move_number, timeline.branch
+
+        def apply(_: Job[T]) -> T:
+            try:
+                if number < len(lab.moves):
+                    lab.rewind(number)
+                result = work(lab)
+                lab.choices()  # cached by the lab; finding the next timer may take a while
+            except LabError:
+                lab.go_to(timeline.moves)
+                raise
+            finally:
+                timeline.is_busy = False
+            return result
+
+        def show(result: T) -> None:
+            self.dialogs.clear_status()
+            self.main.close_explanation()
+            timeline.sync()
+            timeline.remark = timeline.remark or lab.outcome
+            if timeline.branch != branch:
+                self.dialogs.show_status(f"This is branch {timeline.branch}. Tab lists them all.")
+            if then is not None:
+                then(result)
+            self.viewer.repaint()
+
+        timeline.is_busy = True
+        self.run(Job("Running the nodes.", apply, can_cancel=False), show)
+
+    def select_newest(self, _: object) -> None:
+        """Select the row that the last move has added."""
+        self.timeline.choices.select(0)

@@ -1,0 +1,137 @@
+"""Actions on a whole branch of the lab: other rules, the search for a violation, and saving."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Callable, Mapping
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
+
+from paxos_engine.scenarios import WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import WrongRule
+from paxos_engine.trace.wording import counted
+from paxos_tui.console.handlers.lab.base import LabHandler
+from paxos_tui.console.screens.rules import RulesScreen
+from paxos_tui.console.screens.work import Job
+from paxos_tui.text import visible
+from paxos_tui.timeline.lab import FIXED_RULES
+
+RIGHT: Final = "right"
+
+FIRST_RULE: Final = "own-value"
+"""The wrong rule that is offered first, because it is the easiest to understand."""
+
+
+class BranchHandler(LabHandler):
+    """Handles the "branch" actions."""
+
+    def rules(self) -> None:
+        """Ask for rules, and make the same moves under them."""
+        offered = RIGHT if self.timeline.wrong_rule else FIRST_RULE
+        self._choose("make the same moves under these rules", WRONG_RULES, offered, self._switch)
+
+    def _choose(
+        self, title: str, rules: Mapping[str, WrongRule], offered: str, then: Callable[[str], None]
+    ) -> None:
+        def chosen(name: str | None) -> None:
+            if name is not None:
+                then("" if name == RIGHT else name)
+
+        if self.timeline.has_fixed_rules:
+            self.refuse(FIXED_RULES)
+            return
+        texts = {RIGHT: "Paxos as it should be"} | {name: it.wrong for name, it in rules.items()}
+        self.dialogs.open(RulesScreen(title, texts, offered), chosen)
+
+    def _switch(self, rule: str) -> None:
+        def switched(skipped: list[str]) -> None:
+            text = f"Wrong rule: {WRONG_RULES[rule].wrong}." if rule else "The right rules apply."
+            if skipped:
+                text += f" Left out {counted(len(skipped), 'move')} that cannot happen now."
+            self.timeline.remark = text
+
+        self.change(lambda lab: lab.switch_rules(rule), switched)
+
+    # --- break it ------------------------------------------------------------------------
+
+    def break_it(self) -> None:
+        """Ask for rules, search for a violation under them, and play it."""
+        offered = self.timeline.wrong_rule or FIRST_RULE
+        self._choose("break it: search under these rules", SAFETY_RULES, offered, self._search)
+
+    def _search(self, rule: str) -> None:
+        lab, number = self.timeline.lab.fork(), self.timeline.move_number
+
+        def search(job: Job[SearchProgress]) -> SearchProgress:
+            lab.rewind(number)
+            for progress in break_it(lab, rule):
+                job.text, job.progress = progress.text, (progress.tried, progress.max_tries)
+                if job.is_cancelled:
+                    break
+            return progress
+
+        self.run(Job("Searching for a violation.", search), self._show_result)
+
+    def _show_result(self, result: SearchProgress) -> None:
+        timeline, moves = self.timeline, result.best.moves if result.best else ()
+
+        def show(_: object = None) -> None:
+            timeline.remark = result.summary
+            timeline.play_moves(moves[1:])
+            self.viewer.repaint()
+
+        if moves:
+            self.change(lambda lab: lab.do(moves[0]), show)
+        else:
+            show()
+
+    # --- saving --------------------------------------------------------------------------
+
+    def save(self) -> None:
+        """Ask for a file name, and save the branch as a scenario."""
+        branch = self.timeline.branch
+        self.dialogs.ask(
+            f"Save branch {branch} as",
+            lambda text: self._save(_path(text)),
+            initial=f"lab-{branch}.toml",
+            validate=_validate_path,
+        )
+
+    def _save(self, path: Path, *, overwrite: bool = False) -> None:
+        lab = self.timeline.lab.fork()
+
+        def write(job: Job[list[Path] | FileExistsError]) -> list[Path] | FileExistsError:
+            try:
+                return lab.save(path, overwrite, job.report)
+            except FileExistsError as error:
+                return error
+
+        def written(result: list[Path] | FileExistsError) -> None:
+            if isinstance(result, FileExistsError):
+                name = visible(str(result.filename or path), full=True)
+                replace = partial(self._save, path, overwrite=True)
+                self.dialogs.confirm(lambda: f"{name} already exists. Replace it?", replace)
+                return
+            how = f"To repeat it: paxos-tui play {shlex.quote(str(path))}"
+            if path not in result:
+                how = "The start of the run is gone, so this is a recording and not a scenario."
+            self.timeline.remark = f"Saved {' and '.join(map(str, result))}. {how}"
+            self.main.redraw()
+
+        self.run(Job(f"Saving {path}.", write), written)
+
+
+def _path(text: str) -> Path:
+    name = os.path.expanduser(text.strip())
+    return Path(name if name.lower().endswith(".toml") else f"{name}.toml")
+
+
+def _validate_path(text: str) -> str:
+    if not os.path.basename(text.strip()) or not text.isprintable():
+        return "Type the name of a file."
+    folder = _path(text).parent
+    return "" if os.path.isdir(folder) else f"There is no directory {visible(str(folder), 50)}."

@@ -1,0 +1,124 @@
+"""Actions that enter the lab from any run, and leave it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from paxos_engine.lab import Lab
+from paxos_engine.lab.what_if import what_if
+from paxos_engine.ladder.rows import Row
+from paxos_engine.scenarios import Scenario
+from paxos_tui.console.handlers.lab.base import JobHandler
+from paxos_tui.console.screens.work import Job
+from paxos_tui.console.widgets.message_log import MessageLogPane
+from paxos_tui.timeline.lab import LabTimeline, index_snapshot
+
+NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxos-tui lab."
+
+
+class EntryHandler(JobHandler):
+    """Handles the "enter" actions."""
+
+    _left: LabTimeline | None = None
+
+    def lab(self) -> None:
+        """Open the lab at the cursor."""
+        timeline = self.timeline
+        if isinstance(timeline, LabTimeline):
+            self.refuse("This is the lab. To start a branch, go up and make another move.")
+            return
+        if (origin := timeline.origin) is None:
+            self.refuse(NO_JOURNAL)
+            return
+        at, wrong, known = self._cut_seq(), self._is_wrong, index_snapshot(timeline)
+        newest = timeline.seq
+
+        def enter(job: Job[LabTimeline]) -> LabTimeline:
+            if isinstance(origin, Scenario):
+                lab = Lab.from_scenario(origin, newest if at is None else at, wrong=wrong)
+            elif isinstance(origin, Path):
+                lab = Lab.from_recording(origin, at, job.report)
+            else:
+                origin.wait_for(newest)
+                lab = Lab.from_past(origin, at, job.report)
+            return LabTimeline(lab, known=known, progress=job.report)
+
+        self.run(Job("Rebuilding the nodes at this moment.", enter), self._show)
+
+    def _cut_seq(self) -> int | None:
+        """Return where to cut: on a row that one node sends, before any of it has arrived."""
+        timeline, row = self.timeline, self._row()
+        if timeline.is_now:
+            return None
+        is_broadcast = row is not None and len({message.sender for message in row.letters}) == 1
+        return timeline.selected_seq if is_broadcast else timeline.seq
+
+    def _row(self) -> Row | None:
+        """Stop the cursor, and return its row."""
+        self.timeline.halt()
+        self.timeline.finish_seek()
+        rows = self.main.ladder.rows(self.timeline)
+        at = self.timeline.selected_row(rows)
+        return rows[at] if at >= 0 else None
+
+    @property
+    def _is_wrong(self) -> bool:
+        return self.timeline.story is not None and self.timeline.story.performance.wrong
+
+    def what_if(self) -> None:
+        """Run on with and without the messages at the cursor, and open both as branches."""
+        timeline, row, table = self.timeline, self._row(), self.main.table()
+        source = timeline.lab.fork() if isinstance(timeline, LabTimeline) else timeline.origin
+        is_choosing = isinstance(timeline, LabTimeline) and timeline.follows
+        if isinstance(table, MessageLogPane) and (line := table.message_at_cursor) is not None:
+            ids, at = [line.message], line.seq
+        elif isinstance(timeline, LabTimeline) and is_choosing and timeline.choices.message:
+            ids = [timeline.choices.message.envelope.id]
+            sent = (message for each in timeline.ladder().rungs for message in each.letters)
+            at = next((message.seq for message in sent if message.ident in ids), 0)
+        elif row is not None and row.is_round:
+            ids, at = [message.ident for message in row.letters], row.sent or row.seq
+        else:
+            self.refuse("Move the cursor to a row of messages first.")
+            return
+        if source is None:
+            self.refuse(NO_JOURNAL)
+            return
+        wrong, known = self._is_wrong, index_snapshot(timeline)
+
+        def compare(job: Job[LabTimeline]) -> LabTimeline:
+            result = what_if(source, ids, at=at, wrong=wrong, progress=job.report)
+            opened = LabTimeline(result.lab, "what if", known, job.report)
+            opened.remark = " ".join([result.summary, *result.lines])
+            return opened
+
+        self.run(Job("Running on twice: with the loss, and without it.", compare), self._show)
+
+    def _show(self, lab: LabTimeline) -> None:
+        lab.parent = self.timeline
+        self.viewer.switch(lab)
+
+    def leave(self) -> None:
+        """Return to the run from which the lab was entered."""
+        lab = self.timeline
+        if not isinstance(lab, LabTimeline):
+            return
+        if lab.queued_moves:
+            lab.queued_moves.clear()
+            self.viewer.repaint()
+        elif lab.on_leave is not None:
+            lab.on_leave()
+        elif self.viewer.is_home:
+            self.dialogs.show_status("Press q to quit.")
+        else:
+            self._left = lab
+            self.viewer.switch(lab.parent or self.viewer.home)
+            if not isinstance(self.timeline, LabTimeline):
+                self.dialogs.show_status("You have left the lab. Backspace returns to it.")
+
+    def resume(self) -> None:
+        """Return to the lab that was left last, with its branches."""
+        if self._left is None:
+            self.refuse("There is no lab to return to. Press O to open one.")
+        else:
+            self._show(self._left)

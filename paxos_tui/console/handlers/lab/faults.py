@@ -1,0 +1,195 @@
+"""The keys that submit values and inject faults, as moves in the lab.
+
+Nothing asks for a confirmation, because every move can be undone.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Final
+
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.roles.typed import parse_value
+from paxos_tui.console.handlers.lab.base import LabHandler
+from paxos_tui.console.handlers.network import (
+    complete_groups,
+    parse_groups,
+    profile_after,
+    validate_groups,
+)
+from paxos_tui.console.handlers.nodes import SLOW_SYNC
+from paxos_tui.console.handlers.submit import numbered_lines, validate_count, validate_lines
+from paxos_tui.picture.status import failed_primary
+
+MAX_VALUES: Final = 100
+"""The most values that one key submits. Each becomes a row to deliver."""
+
+
+class FaultHandler(LabHandler):
+    """Handles the "submit", "nodes" and "network" actions in the lab."""
+
+    _history: Sequence[str] = ()
+
+    def _do_for(self, move: Callable[[Lab], str]) -> None:
+        """Make a move that depends on the lab's state at the cursor."""
+        self.change(lambda lab: lab.do(move(lab)))
+
+    # --- submit --------------------------------------------------------------------------
+
+    def one(self) -> None:
+        """Ask for a value and submit it to the newest primary."""
+        if self._has_clients():
+            self.dialogs.ask(
+                "Submit a value", self._submit_text, history=self._history, validate=_validate_text
+            )
+
+    def _submit_text(self, text: str) -> None:
+        lines = numbered_lines(text).values()
+        self._history = [*self._history, *lines]
+        self._submit([parse_value(line) for line in lines])
+
+    def burst(self) -> None:
+        """Ask how many values to submit at once."""
+        if self._has_clients():
+            validate = partial(validate_count, limit=MAX_VALUES)
+            self.dialogs.ask("How many values?", self._burst, initial="3", validate=validate)
+
+    def _burst(self, text: str) -> None:
+        move = self.timeline.move_number + 1
+        self._submit([f"v{move}.{number}" for number in range(1, int(text) + 1)])
+
+    def _submit(self, values: Sequence[str]) -> None:
+        self.change(lambda lab: lab.submit(*values), self.select_newest)
+
+    def _has_clients(self) -> bool:
+        if self.timeline.is_single:
+            self.refuse("Here each leader has its own value. Press T to let one propose.")
+        return not self.timeline.is_single
+
+    def workload(self) -> None:
+        """Refuse, because a workload needs a running clock."""
+        self.refuse("Time stands still in the lab. Press s for one value, or b for several.")
+
+    rate = workload
+
+    def give_up(self) -> None:
+        """Abandon the unanswered commands."""
+        if clients := {command.client for command in self.timeline.view.pending.values()}:
+            self.do(*(f"give-up {client}" for client in sorted(clients)))
+        else:
+            self.refuse("No command is waiting.")
+
+    # --- nodes ---------------------------------------------------------------------------
+
+    def toggle(self, node: str) -> None:
+        """Fail a node, or let it recover."""
+        self._do_for(lambda lab: f"fail {node}" if lab.status(node) == "up" else _revive(lab, node))
+
+    def toggle_focus(self) -> None:
+        """Fail or recover the selected node."""
+        self.toggle(self.selected_node)
+
+    def toggle_primary(self) -> None:
+        """Fail the primary, or recover a primary that was failed earlier."""
+        failed = failed_primary(self.timeline.view)
+        self._do_for(lambda lab: f"recover {failed}" if failed else f"fail {_primary(lab)}")
+
+    def recover_all(self) -> None:
+        """Recover every node that can come back."""
+        nodes = self.timeline.view.nodes.values()
+        if down := [node.name for node in nodes if node.standing not in ("up", "wiped", "broken")]:
+            self._do_for(lambda lab: "\n".join(_revive(lab, node) for node in down))
+        else:
+            self.refuse("There is no node to recover.")
+
+    def crash(self, kind: str) -> None:
+        """Crash the selected node, cut its power or wipe its disk."""
+        self.do(f"{kind.replace(' ', '-')} {self.selected_node}")
+
+    def write_off(self) -> None:
+        """Stop compaction from waiting for the selected leader."""
+        self.do(f"write-off {self.selected_node}")
+
+    def pause(self) -> None:
+        """Pause or resume the selected node."""
+        node = self.selected_node
+        self._do_for(lambda lab: f"{'resume' if lab.status(node) == 'paused' else 'pause'} {node}")
+
+    def slow_disks(self) -> None:
+        """Make every sync take time, or none."""
+        self._do_for(lambda lab: f"slow-disks {0 if lab.faults.disk_delay else SLOW_SYNC} s")
+
+    # --- network -------------------------------------------------------------------------
+
+    def adversary(self) -> None:
+        """Switch between a calm and a hostile network."""
+        self._set_profile(lambda profile: "hostile" if profile == "calm" else "calm")
+
+    def next_profile(self) -> None:
+        """Step to the next fault profile."""
+        self._set_profile(profile_after)
+
+    def _set_profile(self, following: Callable[[str], str]) -> None:
+        def switch(lab: Lab) -> str:
+            lab.do(f"network {following(lab.faults.profile)}")
+            return f"The network is {lab.faults.profile} while you run on with space."
+
+        self.change(switch, self.dialogs.show_status)
+
+    def isolate(self) -> None:
+        """Cut the primary off with a minority of the acceptors."""
+        header = self.timeline.header
+        minority = header.acceptors[: len(header.acceptors) - header.quorum[1]]
+        self._do_for(lambda lab: self._partition([{lab.primary or header.leaders[-1], *minority}]))
+
+    def partition(self) -> None:
+        """Prompt for the groups of a partition; unnamed nodes form one more group."""
+        self.dialogs.ask(
+            "Groups, such as L1,A1 | L2,A2,A3",
+            lambda text: self.do(self._partition(parse_groups(text))),
+            validate=partial(validate_groups, self._servers),
+        )
+
+    @property
+    def _servers(self) -> list[str]:
+        return [*self.timeline.header.leaders, *self.timeline.header.acceptors]
+
+    def _partition(self, groups: list[set[str]]) -> str:
+        sides = (",".join(sorted(side)) for side in complete_groups(self._servers, groups))
+        return f"partition {' | '.join(sides)}"
+
+    def heal(self) -> None:
+        """End every partition."""
+
+        def move(lab: Lab) -> str:
+            if not lab.faults.is_partitioned:
+                raise LabError("there is no partition")
+            return "heal"
+
+        self._do_for(move)
+
+    def fill_gaps(self) -> None:
+        """Make the primary fill its gaps now."""
+        if self.timeline.view.open_gaps:
+            self.change(lambda lab: lab.do(f"fill-gaps {_primary(lab)}"), self.select_newest)
+        else:
+            self.refuse("There is no gap. Lose the accepts of one value, and get the next chosen.")
+
+
+def _primary(lab: Lab) -> str:
+    if not lab.primary:
+        raise LabError("there is no primary. Press T to let a leader take over")
+    return lab.primary
+
+
+def _revive(lab: Lab, node: str) -> str:
+    verb = {"paused": "resume", "crashed": "restart"}.get(lab.status(node), "recover")
+    return f"{verb} {node}"
+
+
+def _validate_text(text: str) -> str:
+    count = len(numbered_lines(text))
+    if count > MAX_VALUES:
+        return f"The lab takes at most {MAX_VALUES} values at once."
+    return validate_lines(parse_value, text) if count else "The value is empty."

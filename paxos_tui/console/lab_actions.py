@@ -1,0 +1,70 @@
+"""The actions that exist only in the lab. There they take precedence over those in `actions.py`."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_tui.console.actions import Action
+
+LAB_ACTIONS: Final = (
+    Action(
+        "lab.message", "full_stop", ".", "deliver", "Deliver the selected message", ("deliver",), 1
+    ),
+    Action(
+        *("lab.row", "greater_than_sign", ">", "deliver row"),
+        "Deliver every message of the selected row; on the wait row: wait for the next timer",
+        *(("deliver",), 2, 0, "row"),
+    ),
+    Action("lab.message", "l", "l", "lose", "Lose the selected message", ("lose",), 3),
+    Action(
+        "lab.row", "L", "L", "lose row", "Lose every message of the row", ("lose",), 4, 0, "row"
+    ),
+    Action(
+        *("lab.message", "asterisk", "*", "duplicate"),
+        "Duplicate the selected message; the copy is marked with *",
+        *(("double",), 12),
+    ),
+    Action("lab.take_over", "T", "T", "take over", "Make another leader start phase 1", (), 5),
+    Action(
+        *("lab.run_on", "space", "space", "run on"),
+        "Deliver everything until all commands are answered, for at most ten seconds",
+        *((), 7, 0, "run"),
+    ),
+    Action("lab.type_move", "M", "M", "type a move", "Type any move, such as cut L1->A2"),
+    Action("lab.undo", "backspace", "backspace", "undo", "Undo the last move", (), 6),
+    Action("lab.redo", "ctrl+r", "ctrl+r", "redo", "Make the undone move again"),
+    Action("lab.expand", "m", "m", "single messages", "List the row's messages, or hide them"),
+    Action(
+        *("lab.enter", "enter", "enter", "explain"),
+        "Explain the selected message; in the list of branches: switch to that branch",
+        *((), 11),
+    ),
+    Action(
+        "branch.rules", "R", "R", "other rules", "Make the same moves under other rules", (), 13
+    ),
+    Action(
+        *("branch.break_it", "B", "B", "break it"),
+        "Choose a wrong rule, search for a violation from here, and play it",
+        *((), 9),
+    ),
+    Action("branch.save", "S", "S", "save", "Save this branch as a scenario", (), 10),
+)
+"""The lab's actions, in the order of the help screen."""
+
+SELECTION_ACTIONS: Final = (
+    Action("lab.line", "up,k", "up", "", "", (-1,)),
+    Action("lab.line", "down,j", "down", "", "", (1,)),
+    Action("lab.column", "left", "left", "", "", (-1,)),
+    Action("lab.column", "right", "right", "", "", (1,)),
+)
+"""The arrow keys. As actions they stay in order with the moves, however fast the user types."""
+
+LAB_NAVIGATION_KEYS: Final = (
+    ("up down", "Select a row. Above the first row is the past, where a move starts a branch"),
+    ("left right", "Select a message"),
+    ("s p f x", "Submit, and every fault key, work as in a cluster, without confirmations"),
+    ("tab", "List the branches, and the instances in which they differ"),
+    ("escape", "Leave the lab"),
+    ("mouse", "Click a message or a row to select it; double-click to deliver it"),
+)
+"""Further help entries for the lab."""

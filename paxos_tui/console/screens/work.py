@@ -1,0 +1,113 @@
+"""Runs long work on a thread, with a progress dialog if it does not finish at once."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import CancelledError, Future, wait
+from typing import Any, ClassVar, Final, Generic, TypeVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Vertical
+
+from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.widgets.lines import Line
+from paxos_tui.console.widgets.progress import MAX_BAR, progress_bar
+from paxos_tui.console.widgets.quoting import QuotedText
+from paxos_tui.picture.parts import Part
+from paxos_tui.text import visible
+
+T = TypeVar("T")
+
+QUICK_SECONDS: Final = 0.25
+"""Work that finishes within this time gets no dialog."""
+
+POLL_SECONDS: Final = 0.05
+
+
+class Job(Generic[T]):
+    """A function that runs on its own thread.
+
+    Args:
+        text: what is being done; the function may update it.
+        work: the function, which gets this job to report its progress to.
+        can_cancel: whether escape cancels it. Otherwise keys wait until it has finished.
+    """
+
+    def __init__(self, text: str, work: Callable[[Job[T]], T], *, can_cancel: bool = True) -> None:
+        self.text = text
+        self.can_cancel = can_cancel
+        self.is_cancelled = False
+        self.progress = (0, 0)
+        self.future: Future[T] = Future()
+        self.started = time.monotonic()
+        self._work = work
+
+    def start(self) -> bool:
+        """Start the thread; return whether the work finished within `QUICK_SECONDS`."""
+        threading.Thread(target=self._run, name="paxos-job", daemon=True).start()
+        return bool(wait([self.future], QUICK_SECONDS).done)
+
+    def report(self, done: int, total: int) -> None:
+        """Record the progress, or raise `CancelledError` if the user has cancelled."""
+        self.progress = done, total
+        if self.is_cancelled:
+            raise CancelledError
+
+    def _run(self) -> None:
+        try:
+            self.future.set_result(self._work(self))
+        except Exception as error:
+            self.future.set_exception(error)
+
+
+class WorkScreen(DialogScreen[None]):
+    """Shows the progress of a job, and closes when the job has finished."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape", "cancel", "Cancel"),
+        Binding("q", "app.leave_now", "Quit"),
+    ]
+
+    def __init__(self, job: Job[Any]) -> None:
+        super().__init__()
+        self.job = job
+        self.is_busy = not job.can_cancel
+        self._text, self._bar = QuotedText(""), Line(id="bar")
+
+    def expect(self, event: object) -> None:
+        """Do nothing: no key closes this dialog directly."""
+
+    def compose(self) -> ComposeResult:
+        """Show the text over the progress bar."""
+        with Vertical(id="prompt"):
+            yield self._text
+            yield self._bar
+
+    def on_mount(self) -> None:
+        """Start polling the job."""
+        self.call_after_refresh(self._poll)
+        self.set_interval(POLL_SECONDS, self._poll)
+
+    def on_unmount(self) -> None:
+        """Stop the job if the console quits."""
+        self.action_cancel()
+
+    def action_cancel(self) -> None:
+        """Ask the job to stop."""
+        self.job.is_cancelled = True
+
+    def _poll(self) -> None:
+        job = self.job
+        if job.future.done():
+            self.dismiss()
+            return
+        if (text := visible(job.text, full=True)) != self._text.content:
+            self._text.update(text)
+        done, total = job.progress
+        hint = "stopping" if job.is_cancelled else "escape: cancel" if job.can_cancel else ""
+        elapsed = Part(f"{time.monotonic() - job.started:.0f} s")
+        bar = progress_bar(done, total, MAX_BAR) if total else []
+        self._bar.set_parts([elapsed, *bar, Part(f"  {hint}", "dim")])

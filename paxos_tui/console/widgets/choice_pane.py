@@ -1,0 +1,142 @@
+"""The lab's list of what can happen next."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from rich.cells import cell_len
+from textual import events
+
+from paxos_engine.lab import Choice, Pending
+from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.ladder import heading_rule
+from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.parts import Part, width_of
+from paxos_tui.text import fit, visible
+from paxos_tui.timeline.choice_list import ChoiceList
+from paxos_tui.timeline.lab import LabTimeline
+
+ARROW: Final = "─▶"
+
+NOTHING: Final = "  No message is in flight. Press T for a takeover, or backspace to undo."
+
+
+class _Line(NamedTuple):
+    """A line of the list, and for each message in it (first cell, end cell, index in its row)."""
+
+    row: int
+    parts: list[Part]
+    targets: Sequence[tuple[int, int, int]] = ()
+    is_selected: bool = False
+
+
+class ChoicePane(Drawn):
+    """Shows one line per round of messages in flight; the selected message is in brackets."""
+
+    _shown: Sequence[_Line] = ()
+    _top = 0
+
+    def show(self, timeline: LabTimeline, columns: Columns) -> None:
+        """Paint the choices at the cursor, scrolled to the selection."""
+        choices, height = timeline.choices, max(1, self.size.height - 1)
+        lines = [*_lines(choices, columns)] or [_Line(-1, [Part(NOTHING, "dim")])]
+        at = next((y for y, line in enumerate(lines) if line.is_selected), 0)
+        self._top = max(0, at - height + 1, min(self._top, at, len(lines) - height))
+        title, hint = "what can happen next", "arrows select"
+        if not timeline.follows:
+            number = timeline.move_number
+            title = f"what can happen after move {number}" if number else "what can happen first"
+            hint = "left and right select"
+        if (below := len(lines) - self._top - height) > 0:
+            hint = f"↓ {below} more  {hint}"
+        if self._top:
+            hint = f"↑ {self._top} more  {hint}"
+        heading = _Line(-1, heading_rule(title, columns, hint))
+        self._shown = [heading, *lines[self._top : self._top + height]]
+        self.refresh_changed()
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one line."""
+        if y >= len(self._shown):
+            return DrawnLine()
+        return DrawnLine(tuple(self._shown[y].parts), self._shown[y].is_selected)
+
+    def on_click(self, event: events.Click) -> None:
+        """Select a message or a row; a double click delivers it."""
+        if event.y >= len(self._shown) or (line := self._shown[event.y]).row < 0:
+            return
+        column = next((at for start, end, at in line.targets if start <= event.x < end), None)
+        self.post_message(Do("lab.select", line.row, column or 0))
+        if event.chain % 2 == 0:
+            self.post_message(Do("lab.row" if column is None else "lab.message", "deliver"))
+
+    def on_mouse_scroll_up(self) -> None:
+        """Select the previous line."""
+        self.post_message(Do("lab.scroll", -1))
+
+    def on_mouse_scroll_down(self) -> None:
+        """Select the next line."""
+        self.post_message(Do("lab.scroll", 1))
+
+
+def _lines(choices: ChoiceList, columns: Columns) -> Iterator[_Line]:
+    for row, choice in enumerate(choices.rows):
+        selected = choices.column if row == choices.row else None
+        is_open = choice.key in choices.expanded
+        yield _round_line(row, choice, None if is_open else selected, columns)
+        for at, message in enumerate(choice.messages if is_open else ()):
+            envelope = message.envelope
+            route = f"    {envelope.sender} {ARROW} {envelope.to}"
+            parts = [_mark(at == selected), Part(route, "strong"), Part(f"  {envelope.id}", "dim")]
+            tag = "duplicate" if message.is_copy else ""
+            is_alike = all(each.envelope.message == envelope.message for each in choice.messages)
+            parts += _label(
+                choice.text if is_alike else envelope.message.describe(), tag, parts, columns
+            )
+            yield _Line(row, parts, [(0, columns.width, at)], at == selected)
+
+
+def _round_line(row: int, choice: Choice, selected: int | None, columns: Columns) -> _Line:
+    parts, targets = [_mark(selected is not None)], []
+    if choice.messages:
+        before, names, after = _route(choice.messages)
+        parts.append(Part(before, "strong"))
+        free = columns.label_x - 3 - len(before) - len(after)
+        count = max(1, free // (max(map(len, names)) + 2))
+        first = (selected or 0) // count * count
+        for at, name in [*enumerate(names)][first : first + count]:
+            targets.append((width_of(parts), width_of(parts) + len(name) + 2, at))
+            paint = "delayed" if choice.messages[at].is_copy else "strong"
+            parts.append(
+                Part(f"[{name}]", "primary") if at == selected else Part(f" {name} ", paint)
+            )
+        parts += [Part("…" if len(names) > count else "", "dim"), Part(after, "strong")]
+    else:
+        parts.append(Part(" wait" if choice.kind == "wait" else " propose", "strong"))
+    parts += _label(choice.text, "new" if choice.is_new else "", parts, columns)
+    return _Line(row, parts, targets, selected is not None)
+
+
+def _route(messages: Sequence[Pending]) -> tuple[str, list[str], str]:
+    """Return a name for each message, between the sender or the receiver that all share."""
+    ends = [(m.envelope.sender, m.envelope.to, "*" if m.is_copy else "") for m in messages]
+    if len({sender for sender, _, _ in ends}) == 1:
+        return f" {ends[0][0]} {ARROW}", [to + copy for _, to, copy in ends], ""
+    if len({to for _, to, _ in ends}) == 1:
+        return "", [sender + copy for sender, _, copy in ends], f"{ARROW} {ends[0][1]}"
+    return "", [f"{sender}→{to}{copy}" for sender, to, copy in ends], ""
+
+
+def _mark(is_selected: bool) -> Part:
+    return Part(">" if is_selected else " ", "primary")
+
+
+def _label(text: str, tag: str, before: list[Part], columns: Columns) -> list[Part]:
+    """Return `text`, aligned with the ladder's labels if it fits there, and then `tag`."""
+    text, tag = visible(text, columns.width), f"  {tag}" if tag else ""
+    end = columns.width - len(tag)
+    x = max(width_of(before) + 1, min(columns.label_x, end - cell_len(text)))
+    text = fit(text, max(1, min(cell_len(text), end - x)))
+    return [Part(" " * (x - width_of(before))), Part(text), Part(tag, "promised")]

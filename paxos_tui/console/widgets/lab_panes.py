@@ -1,0 +1,122 @@
+"""The lab's small panes: the acceptors' state, the list of branches, and remarks."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from textual import events
+
+from paxos_engine import ClusterView
+from paxos_engine.lab import Branch
+from paxos_engine.ladder.rounds import instances_of
+from paxos_engine.trace.wording import counted
+from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.picture.acceptors import acceptor_lines
+from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.parts import Part
+from paxos_tui.text import Quoted, visible
+from paxos_tui.timeline.lab import LabTimeline
+
+MAX_REMARK_LINES: Final = 4
+
+
+class _Lines(Drawn):
+    _lines: Sequence[Sequence[Part]] = ()
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one line."""
+        return DrawnLine(tuple(self._lines[y])) if y < len(self._lines) else DrawnLine()
+
+
+class AcceptorPane(_Lines):
+    """Shows what each acceptor has promised and accepted, in its column."""
+
+    def show(self, timeline: LabTimeline, columns: Columns, instance: int | None) -> None:
+        """Show `instance`, or else the instance that the selected message or row is about."""
+        self._lines = acceptor_lines(timeline.view, instance or _instance_of(timeline), columns)
+        self.refresh_changed()
+
+
+def _instance_of(timeline: LabTimeline) -> int:
+    if timeline.is_single:
+        return timeline.focus
+    if timeline.follows:
+        message = timeline.choices.message
+        spans = instances_of(message.envelope.message) if message else ()
+    else:
+        rows = [*timeline.ladder().rungs]
+        earlier = reversed(rows[: timeline.selected_row(rows) + 1])
+        spans = next((row.instances for row in earlier if row.instances), ())
+    return max(1, min(spans[0][0], timeline.focus) if spans else timeline.focus)
+
+
+class RemarkPane(_Lines):
+    """Shows a few sentences about the last move; takes no space while there are none."""
+
+    def show(self, remark: str) -> None:
+        """Wrap and show `remark`."""
+        width = max(20, self.screen.size.width - 4)
+        text = visible(remark, full=True) if remark else ""
+        lines = textwrap.wrap(text, width, max_lines=MAX_REMARK_LINES, placeholder=" …")
+        self._lines = [(Part(" ┃ ", "primary"), Part(Quoted(line), "strong")) for line in lines]
+        self.styles.height = len(lines)
+        self.refresh_changed()
+
+
+class BranchPane(LineTable):
+    """Lists the branches, each with the instances in which it differs from the others."""
+
+    timeline: LabTimeline | None = None
+    _rows: Sequence[tuple[str, list[Part]]] = ()
+
+    @property
+    def branch_at_cursor(self) -> str:
+        """The name of the branch under the cursor."""
+        return self._rows[self.cursor][0] if self._rows else ""
+
+    def fingerprint(self, view: ClusterView) -> object:
+        """Return the rows, which are few."""
+        branches = self.timeline.branches if self.timeline else ()
+        self._rows = [(branch.name, line) for branch in branches for line in _describe(branch)]
+        if len(branches) == 1:
+            hint = Part("  Undo a move and make another to start a second branch.", "dim")
+            self._rows.append((branches[0].name, [hint]))
+        return self._rows
+
+    def row_count(self) -> int:
+        """Return the number of lines."""
+        return len(self._rows)
+
+    def heading(self, width: int) -> list[Part]:
+        """Return the heading."""
+        return [Part("branches and where they differ"), Part("  enter switches", "dim")]
+
+    def row(self, number: int, width: int) -> list[Part]:
+        """Return one line."""
+        mark = ">" if number == self.cursor and self.has_focus else " "
+        return [Part(mark, "primary"), *self._rows[number][1]]
+
+    def on_click(self, event: events.Click) -> None:
+        """Switch to a branch on a double click."""
+        if event.chain == 2:
+            self.post_message(Do("lab.enter"))
+
+
+def _describe(branch: Branch) -> Iterator[list[Part]]:
+    yield [
+        Part(f" {branch.name}", "primary" if branch.is_current else "strong"),
+        Part(f"  {counted(len(branch.moves), 'move')}"),
+        Part("  (current)" if branch.is_current else "", "primary"),
+        Part(f"  wrong rule {branch.wrong_rule}" if branch.wrong_rule else "", "accepted"),
+        Part("  NOT SAFE" if branch.violation else "", "fault"),
+    ]
+    for difference in branch.differences:
+        yield [
+            Part(f"    #{difference.instance}  "),
+            Part(visible(difference.value, 24) if difference.value else "-", "chosen"),
+            Part(f"  {difference.how}", "dim"),
+        ]

@@ -1,0 +1,164 @@
+"""The timeline of a lab, whose end moves with every move, undo and change of branch."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Callable, Iterable, Sequence
+from typing import Final
+
+from paxos_engine import Violation, explain
+from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.lab import Branch, Choice, Lab
+from paxos_engine.ladder.rows import Row
+from paxos_tui.timeline.choice_list import ChoiceList
+from paxos_tui.timeline.cursor import Cursor
+from paxos_tui.timeline.lab_index import IndexSnapshot, LabIndex, LabSource
+from paxos_tui.timeline.player import Narration, TimelinePlayer
+from paxos_tui.timeline.timeline import CHUNK, Timeline
+from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict
+
+WELCOME: Final = (
+    "L1 proposes X, and you are the network: deliver or lose each message."
+    " Press p to fail the primary, s to submit a value, S to save, q to quit."
+)
+
+SINGLE_WELCOME: Final = (
+    "L1 wants X, L2 wants Y, and you are the network. Press . to let L1 start,"
+    " > to deliver a row, and T to let the other one propose."
+)
+
+FIXED_RULES: Final = "The rules cannot be changed in a lesson."
+
+
+class LabTimeline(Timeline):
+    """What the screen shows of a lab. Call `sync` after changing the lab.
+
+    It keeps its own copy of what is painted, because a long move runs on a worker thread.
+
+    Args:
+        lab: the lab.
+        title: the title for the top line.
+        known: the index of the run that the lab continues.
+        progress: called with the events read and their total; may raise to cancel.
+    """
+
+    def __init__(
+        self,
+        lab: Lab,
+        title: str = "lab",
+        known: IndexSnapshot | None = None,
+        progress: Callable[[int, int], None] | None = None,
+    ) -> None:
+        self.lab = lab
+        self.is_single = lab.is_single
+        self._source = LabSource(lab)
+        self._index = LabIndex(self._source, known, lab.begins)
+        super().__init__(self._source, self._index, title, follows=True)
+        self.parent: Timeline | None = None  # where escape returns to
+        self.on_leave: Callable[[], None] | None = None  # replaces the return to `parent`
+        self.listeners: list[Callable[[], None]] = []  # called after every change
+        self.extra_actions: Sequence[str] = ()  # names of further actions for the footer
+        self.has_fixed_rules = False
+        self.is_busy = False  # a worker thread is changing the lab
+        self.queued_moves: deque[str] = deque()
+        self._choices = ChoiceList()
+        self._branches: list[Branch] | None = None
+        self.sync(progress)
+        self.remark = lab.note
+
+    def sync(self, progress: Callable[[int, int], None] | None = None) -> None:
+        """Catch up with the lab, and move the cursor to its present."""
+        lab = self.lab
+        shared = self._source.replace_branch(lab.entries)
+        if shared < self._index.place.entry.seq:
+            self._index = LabIndex(self._source, IndexSnapshot.of(self._index), shared)
+        self._read_violations()
+        self._index.resume()
+        while not self._index.at_end:
+            self._index.advance(CHUNK)
+            if progress is not None:
+                progress(self._index.place.line, self._source.lines)
+        self.cursor = Cursor(self._source, self._index, follows=True)
+        self.player = TimelinePlayer(self.cursor, Narration(), self.player.speed)
+        self._picked = (0, 0)
+        self.moves, self.branch, self.wrong_rule = lab.moves, lab.branch, lab.wrong_rule
+        self.focus = lab.focus
+        self._move_ends = [lab.begins + offset for offset in lab.offsets]
+        self._choices_after: dict[int, list[Choice]] = {len(lab.moves): lab.choices()}
+        self._branches, self.remark = None, ""
+        for listener in self.listeners:
+            listener()
+
+    def _read_violations(self) -> None:
+        checker, index = self.lab.checker, self._index
+        found, unchecked = self.lab.violations, checker.unchecked
+        try:
+            if not found and (history := self.lab.linearizability()) is not None:
+                found.append(history)
+        except NotDecided:
+            unchecked = unchecked or "linearizability is undecided"
+        # Two chosen values are the harm that any earlier violation only leads to.
+        self._violations: list[Violation] = sorted(found, key=lambda each: each.rule != ONE_VALUE)
+        index.set_verdict(found, unchecked, len(checker.rules))
+        worst = next(iter(self._violations), None)
+        if worst != index.violation:
+            index.violation = worst
+            index.explanation = explain(worst, checker.recent) if worst else []
+
+    def play_moves(self, moves: Iterable[str]) -> None:
+        """Have the console make `moves` one by one, slowly enough to follow."""
+        self.queued_moves = deque(moves)
+        if self.queued_moves:
+            self.choices.select_move(self.queued_moves[0])
+
+    # --- queries -------------------------------------------------------------------------
+
+    @property
+    def move_number(self) -> int:
+        """The number of moves up to the cursor, including the one that began its row."""
+        return len(self.moves) if self.follows else self._move_of(self.selected_seq)
+
+    def _move_of(self, seq: int) -> int:
+        return min(len(self.moves), bisect_left(self._move_ends, seq))
+
+    @property
+    def choices(self) -> ChoiceList:
+        """What can happen next at the cursor."""
+        number = self.move_number
+        if number not in self._choices_after and not (self.is_busy or self.is_seeking):
+            earlier = self.lab.fork()
+            earlier.rewind(number)
+            self._choices_after[number] = earlier.choices()
+        self._choices.update(self._choices_after.get(number, self._choices.rows))
+        return self._choices
+
+    @property
+    def branches(self) -> Sequence[Branch]:
+        """All branches, with the instances in which they differ."""
+        if self._branches is None and not self.is_busy:
+            self._branches = self.lab.branches()
+        return self._branches or ()
+
+    @property
+    def verdict(self) -> SafetyVerdict:
+        """The verdict of the lab's checker, up to the cursor."""
+        for violation in self._violations:
+            if self._index.violation_lines[violation.rule] <= self.cursor.place.line:
+                return SafetyVerdict(violation=violation)
+        return SafetyVerdict(self._index.unchecked, rules=self._index.rules)
+
+    # --- moving --------------------------------------------------------------------------
+
+    def go_to_violation(self) -> None:
+        """Go to the violation that the top line names."""
+        self.cursor.go_to_violation(self.violation.rule if self.violation else "")
+
+    def _moment_of(self, rows: list[Row], at: int) -> int:
+        """Stop within the move that began the row, so that its messages are still on offer."""
+        return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
+
+
+def index_snapshot(timeline: Timeline) -> IndexSnapshot:
+    """Return what a lab that continues `timeline` can reuse of its index."""
+    return IndexSnapshot.of(timeline.cursor.index)

@@ -1,0 +1,137 @@
+"""The source and index of a lab: the original run up to the cut, then one branch."""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Iterator, Sequence
+from itertools import islice
+from typing import NamedTuple
+
+from paxos_engine import ClusterView, Entry, Header, Place, Violation
+from paxos_engine.lab import Lab
+from paxos_tui.timeline.index import CHECKPOINT_SPACING, INSTANCES_KEPT, TraceIndex, ViewCheckpoint
+from paxos_tui.timeline.sources import SourceReader, SparseReader
+
+
+class LabSource:
+    """A source over a lab's events. An entry's line is its `seq` plus 1."""
+
+    is_growing = True
+
+    def __init__(self, lab: Lab) -> None:
+        assert isinstance(lab.header.event, Header), "a trace begins with its header"
+        self.header = lab.header.event
+        self.start = Place(1, lab.header)
+        self.begins = lab.begins
+        self.lines = lab.begins + 1
+        self._history = lab.history
+        self._branch: list[Entry] = []
+
+    def replace_branch(self, entries: Sequence[Entry]) -> int:
+        """Replace the events after the cut; return the last `seq` that has not changed."""
+        shared = 0
+        for old, new in zip(self._branch, entries, strict=False):
+            if old is not new and old != new:
+                break
+            shared += 1
+        self._branch = [*entries]
+        self.lines = self.begins + len(entries) + 1
+        return self.begins + shared
+
+    def look(self) -> bool:
+        """Return False: new entries arrive through `replace_branch`."""
+        return False
+
+    def read(self, place: Place) -> SourceReader:
+        """Return the entries that follow `place`."""
+        return SparseReader(self.after(place.entry.seq), place.line)
+
+    def after(self, seq: int) -> Iterator[Entry]:
+        """Yield the entries after `seq`."""
+        if seq < self.begins:
+            yield from self._history(seq + 1)
+        yield from islice(self._branch, max(0, seq - self.begins), None)
+
+
+class IndexSnapshot(NamedTuple):
+    """The part of an index that a lab reuses, so that it need not read the run again."""
+
+    checkpoints: list[ViewCheckpoint]
+    milestones: array[int]
+    first_line_of: dict[int, int]
+
+    @classmethod
+    def of(cls, index: TraceIndex) -> IndexSnapshot:
+        """Return a snapshot that another thread may read while `index` grows."""
+        checkpoints = [each for line, each in index.checkpoints if line == each.place.entry.seq + 1]
+        return cls(checkpoints, index.milestones[:], {**index.first_line_of})
+
+
+class LabIndex(TraceIndex):
+    """The index of a lab's branch, which relies on the lab's own safety checker.
+
+    Args:
+        source: the lab's events.
+        known: the index of a run that has the same events up to `shared`.
+        shared: the `seq` of the last event that both runs have.
+    """
+
+    def __init__(self, source: LabSource, known: IndexSnapshot | None, shared: int) -> None:
+        super().__init__(
+            source.start, ClusterView(past="are seen by going back", kept=INSTANCES_KEPT)
+        )
+        self._source = source
+        self._entries: Iterator[Entry] | None = None
+        self._violations: dict[int, list[Violation]] = {}
+        self._unchecked, self._rules = "", 0
+        if known is not None:
+            self._restore(known, shared)
+
+    def _restore(self, known: IndexSnapshot, shared: int) -> None:
+        usable = [each for each in known.checkpoints if each.place.entry.seq <= shared]
+        if not usable:
+            return
+        for checkpoint in usable:
+            self.checkpoints.add(checkpoint.place.line, checkpoint)
+        self.place, view, ladder = usable[-1]
+        self.view, self.ladder, self._t = view.copy(), ladder.copy(branch=True), view.now
+        last = self.place.line
+        self.milestones.extend(line for line in known.milestones if line <= last)
+        self.first_line_of = {at: line for at, line in known.first_line_of.items() if line <= last}
+        self._checkpoint_due = last + CHECKPOINT_SPACING
+
+    @property
+    def unchecked(self) -> str:
+        """The reason why the lab's safety check is incomplete; empty if it is complete."""
+        return self._unchecked
+
+    @property
+    def rules(self) -> int:
+        """The number of invariants that the lab checks."""
+        return self._rules
+
+    def set_verdict(self, violations: Sequence[Violation], unchecked: str, rules: int) -> None:
+        """Record what the lab's checker has found, before those events are indexed."""
+        self._unchecked, self._rules = unchecked, rules
+        self._violations, self.violation_lines = {}, {}
+        for violation in violations:
+            seq = max(violation.evidence, default=self._source.lines - 1)
+            self._violations.setdefault(seq, []).append(violation)
+            self.violation_lines.setdefault(violation.rule, seq + 1)
+
+    def advance(self, max_entries: int) -> None:
+        """Index up to `max_entries` more entries."""
+        entries = self._entries = self._entries or self._source.after(self.place.entry.seq)
+        begins = self._source.begins
+        for _ in range(max_entries):
+            entry = next(entries, None)
+            if entry is None:
+                self._entries, self.at_end = None, True
+                return
+            if entry.seq == begins + 1:
+                self.ladder.stop_merging()
+            self.apply(Place(entry.seq + 1, entry))
+            for violation in self._violations.get(entry.seq, ()):
+                self.ladder.mark(entry, violation)
+            if entry.seq == begins or self.place.line >= self._checkpoint_due:
+                self.save_checkpoint()

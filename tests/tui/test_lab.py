@@ -1,0 +1,184 @@
+"""The lab's screen, driven by keys and mouse at 80x24."""
+
+from __future__ import annotations
+
+import threading
+from pathlib import Path
+
+import pytest
+
+from paxos_engine.lab import Lab
+from paxos_engine.scenarios import perform, read_scenario
+from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.handlers.lab import moves
+from paxos_tui.console.lab_actions import LAB_ACTIONS
+from paxos_tui.console.screens import work
+from paxos_tui.picture.parts import ASCII
+from tests.tui.driving import lines_of
+from tests.tui.lab_driving import open_lab
+
+
+async def test_nine_keys_let_a_takeover_find_the_value() -> None:
+    async with open_lab() as console:
+        assert console.choices()[0] == "> L1 ─▶[A1] A2 A3 L2 accept #2 X 1.L1"
+        await console.keys(". L p T >")
+        assert console.acceptors() == [
+            "promised 2.L2 2.L2 2.L2",
+            "accepted #2 1.L1 - -",
+            "value X - -",
+        ]
+        assert "X from A1 new" in console.choices()[0]
+        await console.keys("> > > space")
+        assert (console.lab.chosen()[2], console.lab.unanswered) == ("X", 0)
+        assert console.top().endswith("  SAFE ")
+
+
+async def test_twelve_keys_let_another_value_take_the_instance() -> None:
+    async with open_lab() as console:
+        console.press_at_once(".LpTl>>sY\r>>> ")
+        await console.until(lambda: len(console.timeline.moves) == 12)
+        assert console.lab.chosen() == {2: "Y", 3: "X"}
+
+
+async def test_eight_keys_choose_two_values_under_own_value_and_one_under_the_right_rules() -> None:
+    async with open_lab() as console:
+        await console.keys("R enter")
+        assert "WRONG RULE: own-value" in console.top()
+        await console.keys(". . L p T > > >")
+        assert "NOT SAFE: #2 has two chosen values" in console.top()
+        assert "WRONG RULE" in console.top()
+        await console.keys("R enter")
+        assert console.top().endswith("  SAFE ")
+        assert console.acceptors()[2] == "value X X X"
+
+
+async def test_textbook_the_second_proposer_adopts_the_value() -> None:
+    async with open_lab(Lab.single()) as console:
+        assert "wants X" in console.choices()[0]
+        assert "wants Y" in console.choices()[1]
+        await console.keys("T > > . L T > >")
+        assert "accept #1 X 1.L2" in console.choices()[0]
+        assert "A1" in await console.why("enter")
+        await console.keys(">")
+        assert "X is chosen" in console.status()
+        assert not any(word in console.screen() for word in ("C1", "primary", "heartbeat", "lead"))
+
+
+async def test_textbook_two_proposers_duel() -> None:
+    async with open_lab(Lab.single()) as console:
+        await console.keys("T > > T > down > > > T > down >")
+        assert "has promised 2.L1" in console.choices()[0]
+        assert console.acceptors()[::2] == ["promised 2.L1 2.L1 2.L1", "value - - -"]
+        assert "Nothing is chosen" in console.status()
+
+
+async def test_undo_restores_the_screen_and_a_move_in_the_past_starts_a_branch() -> None:
+    async with open_lab() as console:
+        await console.keys("right")
+        before = console.screen()
+        await console.keys(". backspace")
+        assert console.screen() == before
+        await console.keys("ctrl+r space")
+        await console.go_up_to("accept #2")
+        assert "[A1] A2 A3" in console.choices()[0]
+        await console.keys("h")
+        assert (console.last_message(), len(console.lab.moves)) == ("There is no partition.", 2)
+        await console.keys("L tab")
+        assert "branch B, move 1" in console.top()
+        await console.wait_for_text("#2  X")
+        await console.keys("enter")
+        assert "branch A, move 2" in console.top()
+
+
+async def test_the_mouse_selects_and_delivers() -> None:
+    async with open_lab() as console:
+        pane, footer = console.app.main.choices, console.app.main.footer
+        await console.pilot.double_click(pane, (lines_of(pane)[1].index("A3"), 1))
+        await console.until(lambda: console.acceptors()[2] == "value - - X")
+        await console.wait_for_work()
+        await console.pilot.click(pane, (lines_of(pane)[2].index("A2"), 2))
+        await console.pilot.click(footer, (footer.text.index("lose"), 0))
+        await console.until(lambda: console.timeline.moves[-1].startswith("lose accept L1->A2 "))
+        await console.wait_for_work()
+        await console.pilot.double_click(pane, (45, 2))
+        await console.until(lambda: console.acceptors()[2] == "value X - X")
+
+
+async def test_every_fault_key_is_a_move_without_a_question() -> None:
+    expected = [
+        *[("1", "fail A1"), ("1", "recover A1"), ("]", "fail L2"), ("r", "recover L2")],
+        *[("p", "fail L1"), ("p", "recover L1"), ("v", "pause L1"), ("v", "resume L1")],
+        *[("x", "partition A1,L1 | A2,A3,L2"), ("h", "heal")],
+        ("Xa3\r", "partition A3 | A1,A2,L1,L2"),
+        *[("a", "network hostile"), ("A", "network calm")],
+        *[("d", "slow-disks 0.5 s"), ("d", "slow-disks 0 s"), ("u", "give-up C1")],
+        *[("nC", "crash L2"), ("f", "restart L2"), ("K", "power-cut L2"), ("F", "write-off L2")],
+        *[("nD", "wipe A1"), ("Mcut L1->A2\r", "cut L1->A2")],
+        ("b2\r", "submit v23.1 at L1\nsubmit v23.2 at L1"),
+    ]
+    async with open_lab() as console:
+        console.press_at_once("".join(keys for keys, _ in expected) + "w")
+        await console.wait_for_status("Time stands still in the lab")
+        assert [*console.lab.moves] == [move for _, move in expected]
+        handlers = console.app.handlers | console.app.lab_handlers
+        for action in (*ACTIONS, *LAB_ACTIONS):
+            handler, _, method = action.name.partition(".")
+            assert callable(getattr(handlers[handler], method))
+        assert {"break it", "power cut"} <= console.palette()
+
+
+async def test_a_duplicate_is_listed_before_it_arrives_also_in_ascii() -> None:
+    async with open_lab(glyphs=ASCII) as console:
+        await console.keys("* m down")
+        assert "A1*" in console.choices()[0]
+        assert console.choices()[2].startswith("> L1 ─▶ A1")
+        assert console.choices()[2].endswith("accept #2 X 1.L1 duplicate")
+        assert all(line.text.isascii() for line in console.app.main._compositor.render_strips())
+
+
+async def test_break_it_plays_what_it_finds(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(moves, "MOVE_SECONDS", 0)
+    async with open_lab() as console:
+        await console.keys("B h a l f enter")
+        await console.until(lambda: "two chosen values" in console.top())
+        assert console.lab.wrong_rule == "half-is-enough"
+
+
+async def test_a_search_shows_progress_and_can_be_cancelled(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(work, "QUICK_SECONDS", 0)
+    async with open_lab() as console:
+        await console.press("B", "home", "enter")
+        await console.until(lambda: isinstance(console.app.screen, work.WorkScreen))
+        await console.until(lambda: "escape: cancel" in console.app.screen._bar.text)
+        await console.keys("escape")
+        assert "proof" in console.timeline.remark
+        assert console.lab.moves == ()
+
+
+async def test_keys_wait_for_a_long_move(monkeypatch: pytest.MonkeyPatch) -> None:
+    release, take_over = threading.Event(), Lab.take_over
+    monkeypatch.setattr(work, "QUICK_SECONDS", 0)
+    monkeypatch.setattr(Lab, "take_over", lambda lab: release.wait(60) and take_over(lab))
+    async with open_lab() as console:
+        console.press_at_once("T>")
+        await console.wait_for_question("Running the nodes")
+        release.set()
+        await console.until(lambda: len(console.timeline.moves) == 2)
+        assert console.lab.moves[1].startswith("deliver prepare")
+
+
+async def test_saving_asks_before_it_replaces_a_file(tmp_path: Path) -> None:
+    path = tmp_path / "mine.toml"
+    path.write_text("precious")
+    async with open_lab() as console:
+        await console.keys("> S")
+        await console.type(str(tmp_path / "missing" / "mine"))
+        await console.wait_for_question("There is no directory")
+        await console.type(str(tmp_path / "mine"))
+        await console.wait_for_question("already exists")
+        assert path.read_text() == "precious"
+        await console.keys("enter")
+        await console.wait_for_text("Saved")
+    assert perform(read_scenario(path)).good
