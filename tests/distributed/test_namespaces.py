@@ -1,0 +1,215 @@
+"""A cluster on three machines, which are network namespaces, used from a fourth.
+
+`PAXOS_SOAK_SECONDS` sets how long the faults go on.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import psutil
+import pytest
+
+from paxos_engine import judge_trace
+from paxos_engine.checks.applied import key_of
+from paxos_engine.checks.linearization_search import NEVER, Budget, Operation, is_linearizable
+from tests.distributed import workload
+from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.namespaces import Host, network
+from tests.tui.command import PROGRAM, call
+from tests.tui.terminals import Terminal
+
+pytestmark = pytest.mark.soak
+
+SECONDS = float(os.environ.get("PAXOS_SOAK_SECONDS", "120"))
+ROOT = Path(__file__).parents[2]
+USUAL_LOSS = 1  # percent
+FAULTS = ("kill primary", "isolate", "kill client", "one way", "kill acceptor", "loss", "reboot")
+
+
+class Site:
+    """Three hosts with a directory and a supervisor each, and an operator who has only the key."""
+
+    def __init__(self, root: Path, stack: ExitStack) -> None:
+        self.operator, self.hosts = stack.enter_context(network(3))
+        self.directory = root / "operator"
+        self.supervisors: dict[Host, subprocess.Popen[str]] = {}
+        self._root, self._stack = root, stack
+        addresses = ",".join(host.address for host in self.hosts)
+        assert call("init", str(self.directory), "--hosts", addresses).returncode == 0
+        for host in self.hosts:
+            shutil.copytree(self.directory, root / host.address)
+            self.start(host, "--new")
+
+    def spawn(self, host: Host, *words: object, **streams: Any) -> subprocess.Popen[str]:
+        """Start a process that ends with the test."""
+        process = subprocess.Popen(host.command(*words), text=True, cwd=ROOT, **streams)
+        self._stack.enter_context(process)
+        self._stack.callback(process.kill)
+        return process
+
+    def start(self, host: Host, *options: str) -> None:
+        log_file, number = self._root / f"{host.address}.log", self.hosts.index(host) + 1
+        with log_file.open("a") as log:
+            words = (*PROGRAM, "up", self._root / host.address, *options)
+            self.supervisors[host] = self.spawn(host, *words, stdout=subprocess.PIPE, stderr=log)
+        line = self.supervisors[host].stdout.readline()
+        assert line == f"ready: L{number} A{number} C{number}\n", log_file.read_text()
+
+    def power_off(self, host: Host) -> None:
+        """Kill a host's supervisor, and wait until its nodes have died with it."""
+        supervisor = self.supervisors[host]
+        nodes = psutil.Process(supervisor.pid).children()
+        supervisor.kill()
+        supervisor.wait()
+        wait_for(lambda: all(map(has_ended, nodes)))
+
+    def run(self, command: str, *arguments: str) -> dict[str, Any]:
+        """Run `status` or `submit` as the operator, and expect success."""
+        words = (*PROGRAM, command, self.directory, *arguments, "--json", "--timeout", 2 * TIMEOUT)
+        done = subprocess.run(self.operator.command(*words), capture_output=True, check=False)
+        assert done.returncode == 0, done
+        return json.loads(done.stdout)
+
+    def wait_until_healthy(self) -> tuple[str, dict[str, int]]:
+        """Wait until every node is up; return the primary and the pid of each node."""
+
+        def healthy() -> dict[str, Any] | None:
+            status = self.run("status")
+            return status if all(node["status"] == "up" for node in status["nodes"]) else None
+
+        status = wait_for(healthy)
+        return status["primary"], {node["name"]: node["pid"] for node in status["nodes"]}
+
+
+def has_ended(process: psutil.Process) -> bool:
+    try:
+        return process.status() == psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return True
+
+
+@pytest.fixture
+def site(tmp_path: Path) -> Iterator[Site]:
+    with ExitStack() as stack:
+        yield Site(tmp_path, stack)
+
+
+@contextmanager
+def fault(site: Site, kind: str, rng: random.Random) -> Iterator[None]:
+    """Inject a fault for the duration of the block. Supervisors restart killed nodes."""
+    primary, pids = site.wait_until_healthy()
+    others = [*site.hosts]
+    leading = others.pop(int(primary[1:]) - 1)
+    match kind:
+        case "isolate":  # programs still reach the old primary, so a stale read would show
+            leading.drop(USUAL_LOSS, others)
+            for host in others:
+                host.drop(USUAL_LOSS, [leading])
+        case "one way":
+            leading.drop(USUAL_LOSS, [rng.choice(others)])
+        case "loss":
+            for host in site.hosts:
+                host.drop(10)
+        case "reboot":
+            site.power_off(leading)
+        case "kill primary":
+            os.kill(pids[primary], signal.SIGKILL)
+        case _:
+            prefix = "C" if kind == "kill client" else "A"
+            os.kill(pids[f"{prefix}{rng.randint(1, 3)}"], signal.SIGKILL)
+    yield
+    if kind == "reboot":
+        site.start(leading)
+    for host in site.hosts:
+        host.drop(USUAL_LOSS)
+
+
+def linearizable(history: list[Operation]) -> bool:
+    ordered = sorted(history, key=lambda operation: operation.called)
+    return all(
+        is_linearizable(
+            key, [each for each in ordered if key_of(each.command) == key], [None], Budget(10**7)
+        )
+        for key in workload.KEYS
+    )
+
+
+def test_answers_are_linearizable_through_loss_cut_links_and_kills(
+    site: Site, tmp_path: Path
+) -> None:
+    file, rng = tmp_path / "history.jsonl", random.Random(0)
+    words = (sys.executable, "-m", workload.__name__, site.directory, file)
+    driver = site.spawn(site.operator, *words, stdin=subprocess.PIPE)
+    end = time.monotonic() + SECONDS
+    for count, kind in enumerate(itertools.cycle(FAULTS)):
+        if count >= len(FAULTS) and time.monotonic() > end:
+            break
+        with fault(site, kind, rng):
+            time.sleep(rng.choice((1, 2, 7)))  # TCP connections outlast only the short cuts
+        site.run("submit", f"after {kind}")
+    driver.stdin.close()
+    assert driver.wait(5 * TIMEOUT) == 0
+    history = [Operation(**json.loads(line)) for line in file.read_text().splitlines()]
+    answered = [operation for operation in history if operation.answered != NEVER]
+    dropped = [host.dropped() for host in site.hosts]
+    print(f"{count} faults, {len(answered)} of {len(history)} answered, packets dropped: {dropped}")
+    assert len(answered) > 100
+    assert all(dropped)
+    assert linearizable(history)
+    read = next(operation for operation in answered if operation.command.startswith("get"))
+    assert not linearizable([*history, replace(read, result="never written")])
+    assert not [log for log in tmp_path.glob("*.log") if "Traceback" in log.read_text()]
+
+
+def test_a_successor_replaces_a_lost_machine(site: Site, tmp_path: Path) -> None:
+    """Follow the steps of docs/cluster.md."""
+    site.run("submit", "incr n")
+    old = site.directory.rename(tmp_path / "old")
+    init = site.operator.command(*PROGRAM, "init", site.directory, "--from", old)
+    assert b"still runs at" in subprocess.run(init, capture_output=True, check=False).stderr
+    for host in site.hosts:
+        site.power_off(host)
+        if host != site.hosts[0]:
+            shutil.copytree(tmp_path / host.address, old, dirs_exist_ok=True)
+        shutil.rmtree(tmp_path / host.address)
+    subprocess.run(init, check=True)
+    for number, host in enumerate(site.hosts, 1):
+        others = shutil.ignore_patterns(f"[LAC][!{number}]")
+        shutil.copytree(site.directory, tmp_path / host.address, ignore=others)
+        site.start(host)
+    assert site.run("submit", "incr n")["result"] == "2"
+
+
+def test_a_console_on_a_fourth_machine_shows_the_takeover(site: Site, tmp_path: Path) -> None:
+    recording = tmp_path / "attached.jsonl"
+    old, pids = site.wait_until_healthy()
+    process = psutil.Process(pids[old])
+    site.run("submit", "incr n")
+    command = site.operator.command(*PROGRAM, "attach", site.directory, "--record", recording)
+    with Terminal(command, size=(160, 50)) as terminal:
+        terminal.expect(f"{old} is primary")
+        terminal.type("n" * (int(old[1:]) - 1) + "C")
+        terminal.expect(old, "SIGKILL")
+        terminal.type("\r")
+        wait_for(lambda: has_ended(process))
+        new = site.run("status")["primary"]
+        assert new != old
+        assert site.run("submit", "incr n")["result"] == "2"
+        terminal.expect(f"{new} is primary")
+        terminal.type("q")
+        assert terminal.read_until_exit() == 0
+    assert judge_trace(recording).verdict == "safe"

@@ -1,0 +1,62 @@
+"""Submits key-value commands over several connections until standard input is closed.
+
+    python -m tests.distributed.workload DIR HISTORY
+
+HISTORY gets one `Operation` per line, as JSON. All times come from the clock of this process.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import random
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, replace
+from pathlib import Path
+
+from paxos_engine import OutcomeUnknown, connect
+from paxos_engine.checks.linearization_search import Operation
+
+CONNECTIONS = 6
+KEYS = "abc"
+COMMANDS = ("get {key}", "get {key}", "incr {key}", "incr {key}", "set {key} {number}")
+
+
+def drive(directory: Path, name: str, stop: threading.Event) -> list[Operation]:
+    """Submit one command at a time; return each with its times and its result, if it has one."""
+    rng, history = random.Random(name), []
+    with connect(directory, timeout=60) as connection:
+        for sequence in itertools.count():
+            is_last = stop.wait(rng.uniform(0, 0.04))
+            command = rng.choice(COMMANDS).format(key=rng.choice(KEYS), number=rng.getrandbits(40))
+            operation = Operation(name, sequence, command, time.monotonic_ns())
+            try:
+                reply = connection.submit(command).result(120)
+            except OutcomeUnknown:
+                history.append(operation)
+                continue
+            now = time.monotonic_ns()
+            history.append(
+                replace(operation, answered=now, result=reply.result, hint=reply.instance)
+            )
+            if is_last:  # so this connection has outlived every fault
+                break
+    return history
+
+
+def main(directory: Path, file: Path) -> None:
+    """Drive the cluster, then write the history."""
+    stop = threading.Event()
+    with ThreadPoolExecutor(CONNECTIONS) as pool:
+        drivers = [pool.submit(drive, directory, f"P{n}", stop) for n in range(CONNECTIONS)]
+        sys.stdin.read()
+        stop.set()
+    lines = [json.dumps(asdict(each)) for driver in drivers for each in driver.result()]
+    file.write_text("\n".join(lines), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main(*map(Path, sys.argv[1:]))
