@@ -23,6 +23,7 @@ from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.journal.throttle import Throttle
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
+from paxos_engine.trace.hub import seq_after
 from paxos_engine.trace.view import ClusterView
 
 if TYPE_CHECKING:
@@ -182,7 +183,7 @@ class Past:
                 if entry.seq > last:
                     return
                 yield entry
-                first = _seq_after(entry)
+                first = seq_after(entry)
                 if first > last:
                     return
             end = min(self._next_readable(first), last + 1)
@@ -311,9 +312,5 @@ def starting_at(entries: Iterable[Entry], first: int) -> Iterator[Entry]:
     for entry in entries:
         if entry.seq >= first:
             yield entry
-        elif (end := _seq_after(entry)) > first:
+        elif (end := seq_after(entry)) > first:
             yield Entry(first, entry.t, entry.node, Skipped(end - first))
-
-
-def _seq_after(entry: Entry) -> int:
-    return entry.seq + (max(1, entry.event.count) if isinstance(entry.event, Skipped) else 1)

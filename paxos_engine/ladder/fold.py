@@ -607,7 +607,10 @@ class Ladder:
         self._add_unannounced_choices(entry)
         words_of = {"fail": "fails", "pause": "is paused", "crash": "crashes"}
         lost = f"it loses {event.forgotten}" if isinstance(event, ev.Crashed) else ""
-        self._add_event_row(entry, words_of.get(event.kind, f"goes down: {event.kind}"), why=lost)
+        kind = event.kind
+        if isinstance(event, ev.Crashed) and event.exit_reason:
+            kind, lost = event.exit_reason, "it loses its memory"
+        self._add_event_row(entry, words_of.get(kind, f"goes down: {kind}"), why=lost)
         self._update_fault_state(down=self._fault_state.down | {entry.node})
 
     def _on_node_up(self, entry: ev.Entry, event: ev.Event) -> None:
@@ -677,6 +680,10 @@ class Ladder:
 
     def _on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         self._votes.observe(entry.node, event)
+        # Recoveries, heartbeats and takeovers may be among the missing events.
+        self._update_fault_state(down=frozenset())
+        self._last_heartbeat.clear()
+        self._led.update(self.header.leaders if self.header else ())
         self._add_event_row(entry, "missing", count=event.count, why=event.reason)
 
 

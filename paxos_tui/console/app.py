@@ -236,7 +236,8 @@ class PaxosApp(PaintingApp):
         if isinstance(event, events.Key) or isinstance(self.focused, Input):
             await super().on_event(event)
         elif self.screen is self.main:
-            self.dialogs.show_status("Pasted text does nothing here. Press s first.", warning=True)
+            hint = "Pasted text does nothing here. Press s first."
+            self.dialogs.show_status(refusal(self.timeline, "submit.one") or hint, warning=True)
 
     @on(DialogScreen.Ready)
     async def _on_dialog_ready(self) -> None:
@@ -258,7 +259,7 @@ class PaxosApp(PaintingApp):
             self.dialogs.show_status(
                 "This is a scenario. Press escape to return to the cluster.", warning=True
             )
-        elif reason := refusal(self.viewer.home, name, args):
+        elif reason := refusal(self.timeline, name, args):
             self.dialogs.show_status(reason, warning=True)
         else:
             if handler_name in ("nodes", "network") and not self.timeline.is_now:

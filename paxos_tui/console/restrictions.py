@@ -15,6 +15,8 @@ CHANGING_HANDLERS: Final = ("submit", "nodes", "network")
 READ_ONLY: Final = "This console is read-only. Attach without --readonly to change the cluster."
 
 _UNAVAILABLE: Final = {
+    "enter.lab": "The lab is not available when attached: these nodes record no inputs.",
+    "enter.what_if": "What if is not available when attached: these nodes record no inputs.",
     "nodes.write_off": "Not available when attached: set written_off in cluster.toml instead.",
     "network.make_gap": "Making a gap is not available when attached. Try it in plain paxos-tui.",
 }
@@ -28,9 +30,9 @@ _ATTACHED_HELP: Final = {
 def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
     """Return why the action `name` cannot be used on `timeline`, in one line; "" if it can."""
     handler = name.partition(".")[0]
-    if not isinstance(timeline, AttachedTimeline) or handler not in CHANGING_HANDLERS:
+    if not isinstance(timeline, AttachedTimeline):
         return ""
-    if timeline.cluster.readonly:
+    if timeline.cluster.readonly and handler in CHANGING_HANDLERS:
         return READ_ONLY
     if name == "nodes.crash" and "wipe" in args:
         return "Wiping a disk is not available when attached. Try it in plain paxos-tui."

@@ -225,3 +225,13 @@ def test_the_archive_returns_a_merged_trace_or_says_what_it_has_dropped(
     found = [*archive.entries(3, entries[-2].seq)]
     dropped = ev.Entry(3, entries[-5].t, "trace", ev.Skipped(entries[-5].seq - 3))
     assert found == (entries[2:-1] if max_bytes else [dropped, *entries[-5:-1]])
+
+
+def test_after_a_hole_the_ladder_does_not_rely_on_what_it_saw_before() -> None:
+    ladder, number = Ladder(), ProposalNumber(1, 2)
+    before = [("cluster", HEADER), ("A1", ev.Failed()), ("L1", ev.HeartbeatHeard(number, "L2"))]
+    after = [("trace", ev.Skipped(1)), ("L1", ev.Suspected(number, ""))]
+    for seq, (node, event) in enumerate(before + after):
+        ladder.apply(ev.Entry(seq, seq, node, event))
+    row = ladder.rungs[-1]
+    assert (row.setting.down, row.why) == (frozenset(), "it hears no other leader")

@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
-
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.scenarios.wrong_rules import WrongRule
 from paxos_engine.trace.wording import counted

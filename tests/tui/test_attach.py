@@ -1,0 +1,105 @@
+"""The console, attached to a cluster of real processes."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from paxos_engine.distributed.attached import AttachedCluster
+from paxos_tui.commands.check import check_file
+from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS
+from paxos_tui.console.app import PaxosApp
+from paxos_tui.console.handlers.processes import left_down_text
+from paxos_tui.console.restrictions import CHANGING_HANDLERS, READ_ONLY
+from paxos_tui.console.widgets.do import Do
+from paxos_tui.timeline import sources
+from paxos_tui.timeline.attached import AttachedTimeline
+from tests.distributed.harness import LocalCluster
+from tests.tui.driving import ConsoleDriver
+
+
+@contextlib.asynccontextmanager
+async def attach(nodes: LocalCluster, **options: Any) -> AsyncIterator[ConsoleDriver]:
+    cluster = AttachedCluster(nodes.directory, **options)
+    app = PaxosApp(cluster, timeline=AttachedTimeline(cluster))
+    async with app.run_test(size=(120, 36)) as pilot:
+        console = ConsoleDriver(app, pilot)
+        await console.until(lambda: app.main.is_fully_mounted and console.view.primaries)
+        yield console
+
+
+async def kill_the_primary(console: ConsoleDriver, nodes: LocalCluster) -> str:
+    await console.submit("set x 1")
+    await console.wait_for_text("request set x 1")
+    await console.wait_for_answers(1)
+    primary = nodes.wait_until_ready()
+    pid, backup = nodes.status(primary).pid, {"L1": "L2", "L2": "L1"}[primary]
+    await console.press(*("nC" if primary == "L2" else "C"))
+    await console.wait_for_question(f"Kill the process of {primary}")
+    await console.press("enter")
+    await console.wait_for_text(f"{primary} goes down: killed by SIGKILL")
+    await console.until(lambda: console.view.primaries == [backup])
+    with pytest.raises(ProcessLookupError):
+        os.kill(pid, 0)
+    return primary
+
+
+async def use_the_other_keys(console: ConsoleDriver) -> None:
+    console.app.dialogs.show_status("")
+    await console.go_up_to("accepted #2")
+    assert "chosen" in await console.why("enter")
+    await console.press("escape", "1")
+    await console.wait_for_node("A1", "failed")
+    await console.press("1", "d")
+    await console.wait_for_text("DISKS SLOW")
+    assert console.top().split()[-1] == "SAFE"
+    for key in "DFOI":
+        console.app.dialogs.show_status("")
+        await console.press(key)
+        assert "available when attached" in console.last_message()
+
+
+async def try_every_change(console: ConsoleDriver) -> None:
+    app = console.app
+    assert "read-only" in console.top()
+    assert not {"submit", "fail", "recover", "partition"} & {*" ".join(console.footer()).split()}
+    palette = {command.title: command for command in app.get_system_commands(app.screen)}
+    changes = [a for a in (*ACTIONS, *PALETTE_ACTIONS) if a.name.startswith(CHANGING_HANDLERS)]
+    assert all("read-only" in palette[a.title].help for a in changes if a.title in palette)
+    for action in changes:
+        app.dialogs.show_status("")
+        app.action_do(action.name, *action.args)
+        assert console.last_message() == READ_ONLY
+    by_mouse = Do("nodes.recover_all")
+    for attempt in (
+        lambda: console.press_at_once("r"),
+        palette["recover all"].callback,
+        lambda: app.main.post_message(by_mouse),
+    ):
+        app.dialogs.show_status("")
+        attempt()
+        await console.until(lambda: console.last_message() == READ_ONLY)
+    with pytest.raises(PermissionError):
+        app.cluster.crash("A1")
+
+
+async def test_one_console_kills_the_primary_and_a_read_only_one_cannot_restart_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sources, "RECENT", 20)  # so that looking back needs the archive
+    record = tmp_path / "run.jsonl"
+    with LocalCluster(tmp_path / "c", leaders=2, acceptors=1, clients=1) as nodes:
+        async with attach(nodes, record=record) as console:
+            killed = await kill_the_primary(console, nodes)
+            await use_the_other_keys(console)
+        assert left_down_text(console.app.cluster).startswith(f"{killed} is still down")
+        assert check_file(record).verdict == "safe"
+        async with attach(nodes, readonly=True) as console:
+            await console.wait_for_node(killed, "crashed")
+            await try_every_change(console)
+        assert nodes.status(killed).status == "crashed"
