@@ -17,18 +17,32 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 from pathlib import Path
 
-from paxos_engine import OutcomeUnknown, connect
+from paxos_engine import OutcomeUnknown
 from paxos_engine.checks.linearization_search import Operation
+from paxos_engine.distributed.address import Address
+from paxos_engine.distributed.connection import Connection
+from paxos_engine.distributed.keys import load_key
+from paxos_engine.distributed.spec import load_spec
 
-CONNECTIONS = 6
+CONNECTIONS = ("C1", "C2", "C3", "any1", "any2", "any3")
+"""Three stay with one client node, so that both sides of a partition get commands."""
+
 KEYS = "abc"
 COMMANDS = ("get {key}", "get {key}", "incr {key}", "incr {key}", "set {key} {number}")
+
+
+def connect(directory: Path, name: str) -> Connection:
+    """Connect to the cluster; if `name` is a client node, the others are out of reach."""
+    spec = load_spec(directory)
+    others = {*spec.clients} - {name} if name in spec.clients else ()
+    unreachable = {each: Address("127.0.0.1", spec.nodes[each].port) for each in others}
+    return Connection(replace(spec, nodes={**spec.nodes, **unreachable}), load_key(directory), 60)
 
 
 def drive(directory: Path, name: str, stop: threading.Event) -> list[Operation]:
     """Submit one command at a time; return each with its times and its result, if it has one."""
     rng, history = random.Random(name), []
-    with connect(directory, timeout=60) as connection:
+    with connect(directory, name) as connection:
         for sequence in itertools.count():
             is_last = stop.wait(rng.uniform(0, 0.04))
             command = rng.choice(COMMANDS).format(key=rng.choice(KEYS), number=rng.getrandbits(40))
@@ -50,8 +64,8 @@ def drive(directory: Path, name: str, stop: threading.Event) -> list[Operation]:
 def main(directory: Path, file: Path) -> None:
     """Drive the cluster, then write the history."""
     stop = threading.Event()
-    with ThreadPoolExecutor(CONNECTIONS) as pool:
-        drivers = [pool.submit(drive, directory, f"P{n}", stop) for n in range(CONNECTIONS)]
+    with ThreadPoolExecutor(len(CONNECTIONS)) as pool:
+        drivers = [pool.submit(drive, directory, name, stop) for name in CONNECTIONS]
         sys.stdin.read()
         stop.set()
     lines = [json.dumps(asdict(each)) for driver in drivers for each in driver.result()]
