@@ -13,6 +13,7 @@ from paxos_engine.roles.events import FaultsChanged
 from paxos_engine.why.event import explain_event
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
+from paxos_tui.console.handlers.network import isolated_acceptors
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.parts import text_of
@@ -23,7 +24,7 @@ FLEXIBLE = ("--acceptors", "4", "--phase1", "3", "--phase2", "2")
 
 def test_a_primary_needs_only_the_phase_2_quorum() -> None:
     config = ClusterConfig(leaders=1, phase1=4, phase2=2)
-    assert config.explain().endswith("1 may fail (3 while the primary stays)")
+    assert config.explain().endswith("1 may fail (3 without a takeover)")
     with Cluster(config) as cluster:
         cluster.submit("incr n").result()
         for name in ("A1", "A2", "A3"):
@@ -81,6 +82,13 @@ def test_a_data_directory_keeps_its_sizes(
     assert increment(*first) == "2"
     # Older versions know only format 1 and majorities.
     assert json.loads((tmp_path / "cluster.json").read_text())["format"] == version
+
+
+@pytest.mark.parametrize(
+    ("phase1", "phase2", "count"), [(3, 3, 2), (4, 2, 1), (2, 4, 1), (5, 1, 0)]
+)
+def test_isolating_the_primary_allows_a_takeover(phase1: int, phase2: int, count: int) -> None:
+    assert len(isolated_acceptors(["A1", "A2", "A3", "A4", "A5"], phase1, phase2)) == count
 
 
 def test_a_simulated_run_has_the_sizes_and_its_command_repeats_it(tmp_path: Path) -> None:

@@ -203,7 +203,7 @@ class ClusterConfig:
                 f" {count - quorum} may fail"
             )
             if quorums.phase2 < quorum:
-                return f"{summary} ({count - quorums.phase2} while the primary stays)"
+                return f"{summary} ({count - quorums.phase2} without a takeover)"
             return summary
         summary = f"{count} acceptors: {quorum} make a quorum, {count - quorum} may fail"
         if count % 2 == 0 and count > 1:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from functools import partial
 
 from paxos_engine import PROFILES
@@ -36,7 +36,8 @@ class NetworkHandler(ClusterHandler):
         """Cut the primary off with a minority of the acceptors."""
         cluster = self.cluster
         primary = (self.view.primaries or cluster.leaders)[-1]
-        minority = cluster.acceptors[: len(cluster.acceptors) - cluster.quorums.phase2]
+        phase1, phase2 = cluster.quorums.phase1, cluster.quorums.phase2
+        minority = isolated_acceptors(cluster.acceptors, phase1, phase2)
         inside = {primary, *minority}
         self._apply_partition([inside, {node for node in cluster.nodes if node not in inside}])
 
@@ -120,6 +121,11 @@ def complete_groups(nodes: Collection[str], groups: list[set[str]]) -> list[set[
     """Return `groups`, and one more for the nodes that are in none."""
     rest = set(nodes).difference(*groups)
     return [*groups, rest] if rest else groups
+
+
+def isolated_acceptors(acceptors: Sequence[str], phase1: int, phase2: int) -> Sequence[str]:
+    """Return too few acceptors for a primary to go on, leaving enough for a takeover."""
+    return acceptors[: min(phase2 - 1, len(acceptors) - max(phase1, phase2))]
 
 
 def parse_groups(text: str) -> list[set[str]]:

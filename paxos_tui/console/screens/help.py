@@ -35,7 +35,7 @@ INTRO: Final = (
     "Phase 1: a leader sends prepare with a new number: 1.L2, L2's round 1.",
     "Acceptors promise to refuse lower numbers, and report their last vote.",
     "Phase 2: it proposes the highest-numbered value reported, or its own.",
-    "A majority of votes chooses it, for good: any two majorities overlap.",
+    "A quorum of votes, usually a majority, chooses that value for good.",
 )
 """Paxos in six lines, each of which fits an 80-column terminal."""
 

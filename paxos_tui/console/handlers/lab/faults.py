@@ -14,6 +14,7 @@ from paxos_engine.roles.typed import parse_value
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.handlers.network import (
     complete_groups,
+    isolated_acceptors,
     parse_groups,
     profile_after,
     validate_groups,
@@ -140,7 +141,7 @@ class FaultHandler(LabHandler):
     def isolate(self) -> None:
         """Cut the primary off with a minority of the acceptors."""
         header = self.timeline.header
-        minority = header.acceptors[: len(header.acceptors) - header.quorum[1]]
+        minority = isolated_acceptors(header.acceptors, *header.quorum)
         self._do_for(lambda lab: self._partition([{lab.primary or header.leaders[-1], *minority}]))
 
     def partition(self) -> None:
