@@ -98,6 +98,8 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
     First keys: s submits a value, 1 to 9 fail or recover an acceptor, p fails the primary,
     a makes the network hostile, ? explains everything.
 
+    New to Paxos? Start with: paxos-tui learn
+
     Without a terminal, use: paxos-tui run
     """
     if context.invoked_subcommand is not None:
@@ -470,6 +472,52 @@ def lab(single: bool, theme: str, no_mouse: bool, plain: bool) -> None:
     timeline = LabTimeline(Lab.single() if single else Lab())
     timeline.remark = SINGLE_WELCOME if single else WELCOME
     app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
+    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+
+
+@cli.command()
+@click.argument("names", metavar="[DIR] [LESSON]", nargs=-1)
+@click.option("--list", "listing", is_flag=True, help="Print the lessons and your progress.")
+@click.option("--json", "as_json", is_flag=True, help="With --list: print a JSON list.")
+@click.option("--check", "checking", is_flag=True, help="Verify the lessons, without a console.")
+@console_options
+def learn(
+    names: tuple[str, ...],
+    listing: bool,
+    as_json: bool,
+    checking: bool,
+    theme: str,
+    no_mouse: bool,
+    plain: bool,
+) -> None:
+    """Learn Paxos in half an hour, by solving puzzles.
+
+    The course continues where you left it. LESSON is a number or an id. DIR is a folder of your own
+    lessons: see "paxos-tui help lessons".
+
+    With --check, the exit code is 1 if a lesson does not work, and 2 if a file is no valid lesson.
+    """
+    from paxos_tui.commands.learn import check_lessons, list_lessons, select  # noqa: PLC0415 - as above
+
+    if listing and checking:
+        fail("choose one of --list and --check")
+    if as_json and not listing:
+        fail("--json needs --list")
+    course, lesson = select(names, tolerant=checking)
+    lessons = course.lessons if lesson is None else (lesson,)
+    if checking:
+        sys.exit(check_lessons(course, lessons))
+    if listing:
+        list_lessons(course, lessons, as_json=as_json)
+        return
+    require_terminal("paxos-tui learn --list")
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.course.progress import CourseProgress  # noqa: PLC0415 - as above
+    from paxos_tui.course.session import LessonSession  # noqa: PLC0415 - as above
+
+    progress = CourseProgress(course)
+    session = LessonSession(course, lesson or progress.first_unfinished(), progress)
+    app = PaxosApp(timeline=session.timeline, **appearance_options(theme, plain))
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
 
 

@@ -209,7 +209,7 @@ _DISPLAY: Final = (
         "Choose a scenario; escape returns from it",
         *((), 11, 7),
     ),
-    Action("look.next_story", "J", "J", "next scenario", "Jump to the next scenario"),
+    Action("look.next_story", "J", "J", "next scenario", "Jump to the next scenario or lesson"),
     Action(
         *("look.about", "i", "i", "about"),
         "Describe what is running; for a scenario: its question, its answer and what was expected",
@@ -274,7 +274,13 @@ _LAB: Final = (
     ),
 )
 
-ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LAB, *_DISPLAY)
+_COURSE: Final = (
+    Action("course.lessons", "U", "U", "course", "Learn Paxos: choose a lesson"),
+    Action("course.hint", "H", "H", "hint", "In a lesson: show the next hint"),
+    Action("course.solution", "V", "V", "solution", "In a lesson: play the solution"),
+)
+
+ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LAB, *_COURSE, *_DISPLAY)
 """All actions, in the order of the help screen."""
 
 PALETTE_ACTIONS: Final = (
@@ -297,6 +303,7 @@ SECTIONS: Final = {
     "network": "the network",
     "time": "look back",
     "enter": "try it yourself",
+    "course": "learn",
     "why": "understand",
     "look": "look around",
 }

@@ -18,6 +18,7 @@ from textual.widgets import Input
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
+from paxos_tui.console.handlers.course import CourseHandler
 from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.explain import ExplainHandler
 from paxos_tui.console.handlers.lab.branch import BranchHandler
@@ -31,6 +32,7 @@ from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
+from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider
 from paxos_tui.console.screens.main import MainScreen
@@ -78,6 +80,7 @@ class PaxosApp(PaintingApp):
     BINDINGS: ClassVar = [
         QUIT_BINDING,
         SUSPEND_BINDING,
+        *(action.binding for action in LESSON_ACTIONS),
         *(action.binding for action in (*LAB_ACTIONS, *SELECTION_ACTIONS, *ACTIONS)),
     ]
     TITLE = "paxos-tui"
@@ -124,7 +127,9 @@ class PaxosApp(PaintingApp):
             "branch": BranchHandler(*ui),
             **dict.fromkeys(("submit", "nodes", "network"), FaultHandler(*ui)),
         }
+        self.course = CourseHandler(*ui)
         self.handlers: dict[str, object] = {
+            **dict.fromkeys(("course", "lesson"), self.course),
             "time": self.time,
             "look": self.display_handler,
             "why": explain,
@@ -247,7 +252,8 @@ class PaxosApp(PaintingApp):
         """Call the handler method `name`, or show why the action is unavailable."""
         handler_name, _, method = name.partition(".")
         if self._in_lab and handler_name in self.lab_handlers:
-            if not isinstance(self.screen, WorkScreen):  # a click may arrive during a long move
+            is_busy = isinstance(self.screen, WorkScreen)  # a click may arrive during a long move
+            if not (is_busy or self.course.refuses(name)):
                 getattr(self.lab_handlers[handler_name], method)(*args)
             return
         handler = self.handlers.get(handler_name)
@@ -281,7 +287,8 @@ class PaxosApp(PaintingApp):
         name = str(parameters[0]) if parameters else ""
         if name.startswith(("lab.", "branch.")) and not self._in_lab:
             return False  # the key has its usual meaning
-        if name == "lab.line" and not self.main.is_ladder_active:
+        is_idle_lesson_key = name.startswith("lesson.") and not self.course.applies(name)
+        if is_idle_lesson_key or (name == "lab.line" and not self.main.is_ladder_active):
             return False
         quits = parameters[:1] == ("look.quit",)
         return self.screen is self.main and (quits or not self.main.is_too_small)

@@ -10,6 +10,7 @@ from typing import Final
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.lab import Branch, Choice, Lab
+from paxos_engine.lab.narration import describe_move
 from paxos_engine.ladder.rows import Row
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
@@ -118,6 +119,14 @@ class LabTimeline(Timeline):
     def move_number(self) -> int:
         """The number of moves up to the cursor, including the one that began its row."""
         return len(self.moves) if self.follows else self._move_of(self.selected_seq)
+
+    @property
+    def transcript(self) -> list[tuple[int, str]]:
+        """Each move in words, placed before its events."""
+        rules = f"wrong rule {self.wrong_rule}" if self.wrong_rule else "right rules"
+        moves = map(describe_move, self.moves[: self.move_number])
+        told = [(self._move_ends[n], f"Move {n + 1}: {text}") for n, text in enumerate(moves)]
+        return [(-1, f"Branch {self.branch} ({rules})."), *told]
 
     def _move_of(self, seq: int) -> int:
         return min(len(self.moves), bisect_left(self._move_ends, seq))

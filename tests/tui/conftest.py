@@ -80,6 +80,7 @@ def a_still_and_private_console(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     """No blinking, no colours from the environment, no files outside of the test."""
     monkeypatch.delenv("NO_COLOR", raising=False)
     monkeypatch.setenv("PAXOS_TUI_SCREENSHOTS", str(tmp_path))
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     monkeypatch.setattr(Input, "_toggle_cursor", lambda self: None)
 
 

@@ -26,6 +26,7 @@ from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import Instances, NodeTable
 from paxos_tui.console.widgets.lab_panes import AcceptorPane, BranchPane, RemarkPane
 from paxos_tui.console.widgets.ladder import LadderPane
+from paxos_tui.console.widgets.lesson_pane import LessonPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
 from paxos_tui.console.widgets.message_log import MessageLogPane
@@ -36,6 +37,7 @@ from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
+from paxos_tui.course.session import LessonTimeline
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
@@ -114,6 +116,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             MessageLogPane("log"),
         )
         self.acceptors, self.choices, self.remark = AcceptorPane(), ChoicePane(), RemarkPane()
+        self.lesson = LessonPane()
         self.branches = BranchPane("branches")
         self._lists: dict[str, LineTable] = {
             "branches": self.branches,
@@ -150,6 +153,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         yield Field(placeholder="words that a row must have: A1 accept, #4, pay Ann", id="filter")
         yield WelcomePane()
         yield self.remark
+        yield self.lesson
         yield self._narration
         yield self._progress
         yield self._status
@@ -248,6 +252,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self.acceptors.show(lab, columns, picked)
             self.choices.show(lab, columns)
             self.remark.show(lab.remark)
+        lesson = lab if isinstance(lab, LessonTimeline) else None
+        self.set_class(lesson is not None, "-lesson")
+        if self.has_class("-reading") != (lesson is not None and lesson.is_reading):
+            self.toggle_class("-reading")
+            self.call_after_refresh(self.redraw)
+        if lesson is not None:
+            self.lesson.show(lesson.session)
 
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
         nodes = ordered(timeline.header, timeline.senders)

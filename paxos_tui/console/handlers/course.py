@@ -1,0 +1,180 @@
+"""Actions that open the course, and lead through a lesson."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import Final
+
+from paxos_engine.lab import LabError
+from paxos_engine.lessons.catalog import Course, read_course
+from paxos_engine.lessons.lesson import Lesson
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.base import Handler
+from paxos_tui.console.screens.lessons import LessonsScreen
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.viewer import Viewer
+from paxos_tui.course.progress import CourseProgress
+from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
+from paxos_tui.text import sentence, visible
+
+LOOKING_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save")
+"""The lab's actions that also work while the learner reads."""
+
+
+class CourseHandler(Handler):
+    """Handles the "course" and "lesson" actions."""
+
+    def __init__(self, viewer: Viewer, main: MainScreen, dialogs: Dialogs) -> None:
+        super().__init__(viewer, main, dialogs)
+        self._last = self.session  # the lesson to resume
+        if self._last is not None:
+            self._last.timeline.on_leave = self._leave
+
+    @property
+    def session(self) -> LessonSession | None:
+        """The displayed lesson, if any."""
+        return self.timeline.session if isinstance(self.timeline, LessonTimeline) else None
+
+    @cached_property
+    def _course(self) -> tuple[Course, CourseProgress]:
+        if isinstance(home := self.viewer.home, LessonTimeline):
+            return home.session.course, home.session.progress
+        course = read_course()
+        return course, CourseProgress(course)
+
+    def applies(self, name: str) -> bool:
+        """Return whether a "lesson" action gets its key, which otherwise has its usual meaning."""
+        session = self.session
+        if session is None or not self.main.is_ladder_active:
+            return False
+        if name in ("lesson.answer", "lesson.mark"):
+            return bool(session.choices)
+        is_reading = session.stage is not Stage.TASK
+        if name == "lesson.proceed":
+            return self.timeline.follows and (is_reading or self.main.lesson.has_more)
+        return name == "lesson.skip" or is_reading or not session.timeline.moves
+
+    def refuses(self, name: str) -> bool:
+        """Return whether a lab action has to wait for the task, and if so, say what to press."""
+        session = self.session
+        if session is None or session.stage is Stage.TASK or name in LOOKING_ACTIONS:
+            return False
+        self._remind(session)
+        return True
+
+    def _remind(self, session: LessonSession) -> None:
+        text = "Press Enter to continue." if self.timeline.follows else "Press End to return."
+        if session.choices:
+            text = f"Answer with a number from 1 to {len(session.choices)}."
+        self.dialogs.show_status(text)
+
+    # --- choosing a lesson ---------------------------------------------------------------
+
+    def lessons(self) -> None:
+        """List the lessons, and open the one that is picked."""
+        course, progress = self._course
+        last = self._last
+        offered = last.lesson if last and not last.is_finished else progress.first_unfinished()
+        self.dialogs.open(LessonsScreen(course, progress, offered), self._open)
+
+    def skip(self) -> None:
+        """Open the next lesson, or the list after the last."""
+        if self.session is not None and self.session.next_lesson is not None:
+            self._open(self.session.next_lesson)
+        else:
+            self.lessons()
+
+    def _open(self, lesson: Lesson | None) -> None:
+        if lesson is None:
+            return
+        (course, progress), last = self._course, self._last
+        if last and last.lesson is lesson and self.session is None and not last.is_finished:
+            self._show(last)
+            return
+        try:
+            self._show(LessonSession(course, lesson, progress))
+        except LabError as error:  # its source has changed since the course was checked
+            self.dialogs.show_status(visible(sentence(error), full=True), warning=True)
+
+    def _show(self, session: LessonSession) -> None:
+        self._last = session
+        if isinstance(self.viewer.home, LessonTimeline):
+            self.viewer.home = session.timeline
+        session.timeline.on_leave = self._leave
+        self.dialogs.clear_status()
+        if session.timeline is self.timeline:
+            self.main.close_explanation()
+            self.viewer.repaint()
+        self.viewer.switch(session.timeline)
+
+    def _leave(self) -> None:
+        if self.viewer.is_home:
+            self.lessons()
+        else:
+            self.viewer.switch(self.viewer.home)
+            self.dialogs.show_status("You have left the course. Press U to return to it.")
+
+    # --- within a lesson -----------------------------------------------------------------
+
+    def proceed(self) -> None:
+        """Go to the next page or lesson."""
+        if (session := self.session) is None:
+            return
+        if self.main.lesson.has_more:
+            self.main.lesson.show_more()
+            self.main.redraw()
+        elif session.stage is Stage.TASK:
+            self.hint()  # only a click on the heading gets here
+        elif session.is_finished:
+            self.skip()
+        elif session.choices and not session.marked:
+            self._remind(session)
+        else:
+            session.proceed()
+            self._show(session)
+
+    def back(self) -> None:
+        """Go to the previous page."""
+        if (session := self.session) is not None:
+            session.go_back()
+            self._show(session)
+
+    def mark(self, step: int) -> None:
+        """Move the cursor through the answers."""
+        if (session := self.session) is not None:
+            session.marked = max(1, min(session.marked + step, len(session.choices)))
+            self.main.redraw()
+
+    def answer(self, number: int) -> None:
+        """Answer the question."""
+        if (session := self.session) is None:
+            return
+        if number > len(session.choices):
+            self._remind(session)
+        else:
+            session.marked = number
+            session.proceed()
+            self._show(session)
+
+    def hint(self) -> None:
+        """Show the next hint."""
+        if (session := self._open_task()) is not None:
+            session.give_hint()
+            self._show(session)
+
+    def solution(self) -> None:
+        """Play the solution."""
+        if (session := self._open_task()) is not None:
+            session.play_solution()
+            self._show(session)
+
+    def _open_task(self) -> LessonSession | None:
+        """Return the lesson if its task is open; otherwise say what to press."""
+        session = self.session
+        if session is None:
+            self.dialogs.show_status("This key works in a lesson. Press U for the course.")
+        elif session.stage is Stage.TASK:
+            return session
+        else:
+            self._remind(session)
+        return None

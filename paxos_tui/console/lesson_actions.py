@@ -1,0 +1,19 @@
+"""The keys of a lesson. Where they apply, they take precedence over those of the lab."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_tui.console.actions import Action
+
+PROCEED: Final = Action("lesson.proceed", "enter,space", "enter", "continue", "Go to the next page")
+BACK: Final = Action("lesson.back", "backspace", "backspace", "back", "Go to the previous page")
+
+LESSON_ACTIONS: Final = (
+    PROCEED,
+    BACK,
+    *(Action("lesson.answer", str(n), str(n), "", "", (n,)) for n in range(1, 10)),
+    Action("lesson.mark", "up,k", "up", "", "", (-1,)),
+    Action("lesson.mark", "down,j", "down", "", "", (1,)),
+    Action("lesson.skip", "J", "J", "next lesson", "Jump to the next lesson"),
+)

@@ -1,0 +1,79 @@
+"""The pane with a lesson's text, its question or its task."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from rich.cells import cell_len
+from rich.text import Text
+from textual import events
+
+from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.course.session import LessonSession, Paragraph
+from paxos_tui.picture.parts import Part
+from paxos_tui.text import Quoted, visible
+
+MAX_TEXT_WIDTH: Final = 100
+"""Longer lines are hard to read."""
+
+RESERVED_LINES: Final = 10
+"""The lines of the screen that a long text leaves to the rest."""
+
+
+class LessonPane(Drawn):
+    """Shows the title, what to press, and the text. A long text comes in several parts."""
+
+    _heading: tuple[Part, ...] = ()
+    _lines: Sequence[Paragraph] = ()
+    _content: object = None
+    _top = 0
+
+    @property
+    def _max_lines(self) -> int:
+        return max(1, self.screen.size.height - RESERVED_LINES)
+
+    @property
+    def has_more(self) -> bool:
+        """Whether the text continues below the pane."""
+        return self._top + self._max_lines < len(self._lines)
+
+    def show_more(self) -> None:
+        """Go to the next part of a long text."""
+        self._top += self._max_lines
+
+    def show(self, session: LessonSession) -> None:
+        """Paint the current page."""
+        width = max(20, min(MAX_TEXT_WIDTH, self.screen.size.width - 3))
+        paragraphs = [*session.paragraphs()]
+        if (paragraphs, width) != self._content:
+            self._content, self._top = (paragraphs, width), 0
+            self._lines = [
+                paragraph._replace(text=line.plain)
+                for paragraph in paragraphs
+                for line in Text(visible(paragraph.text, full=True)).wrap(self.app.console, width)
+            ]
+        prompt = f" {'enter: more' if self.has_more else session.prompt} "
+        title = visible(session.lesson.scenario.title, width - len(prompt) - 1)
+        gap = " " * (width - cell_len(title) - len(prompt))
+        self._heading = (Part(title, "primary"), Part(gap), Part(prompt, "title"))
+        self.styles.height = 1 + min(self._max_lines, len(self._lines))
+        self.refresh_changed()
+
+    def _line_at(self, y: int) -> Paragraph:
+        index = self._top + y - 1
+        return self._lines[index] if y > 0 and index < len(self._lines) else Paragraph("")
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one line."""
+        text, paint, _ = self._line_at(y)
+        parts = (Part(Quoted(text), paint),) if y else self._heading
+        return DrawnLine((Part("┃ ", "primary"), *parts))
+
+    def on_click(self, event: events.Click) -> None:
+        """Give the answer under the mouse; a click on the heading continues."""
+        if answer := self._line_at(event.y).answer:
+            self.post_message(Do("lesson.answer", answer))
+        elif event.y == 0:
+            self.post_message(Do("lesson.proceed"))

@@ -1,0 +1,1 @@
+"""The course without its widgets: the pages of a lesson, and the saved progress."""

@@ -1,0 +1,157 @@
+"""The course on the screen: every lesson is solved by keys, at 80x24."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from textual.pilot import Pilot
+
+from paxos_engine.lessons.catalog import Course, read_course
+from paxos_tui.console.app import PaxosApp
+from paxos_tui.course.progress import CourseProgress
+from paxos_tui.course.session import LessonSession, LessonTimeline
+from tests.tui.command import call
+from tests.tui.driving import lines_of, timeline_of
+from tests.tui.lab_driving import LabDriver, open_lab
+from tests.tui.test_learn_cli import COURSE, EXAMPLE
+from tests.tui.test_picture import painted
+
+SOLUTIONS = {
+    "two-phases": (". . . . . . . . . . . .", ""),
+    "majority": ("1 > > >", ""),
+    "overlap": ("right right . up . down . up up .", "keeps waiting"),
+    "adopt": ("> T > > >", "L2 proposes X in #1"),
+    "replace": ("l > > >", ""),
+    "highest": ("right right . > >", "L1 proposes Y in #1"),
+    "stale-accept": ("> > > down >", "A1 refuses 1.L1"),
+    "disk": ("n n n K r down > down down >", "A2 refuses 1.L1, because it has promised 1.L2"),
+    "duel": ("T > > down > T > down down >", ""),
+    "log": ("s Y enter > >", ""),
+    "gap": ("L p T > > >", ""),
+    "no-op": ("> L p T > > >", "L2 proposes X in #2"),
+    "retry": ("T > > down > space", "L2 skips #3"),
+}
+"""The keys that solve each lesson, and what the right rule then does instead."""
+
+
+@pytest.fixture(autouse=True)
+def queued_moves_wait_for_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the wall clock out of replays."""
+    monkeypatch.setattr("paxos_tui.console.handlers.lab.moves.MOVE_SECONDS", float("inf"))
+
+
+def lesson(name: str, course: Course = COURSE) -> LessonTimeline:
+    """Return the first page of a lesson."""
+    return LessonSession(course, course.find(name), CourseProgress(course)).timeline
+
+
+def text(console: LabDriver) -> str:
+    """Return the lesson's pane as one line."""
+    return " ".join(" ".join(lines_of(console.app.main.lesson)).replace("┃", "").split())
+
+
+async def read_introduction(console: LabDriver) -> None:
+    """Turn the pages and answer the questions, up to the task."""
+    while "Task:" not in text(console):
+        await console.keys("1" if "answer with" in text(console) else "enter")
+
+
+@pytest.mark.parametrize("name", [each.scenario.id for each in COURSE.lessons])
+async def test_a_lesson_is_solved_by_keys(name: str) -> None:
+    keys, instead = SOLUTIONS[name]
+    async with open_lab(lesson(name), fps=0) as console:
+        await read_introduction(console)
+        await console.keys(keys)
+        assert "Solved!" in text(console), console.screen()
+        if instead:
+            await console.keys("enter enter")
+            assert instead in text(console).partition("Right rule:")[2]
+            await console.keys("enter")
+            assert "do no harm" in text(console)
+        assert COURSE.find(name).scenario.answer in text(console)
+    assert CourseProgress(COURSE).status(COURSE.find(name)) == "solved"
+
+
+async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
+    async with open_lab(lesson("replace"), fps=0) as console:
+        await console.keys(". enter enter 9")
+        assert "Answer with a number from 1 to 3" in console.status()
+        choices = console.app.course.session.choices
+        right = next(n for n, choice in enumerate(choices, 1) if choice.startswith("X"))
+        await console.keys(f"{right % 3 + 1}")
+        assert "Not quite. The answer: X" in text(console)
+        await console.keys(f"backspace {'down ' * right} enter")
+        assert "Right. The answer: X" in text(console)
+        await console.keys("enter H")
+        assert "Hint 1 of 2" in text(console)
+        await console.keys("H")
+        assert "Hint 2 of 2" in text(console)
+        await console.keys("> >")
+        assert "L2 has heard of A1's vote" in text(console)
+        await console.keys(">")
+        assert "out of reach" in text(console)
+        await console.keys("V space")
+        assert "Solved!" in text(console)
+        await console.keys("enter")
+        assert "lesson 6 of 13" in console.top()
+    assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
+
+
+async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
+    tmp_path: Path,
+) -> None:
+    (tmp_path / "state").write_text("no directory")
+    async with open_lab(timeline_of("fresh")) as console:
+        await console.keys("U down enter")
+        await console.wait_for_text("A majority is enough")
+        await read_introduction(console)
+        await console.keys("1 > escape")
+        assert "replay" in console.top()
+        await console.keys("U enter")
+        await console.wait_for_text("Task:")
+        await console.keys("> >")
+        assert "cannot be saved" in console.status()
+        await console.keys("U")
+        await console.until(lambda: "1 of 13 done" in painted(console))
+
+
+async def test_a_lecturers_long_text_is_shown_whole_and_as_written(tmp_path: Path) -> None:
+    long = f"[/bold] \\u001b[2J {'word ' * 300}The end."
+    (tmp_path / "a.toml").write_text(EXAMPLE.replace("L1 has proposed X.", long))
+    async with open_lab(lesson("count", read_course(tmp_path))) as console:
+        assert "[/bold] ␛[2J" in painted(console)
+        await console.keys("enter")
+        assert "The end." in painted(console)
+
+
+async def test_a_branch_is_exported_and_saved_with_its_narration(tmp_path: Path) -> None:
+    async with open_lab() as console:
+        await console.keys("l p y")
+        console.lab.save(tmp_path / "a.toml")
+    exports = [file.read_text() for file in tmp_path.glob("paxos-tui-ladder*")]
+    exports.append(call("play", str(tmp_path / "a.toml"), "--ladder").stdout)
+    assert ["Make L1 fail." in export for export in exports] == [True] * 3
+    assert "Lose accept #2 1.L1 from L1 to A1." in exports[-1]
+
+
+SCREENS = {
+    "question": "enter",
+    "hint": "enter 1 enter H",
+    "success": "enter 1 enter right right . > >",
+    "right rule": "enter 1 enter right right . > > enter enter",
+}
+
+
+@pytest.mark.parametrize("screen", SCREENS)
+def test_snapshot(snap_compare: Any, screen: str) -> None:
+    app = PaxosApp(timeline=lesson("highest"), fps=0)
+
+    async def press(pilot: Pilot[None]) -> None:
+        console = LabDriver(app, pilot)
+        await console.until(lambda: app.main.is_fully_mounted)
+        await console.keys(SCREENS[screen])
+        await console.settle()
+
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press)
