@@ -167,10 +167,12 @@ def _wait_text(world: LabWorld) -> str:
         return ""
     ahead = world.copy(checked=False)
     ahead.execute(PassTime(delivers=False))
+    synced = {name for name in syncing if not ahead.node(name).awaits_sync}
+    ahead.cluster.nodes.clear()  # frees the copied logs now, not in a long garbage collection
     if ahead.news is None:
         return f"{MAX_WAIT:g} s, in which nothing new happens" if world.has_timers else ""
     node = ahead.news.node
-    if node in syncing and not ahead.node(node).awaits_sync:
+    if node in synced:
         return f"until {node} has written to its disk"
     return f"until {node} {_news_text(ahead.news.event)}"
 
