@@ -24,6 +24,9 @@ SAFETY_RULES: Final = {name: rule for name, rule in WRONG_RULES.items() if rule.
 
 MAX_TRIES: Final = 1_000
 
+MAX_TRIES_FOR_TWO_VALUES: Final = 400
+"""The branches to try after the first finding. Some wrong rules never choose two values."""
+
 
 @dataclass(frozen=True, slots=True)
 class SearchProgress:
@@ -127,7 +130,8 @@ def _search(
     while progress.tried < progress.max_tries and progress.two_values is None:
         is_first = progress.stage == "searching"
         rng = random.Random(f"{seed}/{progress.tried}")
-        found = _try_branch(start, rng, "" if is_first else ONE_VALUE)
+        like = progress.first.moves if progress.first else ()
+        found = _try_branch(start, rng, "" if is_first else ONE_VALUE, like)
         progress = replace(progress, tried=progress.tried + 1)
         if found is None:
             yield progress
@@ -141,12 +145,15 @@ def _search(
                 two_values=finding if finding.violation.rule == ONE_VALUE else None,
             )
             yield progress
-        progress = replace(progress, stage="looking for two values")
+        max_tries = min(progress.max_tries, progress.tried + MAX_TRIES_FOR_TWO_VALUES)
+        progress = replace(progress, stage="looking for two values", max_tries=max_tries)
     yield replace(progress, stage="done")
 
 
-def _try_branch(start: Lab, rng: random.Random, invariant: str) -> Finding | None:
+def _try_branch(
+    start: Lab, rng: random.Random, invariant: str, like: tuple[str, ...]
+) -> Finding | None:
     lab = start.fork()
-    play_random_branch(lab, rng, partial(violation_of, rule=invariant))
+    play_random_branch(lab, rng, partial(violation_of, rule=invariant), like)
     violation = violation_of(lab, invariant) or (None if invariant else client_violation(lab))
     return Finding(lab.moves[len(start.moves) :], violation) if violation else None

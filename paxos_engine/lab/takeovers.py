@@ -25,7 +25,7 @@ from paxos_engine.simulation.cut import LabError
 Moves: TypeAlias = Iterator[str]
 """Each move is made before the next one is generated."""
 
-MAX_TAKEOVERS: Final = 5
+MAX_TAKEOVERS: Final = 4
 
 MAX_SINGLE_DELIVERIES: Final = 4
 """More messages than this on one link, as after a burst, are delivered in one move."""
@@ -39,9 +39,15 @@ LETTERS: Final = "YZWVUTSRQP"
 _ACCEPTS: Final = (msg.Accept, msg.Accepts)
 
 
-def play_random_branch(lab: Lab, rng: random.Random, stop: Callable[[Lab], object]) -> None:
-    """Make random moves in `lab`, until the branch ends or `stop` returns a true value."""
-    for move in _RandomBranch(lab, rng).moves():
+def play_random_branch(
+    lab: Lab, rng: random.Random, stop: Callable[[Lab], object], like: Collection[str] = ()
+) -> None:
+    """Make random moves in `lab`, until the branch ends or `stop` returns a true value.
+
+    If `like` holds the moves of an earlier finding, the branch favours the same kinds of faults.
+    """
+    verbs = {move.split()[0] for move in like}
+    for move in _RandomBranch(lab, rng, verbs).moves():
         with contextlib.suppress(LabError):
             lab.do(move)
         if stop(lab):
@@ -49,18 +55,28 @@ def play_random_branch(lab: Lab, rng: random.Random, stop: Callable[[Lab], objec
 
 
 class _RandomBranch:
-    def __init__(self, lab: Lab, rng: random.Random) -> None:
+    def __init__(self, lab: Lab, rng: random.Random, verbs: Collection[str]) -> None:
+        def is_used(verb: str) -> bool:
+            return rng.random() < (0.9 if verb in verbs else 0.05 if verbs else 0.25)
+
         self._lab = lab
         self._rng = rng
         self._leaders = lab.config.leader_names
         self._acceptors = lab.config.acceptor_names
         self._quorums = lab.config.quorums
         self._submitted = 0
-        self._uses_store = rng.random() < 0.3
-        self._duplicate_rate = rng.choice((0.0, 0.0, 0.0, 0.4))
+        self._last_voters: list[str] = []
+        self._avoid_rate = rng.choice((0.3, 0.9))
+        self._uses_store = rng.random() < 0.3 and not verbs
+        self._duplicate_rate = 0.5 if is_used("double") else 0.0
+        self._gap_rate = rng.choice((0.0, 0.0, 0.5))
         self._learn_rate = rng.choice((0.0, 0.0, 0.5, 1.0))
-        faults = (self._restart, self._old_copy, self._late, self._timeout, self._compaction)
-        self._faults = [fault for fault in faults if rng.random() < 0.35]
+        faults = {"put-back": self._old_copy, "wait": self._timeout, "snapshot": self._compaction}
+        self._faults = [fault for verb, fault in faults.items() if is_used(verb)]
+        # These often turn a first violation into two values, even if it did not need them.
+        self._faults += [
+            fault for fault in (self._restart, self._late, self._late) if rng.random() < 0.4
+        ]
 
     def moves(self) -> Moves:
         lab, rng = self._lab, self._rng
@@ -69,15 +85,14 @@ class _RandomBranch:
         leader = lab.primary
         if leader:
             yield from self._phase_two(leader)
-        for _ in range(rng.randint(1, MAX_TAKEOVERS)):
+        for _ in range(rng.randint(2, MAX_TAKEOVERS)):
             others = [name for name in self._leaders if name != leader]
             leader = rng.choice(others if others and rng.random() < 0.8 else self._leaders)
             yield from self._phase_one(leader)
             yield from self._phase_two(leader)
-        if rng.random() < 0.3:
+        if self._uses_store or self._timeout in self._faults:
             yield RUN_WITH_RETRIES
         if self._uses_store:
-            yield RUN_BRIEFLY
             yield submit_move("get k", lab.primary or leader, lab.config.client_names[0])
             yield RUN_BRIEFLY
 
@@ -95,7 +110,9 @@ class _RandomBranch:
     # --- the protocol --------------------------------------------------------------------
 
     def _phase_one(self, leader: str) -> Moves:
-        if self._role(leader).state is not LeaderState.FOLLOWING and not self._lab.is_single:
+        can_claim = self._role(leader).state is LeaderState.FOLLOWING or self._lab.is_single
+        # After a restart a leader has forgotten the numbers of others, and may bid too low.
+        if not can_claim or self._rng.random() < 0.12:
             yield f"crash {leader}\nrestart {leader}"
         yield f"claim {leader}"
         yield from self._collect_promises(leader)
@@ -110,7 +127,9 @@ class _RandomBranch:
 
     def _phase_two(self, leader: str) -> Moves:
         lab, rng = self._lab, self._rng
-        for _ in range(0 if lab.is_single else rng.choice((0, 1, 1, 1, 2))):
+        is_proposing = self._role(leader).timers.get("retransmission") is not None
+        counts = (0, 0, 0, 1) if is_proposing and not self._uses_store else (0, 1, 1, 1, 2)
+        for _ in range(0 if lab.is_single else rng.choice(counts)):
             yield submit_move(self._next_value(), leader, rng.choice(lab.config.client_names))
         if lab.config.mode == "classic":
             yield from self._collect_promises(leader)
@@ -118,7 +137,8 @@ class _RandomBranch:
         voters = self._some_acceptors(
             rng.choice((quorum, quorum, quorum - 1, rng.randrange(quorum)))
         )
-        skip_oldest = rng.random() < 0.2  # leaves a gap
+        self._last_voters = voters or self._last_voters
+        skip_oldest = rng.random() < self._gap_rate  # leaves a gap
         for acceptor in voters:
             yield from self._deliver(_ACCEPTS, leader, acceptor, leader, skip_oldest)
         if rng.random() < self._learn_rate:
@@ -156,7 +176,8 @@ class _RandomBranch:
 
     def _restart(self) -> Moves:
         servers = (*self._leaders, *self._acceptors)
-        for name in self._rng.sample(servers, self._rng.randint(1, len(servers) // 2 + 1)):
+        anyone = self._rng.sample(servers, self._rng.randint(1, len(servers) // 2 + 1))
+        for name in self._rng.choice((anyone, self._last_voters)):
             yield f"power-cut {name}\nrestart {name}"
 
     def _old_copy(self) -> Moves:
@@ -166,11 +187,11 @@ class _RandomBranch:
         yield f"restart {name}"
 
     def _late(self) -> Moves:
-        """Deliver most of what is left of one earlier round to the acceptors, or any message."""
+        """Deliver most of what is left of one round of accepts, or a few messages of any kind."""
         rounds = defaultdict(list)
         pending = self._lab.pending()
         for envelope in pending:
-            if envelope.to in self._acceptors:
+            if envelope.to in self._acceptors and isinstance(envelope.message, _ACCEPTS):
                 rounds[envelope.message].append(envelope)
         late = self._rng.choice([*rounds.values(), self._rng.sample(pending, min(3, len(pending)))])
         yield from (move_for("deliver", [each]) for each in late if self._rng.random() < 0.8)
@@ -199,7 +220,10 @@ class _RandomBranch:
 
     def _some_acceptors(self, count: int) -> list[str]:
         up = [name for name in self._acceptors if self._lab.status(name) == "up"]
-        return self._rng.sample(up, min(count, len(up)))
+        self._rng.shuffle(up)
+        if self._rng.random() < self._avoid_rate:  # safety rests on the overlap, so keep it small
+            up.sort(key=self._last_voters.__contains__)
+        return up[:count]
 
     def _next_value(self) -> str:
         if self._uses_store:

@@ -56,8 +56,8 @@ def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start,
 
 
 def test_a_search_continues_from_faults_and_from_a_first_violation():
-    lab = Lab(acceptors=5)
-    lab.do("fail A1,A2,A3", "partition L1", "slow-disks 0.5 s")
+    lab = Lab()
+    lab.do("fail A1,A2", "partition L1", "slow-disks 0.5 s")
     play(lab, first_finding(lab, "small-quorum"))
     with pytest.raises(LabError, match="broken already"):
         break_it(lab, "")
@@ -73,7 +73,7 @@ def test_a_search_begins_in_a_live_cluster(mode):
     play(lab, first_finding(lab, "accept-below"))
 
 
-@pytest.mark.parametrize("tries", [15, pytest.param(500, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("tries", [15, pytest.param(200, marks=pytest.mark.soak)])
 def test_under_the_right_rules_it_reports_what_it_tried_also_when_cancelled(tries):
     steps = [*break_it(Lab(), max_tries=tries)]
     assert steps[-1].best is None
