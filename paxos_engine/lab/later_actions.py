@@ -9,8 +9,7 @@ from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.moves import submit_move
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.client import PaxosClient
-from paxos_engine.roles.messages import Request
-from paxos_engine.scenarios.scripted_world import NEVER
+from paxos_engine.roles.messages import PreVote, Request
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import CHUNK, Progress
 from paxos_engine.trace.wording import counted
@@ -42,7 +41,7 @@ class LaterActions:
     Args:
         lab: the lab at the cut.
         entries: the original run from there on.
-        is_scripted: whether a scenario chose the leader of each command, instead of the client.
+        is_scripted: whether it is a scenario, which picks each command's leader and forces claims.
         progress: called while reading and repeating.
     """
 
@@ -51,7 +50,7 @@ class LaterActions:
     ) -> None:
         self._progress = progress
         self._is_scripted = is_scripted
-        self._has_timers = lab.config.timing.heartbeat_every < NEVER
+        self._suspecting: set[str] = set()  # leaders whose own timer has started a pre-vote
         self._faults = lab.faults.to_dict()
         self._written_off = set(lab.written_off)
         self._actions: list[tuple[float, str | _Submission]] = []
@@ -72,7 +71,8 @@ class LaterActions:
             try:
                 lab.do(action if isinstance(action, str) else self._submit_move(lab, action))
             except LabError as error:
-                self._impossible[position] = str(error)
+                if not str(action).startswith("claim"):  # its timer may have come first
+                    self._impossible[position] = str(error)
         lab.do("run-on")
 
     def notes(self) -> list[str]:
@@ -82,6 +82,8 @@ class LaterActions:
         notes = [
             f"Both branches repeat {commands} and {others} to nodes or links, on a calm network."
         ]
+        if self._is_scripted:
+            notes.append("The scenario no longer holds, drops or delays any message.")
         if self._limit:
             notes.append(f"The rest of the run is left out: {self._limit}.")
         if self._impossible:
@@ -134,8 +136,12 @@ class LaterActions:
                 yield f"give-up {node}"
             case ev.Prepared(reason="on demand"):
                 yield f"fill-gaps {node}"
-            case ev.Prepared(reason="takeover") if not self._has_timers:
-                yield f"claim {node}"
+            case ev.Sent(body=PreVote()):
+                self._suspecting.add(node)
+            case ev.Prepared(reason="takeover"):
+                if self._is_scripted and node not in self._suspecting:
+                    yield f"claim {node}"
+                self._suspecting.discard(node)
 
     def _submit_move(self, lab: Lab, submission: _Submission) -> str:
         client, sequence, value = submission

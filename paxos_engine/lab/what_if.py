@@ -123,7 +123,7 @@ def _in_run(
     held = [each.envelope for each in messages if each.seq <= lab.begins]
     coming = _counterparts([each for each in messages if each.seq > lab.begins], lab.entries)
     if not held and not coming:
-        raise LabError("this message is not sent when the run is repeated on a calm network")
+        raise LabError("the run cannot be stopped while this message is under way: try a neighbour")
     lab.rewind(0)
     lab.do(move_for("drop", held + coming))  # unlike `lose`, also copies and unsent messages
     later.repeat(lab)
@@ -207,7 +207,7 @@ def _enter_before_delivery(messages: Sequence[_Message], enter: Callable[[int], 
         if not _arrived(lab.history(first), messages):
             return lab
         if back >= first:
-            raise LabError("this run cannot be stopped before the message arrives")
+            raise LabError("this message only sets the run up: choose a later one")
         back = max(4, 2 * back)
 
 

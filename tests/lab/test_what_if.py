@@ -88,6 +88,14 @@ def test_both_branches_repeat_submissions_failures_and_partitions_at_their_times
         assert timetable(result.lab.entries) == timetable(entries)
 
 
+def test_a_claim_that_a_scenario_forces_is_repeated(tmp_path):
+    script = STORY.split('do = "fail L1"', maxsplit=1)[0] + 'do = "claim L2"'
+    (tmp_path / "claim.toml").write_text(script)
+    scenario = read_scenario(tmp_path / "claim.toml")
+    accept = ids(perform(scenario).entries, Accept, instance=2)[0]
+    assert what_if(scenario, accept).lab.primary == "L2"
+
+
 def test_a_row_with_several_senders_and_a_heartbeat_can_be_lost(story):
     scenario, entries = story
     assert len(dropped(what_if(scenario, ids(entries, Accepted, intervals=((2, 2),))).lab)) == 6
