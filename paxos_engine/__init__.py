@@ -9,59 +9,126 @@ Importing this package opens nothing and starts nothing. The packages `lab`, `sc
 """
 
 import os
+from typing import TYPE_CHECKING
+
+from paxos_engine.exports import lazy_exports
 
 if os.name == "nt":  # no file locks (fcntl), among others
     raise ImportError("paxos_engine runs on Linux and macOS; on Windows, use WSL")
 
-from paxos_engine.aliases import Letter, Piece, Rung, Seldom, Waypoints, tell_letter, tell_rung
-from paxos_engine.checks.base import Invariant
-from paxos_engine.checks.explain import explain, warn_of
-from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
-from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.checks.offline import Judgement, judge_trace
-from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.distributed.connection import Connection, connect
-from paxos_engine.faults.plan import FaultPlan
-from paxos_engine.faults.profiles import PROFILES
-from paxos_engine.journal.codec import JournalError
-from paxos_engine.journal.past import Past
-from paxos_engine.journal.recorded import read_past
-from paxos_engine.journal.replay import Hole
-from paxos_engine.ladder.fold import Ladder
-from paxos_engine.roles.client import check_value
-from paxos_engine.roles.config import RIGHT, Rules
-from paxos_engine.roles.events import Entry, Event, Header, Skipped, Violation
-from paxos_engine.roles.machine import Outcome, StateMachine, StateMachineError
-from paxos_engine.roles.messages import Reply
-from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
-from paxos_engine.runtime.cluster import Cluster
-from paxos_engine.runtime.config import ClusterConfig, ConfigError
-from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
-from paxos_engine.runtime.process import relax_collector
-from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
-from paxos_engine.storage.disk import StorageError
-from paxos_engine.trace.event_text import tell
-from paxos_engine.trace.json_codec import TraceFormatError
-from paxos_engine.trace.level import TraceLevel
-from paxos_engine.trace.messagelog import MessageLog
-from paxos_engine.trace.milestones import instance_of, is_turn
-from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.trace.reader import Damage, EntryReader, Recording, read_trace
-from paxos_engine.trace.recorder import RecorderError, write_trace
-from paxos_engine.trace.tracefile import Place, TraceFile
-from paxos_engine.trace.value_text import words
-from paxos_engine.trace.view import Cell, CellState, ClusterView, GapLine, LogLine
-from paxos_engine.why.cell import explain_cell
-from paxos_engine.why.command import explain_command
-from paxos_engine.why.event import explain_event
-from paxos_engine.why.evidence import Evidence
-from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
-from paxos_engine.why.instance import explain_instance
-from paxos_engine.why.node import explain_node
-from paxos_engine.why.reason import Explanation, Reason
-from paxos_engine.why.retention import why_kept
-from paxos_engine.why.waits import explain_wait, why_pending, why_waiting
-from paxos_engine.wire.pump import PortInUse
+if TYPE_CHECKING:
+    from paxos_engine.aliases import Letter, Piece, Rung, Seldom, Waypoints, tell_letter, tell_rung
+    from paxos_engine.checks.base import Invariant
+    from paxos_engine.checks.explain import explain, warn_of
+    from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
+    from paxos_engine.checks.linearization_search import NotDecided
+    from paxos_engine.checks.offline import Judgement, judge_trace
+    from paxos_engine.checks.safety import SafetyChecker
+    from paxos_engine.distributed.connection import Connection, connect
+    from paxos_engine.faults.plan import FaultPlan
+    from paxos_engine.faults.profiles import PROFILES
+    from paxos_engine.journal.codec import JournalError
+    from paxos_engine.journal.past import Past
+    from paxos_engine.journal.recorded import read_past
+    from paxos_engine.journal.replay import Hole
+    from paxos_engine.ladder.fold import Ladder
+    from paxos_engine.roles.client import check_value
+    from paxos_engine.roles.config import RIGHT, Rules
+    from paxos_engine.roles.events import Entry, Event, Header, Skipped, Violation
+    from paxos_engine.roles.machine import Outcome, StateMachine, StateMachineError
+    from paxos_engine.roles.messages import Reply
+    from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
+    from paxos_engine.runtime.cluster import Cluster
+    from paxos_engine.runtime.config import ClusterConfig, ConfigError
+    from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
+    from paxos_engine.runtime.process import relax_collector
+    from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
+    from paxos_engine.storage.disk import StorageError
+    from paxos_engine.trace.event_text import tell
+    from paxos_engine.trace.json_codec import TraceFormatError
+    from paxos_engine.trace.level import TraceLevel
+    from paxos_engine.trace.messagelog import MessageLog
+    from paxos_engine.trace.milestones import instance_of, is_turn
+    from paxos_engine.trace.nodeview import NodeView
+    from paxos_engine.trace.reader import Damage, EntryReader, Recording, read_trace
+    from paxos_engine.trace.recorder import RecorderError, write_trace
+    from paxos_engine.trace.tracefile import Place, TraceFile
+    from paxos_engine.trace.value_text import words
+    from paxos_engine.trace.view import Cell, CellState, ClusterView, GapLine, LogLine
+    from paxos_engine.why.cell import explain_cell
+    from paxos_engine.why.command import explain_command
+    from paxos_engine.why.event import explain_event
+    from paxos_engine.why.evidence import Evidence
+    from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
+    from paxos_engine.why.instance import explain_instance
+    from paxos_engine.why.node import explain_node
+    from paxos_engine.why.reason import Explanation, Reason
+    from paxos_engine.why.retention import why_kept
+    from paxos_engine.why.waits import explain_wait, why_pending, why_waiting
+    from paxos_engine.wire.pump import PortInUse
+else:
+    __getattr__, __dir__ = lazy_exports(
+        __name__,
+        {
+            "aliases": [
+                "Letter",
+                "Piece",
+                "Rung",
+                "Seldom",
+                "Waypoints",
+                "tell_letter",
+                "tell_rung",
+            ],
+            "checks.base": ["Invariant"],
+            "checks.explain": ["explain", "warn_of"],
+            "checks.linearizability": ["LINEARIZABLE", "check_linearizable"],
+            "checks.linearization_search": ["NotDecided"],
+            "checks.offline": ["Judgement", "judge_trace"],
+            "checks.safety": ["SafetyChecker"],
+            "distributed.connection": ["Connection", "connect"],
+            "faults.plan": ["FaultPlan"],
+            "faults.profiles": ["PROFILES"],
+            "journal.codec": ["JournalError"],
+            "journal.past": ["Past"],
+            "journal.recorded": ["read_past"],
+            "journal.replay": ["Hole"],
+            "ladder.fold": ["Ladder"],
+            "roles.client": ["check_value"],
+            "roles.config": ["RIGHT", "Rules"],
+            "roles.events": ["Entry", "Event", "Header", "Skipped", "Violation"],
+            "roles.machine": ["Outcome", "StateMachine", "StateMachineError"],
+            "roles.messages": ["Reply"],
+            "roles.values": ["NOOP", "Batch", "Command", "NoOp", "ProposalNumber", "Value"],
+            "runtime.cluster": ["Cluster"],
+            "runtime.config": ["ClusterConfig", "ConfigError"],
+            "runtime.failures": ["ClusterFailed", "OutcomeUnknown"],
+            "runtime.process": ["relax_collector"],
+            "runtime.subscription": ["ChosenCommand", "StateReached", "Subscription"],
+            "storage.disk": ["StorageError"],
+            "trace.event_text": ["tell"],
+            "trace.json_codec": ["TraceFormatError"],
+            "trace.level": ["TraceLevel"],
+            "trace.messagelog": ["MessageLog"],
+            "trace.milestones": ["instance_of", "is_turn"],
+            "trace.nodeview": ["NodeView"],
+            "trace.reader": ["Damage", "EntryReader", "Recording", "read_trace"],
+            "trace.recorder": ["RecorderError", "write_trace"],
+            "trace.tracefile": ["Place", "TraceFile"],
+            "trace.value_text": ["words"],
+            "trace.view": ["Cell", "CellState", "ClusterView", "GapLine", "LogLine"],
+            "why.cell": ["explain_cell"],
+            "why.command": ["explain_command"],
+            "why.event": ["explain_event"],
+            "why.evidence": ["Evidence"],
+            "why.glossary": ["GLOSSARY", "meaning", "words_in"],
+            "why.instance": ["explain_instance"],
+            "why.node": ["explain_node"],
+            "why.reason": ["Explanation", "Reason"],
+            "why.retention": ["why_kept"],
+            "why.waits": ["explain_wait", "why_pending", "why_waiting"],
+            "wire.pump": ["PortInUse"],
+        },
+    )
 
 __all__ = [
     "GLOSSARY",

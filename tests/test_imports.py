@@ -16,6 +16,7 @@ ENGINE = ROOT / "paxos_engine"
 TUI = ROOT / "paxos_tui"
 
 MAY_IMPORT = {
+    "exports": set(),
     "roles": set(),
     "inputs": {"roles"},
     "aliases": {"journal", "ladder"},
@@ -132,7 +133,7 @@ def violations(source: str, package: str) -> list[str]:
             wrong.append(f"imports {module}: use the absolute name")
         elif module in PUBLIC_PACKAGES and inside in ([], [package]):
             wrong.append("imports a public package that it is part of")
-        elif top == "paxos_engine" and inside[0] not in {package, *MAY_IMPORT[package]}:
+        elif top == "paxos_engine" and inside[0] not in {package, "exports", *MAY_IMPORT[package]}:
             wrong.append(f"imports {module}, and {package} lies below it")
         elif top in UI_MODULES or (package == "roles" and top in IO_MODULES):
             wrong.append(f"imports {module}")
@@ -225,6 +226,21 @@ def test_a_public_package_lists_its_exports(name: str) -> None:
     module = importlib.import_module(name)
     for export in module.__all__:
         assert hasattr(module, export)
+    assert set(module.__all__) <= set(dir(module))
+    assert not hasattr(module, "no_such_name")
+
+
+@pytest.mark.parametrize("name", sorted(PUBLIC_PACKAGES))
+def test_lazy_exports_are_the_objects_that_type_checkers_see(name: str) -> None:
+    package = importlib.import_module(name)
+    declared = {
+        alias.name: getattr(importlib.import_module(node.module), alias.name)
+        for node in ast.walk(tree(Path(package.__file__).read_text(encoding="utf-8")))
+        if isinstance(node, ast.ImportFrom)
+        for alias in node.names
+    }
+    for export in package.__all__:
+        assert getattr(package, export) is declared[export]
 
 
 def test_importing_the_engine_imports_no_textual_opens_nothing_and_starts_nothing() -> None:
@@ -235,6 +251,8 @@ def test_importing_the_engine_imports_no_textual_opens_nothing_and_starts_nothin
         "def note(self, *a, **k): opened.append(1); real(self, *a, **k)\n"
         "socket.socket.__init__ = note\n"
         "import paxos_engine\n"
+        "assert 'paxos_engine.roles' not in sys.modules\n"
+        "from paxos_engine import *\n"
         "assert not any(m.split('.')[0] in ('textual', 'rich', 'click') for m in sys.modules)\n"
         "assert 'paxos_engine.simulation' not in sys.modules\n"
         "assert 'zmq' not in sys.modules\n"

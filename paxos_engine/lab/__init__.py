@@ -1,8 +1,23 @@
 """The lab: stop a run at any moment, and decide what happens next."""
 
-from paxos_engine.lab.branches import Branch, Difference
-from paxos_engine.lab.choices import Choice, Pending
-from paxos_engine.lab.lab import AcceptorState, Lab
-from paxos_engine.simulation.cut import LabError
+from typing import TYPE_CHECKING
+
+from paxos_engine.exports import lazy_exports
+
+if TYPE_CHECKING:
+    from paxos_engine.lab.branches import Branch, Difference
+    from paxos_engine.lab.choices import Choice, Pending
+    from paxos_engine.lab.lab import AcceptorState, Lab
+    from paxos_engine.simulation.cut import LabError
+else:
+    __getattr__, __dir__ = lazy_exports(
+        __name__,
+        {
+            "lab.branches": ["Branch", "Difference"],
+            "lab.choices": ["Choice", "Pending"],
+            "lab.lab": ["AcceptorState", "Lab"],
+            "simulation.cut": ["LabError"],
+        },
+    )
 
 __all__ = ["AcceptorState", "Branch", "Choice", "Difference", "Lab", "LabError", "Pending"]

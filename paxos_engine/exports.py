@@ -1,0 +1,28 @@
+"""Lazy exports, so that importing one module of a package does not import all the others."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from importlib import import_module
+
+
+def lazy_exports(
+    package: str, exports: Mapping[str, Sequence[str]]
+) -> tuple[Callable[[str], object], Callable[[], list[str]]]:
+    """Return the `__getattr__` and `__dir__` of a package that imports its names on first use.
+
+    Args:
+        package: the name of the package.
+        exports: the exported names by their module, relative to `paxos_engine`.
+    """
+    modules = {name: module for module, names in exports.items() for name in names}
+    namespace = vars(sys.modules[package])
+
+    def load(name: str) -> object:
+        if name not in modules:
+            raise AttributeError(f"module {package!r} has no attribute {name!r}")
+        namespace[name] = getattr(import_module(f"paxos_engine.{modules[name]}"), name)
+        return namespace[name]
+
+    return load, lambda: sorted({*namespace, *modules})
