@@ -116,12 +116,12 @@ def check_recording(
     judgement = Judgement(recording.header, checker.rules)
     claims: list[Violation] = []
     for entry in recording:
-        if recording.gap:
+        if recording.skip:
             checker.miss(recording.gap)
         checker.observe(entry)
         clients.observe(entry)
         judgement.entries += 1
-        if isinstance(entry.event, Violation):
+        if type(entry.event) is Violation:
             claims.append(entry.event)
         if judgement.entries % 10_000 == 0:
             progress(judgement.entries)

@@ -9,6 +9,7 @@ as one file.
 from __future__ import annotations
 
 import gzip
+import io
 import zlib
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -96,14 +97,14 @@ def file_lines(file: Path | PinnedFile, start: int = 0) -> Iterator[bytes]:
     rest: list[bytes] = []  # fragments of the current, incomplete line
     length = 0
     for chunk in file_chunks(file, start):
-        first, *lines = chunk.data.split(b"\n")
-        rest.append(first)
-        length += len(first)
+        lines = io.BytesIO(chunk.data).readlines()
+        tail = lines.pop() if lines and not lines[-1].endswith(b"\n") else b""
         if lines:
-            yield b"".join(rest) + b"\n"
-            for line in lines[:-1]:
-                yield line + b"\n"
-            rest, length = lines[-1:], len(lines[-1])
+            lines[0] = b"".join([*rest, lines[0]])
+            rest, length = [], 0
+            yield from lines
+        rest.append(tail)
+        length += len(tail)
         if length > MAX_LINE_BYTES:
             raise DamagedFile(f"the next line is longer than {MAX_LINE_BYTES >> 20} MiB")
     if length:

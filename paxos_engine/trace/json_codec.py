@@ -21,6 +21,7 @@ from msgspec.structs import fields
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Event, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
+from paxos_engine.trace.json_schema import decode_usual
 
 Coder: TypeAlias = Callable[[Any], Any]
 
@@ -73,6 +74,10 @@ def to_line(entry: Entry) -> bytes:
 
 def from_line(line: bytes) -> Entry:
     """Decode one line of a trace file; see `from_json`."""
+    return decode_usual(line) or _decode_any(line)
+
+
+def _decode_any(line: bytes) -> Entry:
     try:
         raw = _DECODE(line.removeprefix(codecs.BOM_UTF8).decode())  # Windows tools add a BOM
     except UnicodeDecodeError as error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from itertools import chain
 from pathlib import Path
 from typing import Final
 
@@ -95,7 +96,7 @@ class EntryReader:
 
     def with_skips(self) -> Iterator[Entry]:
         """Yield the remaining entries, with a `Skipped` wherever lines are missing."""
-        for entry in self:
+        for entry in self._entries:
             if self.skip is not None:
                 yield self.skip
             yield entry
@@ -108,7 +109,7 @@ class EntryReader:
                 self.line += 1
                 entry = self._parse_line(line)
                 if entry is not None:
-                    self.hole = self._report_hole()
+                    self.hole = self._report_hole() if self._missing or self._late_by else ""
                     yield entry
                     self.skip = None
             self.hole = self._report_hole()
@@ -134,25 +135,28 @@ class EntryReader:
         except UnknownEvent as error:
             seq = error.seq
             self.left_out += 1
+        is_skip = False
         if seq <= self._seq:
             raise TraceFormatError(f"seq {seq} comes after {self._seq}")
-        self._count_missing(seq, entry)
-        if entry is not None and isinstance(entry.event, Skipped):
+        if entry is not None and type(entry.event) is Skipped:
+            is_skip = True
             self._skipped += entry.event.count
+        elif seq > self._seq + 1:
+            self._count_missing(seq - self._seq - 1)
+        self._may_jump, self._seq = is_skip, seq
         self._last = entry or self._last
         return entry
 
-    def _count_missing(self, seq: int, entry: Entry | None) -> None:
-        """Count the entries missing before the line with this `seq`.
+    def _count_missing(self, count: int) -> None:
+        """Count the entries missing before the current line.
 
         Two jumps are expected and not counted: after the header (the reader may have joined late),
         and around a `Skipped` entry.
         """
-        is_skip = entry is not None and isinstance(entry.event, Skipped)
-        self._missing += 0 if self._may_jump or is_skip else seq - self._seq - 1
-        if self._may_jump and not is_skip and isinstance(self._last.event, Header):
-            self._late_by = seq - self._seq - 1
-        self._may_jump, self._seq = is_skip, seq
+        if not self._may_jump:
+            self._missing += count
+        elif isinstance(self._last.event, Header):
+            self._late_by = count
 
     def _report_hole(self) -> str:
         """Describe the entries missing before the current line, and reset their count."""
@@ -178,15 +182,10 @@ class Recording(EntryReader):
 
     def __init__(self, lines: Iterable[bytes], name: str = "trace") -> None:
         all_lines = iter(lines)
-        self._first: Entry | None = _read_header(all_lines, name)
-        super().__init__(all_lines, 1, self._first)
-        self._header = _validate_header(self._first.event)
-
-    def __next__(self) -> Entry:
-        if self._first is not None:
-            first, self._first = self._first, None
-            return first
-        return super().__next__()
+        first = _read_header(all_lines, name)
+        super().__init__(all_lines, 1, first)
+        self._header = _validate_header(first.event)
+        self._entries = chain([first], self._entries)
 
     @property
     def header(self) -> Header:
