@@ -156,8 +156,8 @@ class TrackedAcceptor:
         self.written = mark
         if not self._highest_by_mark or number != self._highest_by_mark[-1][1]:
             self._raise_highest(mark, number)
-        previous = self.votes.get(instance)
-        self.votes.put(instance, VoteRow(mark, *number, digest(event.value), seq))
+        vote = VoteRow(mark, number.round, number.rank, digest(event.value), seq)
+        previous = self.votes.put(instance, vote)
         if previous is None:
             return
         # Messages produced before the last sync have been sent. Later ones may refer to any vote
@@ -266,22 +266,22 @@ class AcceptorTracker(InvariantCheck):
         if state is None:
             state = self._states[entry.node] = TrackedAcceptor()
         event = entry.event
-        if isinstance(event, AcceptedValue):
+        if type(event) is AcceptedValue:
             state.add_vote(event, entry.seq)
-        elif isinstance(event, Synced):
+        elif type(event) is Synced:
             state.sync(event.mark)
-        elif isinstance(event, Promised):
+        elif type(event) is Promised:
             key = (event.number, event.from_instance, event.to_instance)
             state.add_promise(key, event.mark, entry.seq)
             if state.inherited:
                 self._inherit(state, event, entry.seq)
-        elif isinstance(event, Dropped):
+        elif type(event) is Dropped:
             state.drop(event.up_to)
-        elif isinstance(event, Crashed) and event.kind == WIPE:
+        elif type(event) is Crashed and event.kind == WIPE:
             self._states[entry.node] = TrackedAcceptor(wiped=True)
-        elif isinstance(event, Crashed):
+        elif type(event) is Crashed:
             state.crash(event.kind)
-        elif isinstance(event, Restarted):
+        elif type(event) is Restarted:
             state.inherited = state.inherited or (first and event.mark > 0)
             state.restart(event.mark, event.promised)
 

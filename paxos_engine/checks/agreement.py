@@ -9,8 +9,9 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable
-from dataclasses import dataclass, field
-from typing import ClassVar, Final, NamedTuple, TypeAlias
+from typing import ClassVar, Final, TypeAlias
+
+from msgspec import Struct
 
 from paxos_engine.checks.acceptor_state import WIPE
 from paxos_engine.checks.base import (
@@ -48,7 +49,7 @@ _Vote: TypeAlias = tuple[AcceptedValue, int]
 """A vote, and the `seq` of its entry."""
 
 
-class Decided(NamedTuple):
+class Decided(Struct, frozen=True, gc=False):
     """An instance, the value just chosen for it, and the votes that chose it."""
 
     instance: int
@@ -63,14 +64,13 @@ It holds only integers, so the garbage collector need not track a million of the
 """
 
 
-@dataclass(slots=True)
-class _Ballot:
+class _Ballot(Struct, gc=False):
     """The votes for one number in one instance."""
 
     digest: int
     value: Value
     first_seq: int
-    voters: dict[str, int] = field(default_factory=dict)
+    voters: dict[str, int]
 
 
 class AgreementChecker(InvariantCheck):
@@ -167,19 +167,19 @@ class AgreementChecker(InvariantCheck):
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
-        match entry.event:
-            case AcceptedValue() as event:
-                vote = (event, entry.seq)
-                durable = self._votes.add(entry.node, event.mark, vote)
-                return self._count(entry.node, vote) if durable else None
-            case Dropped(up_to=up_to) if entry.node in self._acceptors:
-                self._dropped[entry.node] = up_to
-                self._settle()
-            case Crashed(kind=kind) if kind == WIPE:
-                # With an empty disk, the acceptor can vote in compacted instances again.
-                self._dropped.pop(entry.node, None)
-            case Skipped() as skipped:
-                self.miss(skipped.summary)
+        event = entry.event
+        if type(event) is AcceptedValue:
+            vote = (event, entry.seq)
+            durable = self._votes.add(entry.node, event.mark, vote)
+            return self._count(entry.node, vote) if durable else None
+        if type(event) is Dropped and entry.node in self._acceptors:
+            self._dropped[entry.node] = event.up_to
+            self._settle()
+        elif type(event) is Crashed and event.kind == WIPE:
+            # With an empty disk, the acceptor can vote in compacted instances again.
+            self._dropped.pop(entry.node, None)
+        elif type(event) is Skipped:
+            self.miss(event.summary)
         found = None
         for vote in self._votes.observe(entry):
             found = self._count(entry.node, vote) or found
@@ -210,7 +210,7 @@ class AgreementChecker(InvariantCheck):
         ballots = self._open.setdefault(event.instance, {})
         ballot = ballots.get(event.number)
         if ballot is None:
-            ballot = ballots[event.number] = _Ballot(value_digest, event.value, seq)
+            ballot = ballots[event.number] = _Ballot(value_digest, event.value, seq, {})
         if ballot.digest != value_digest:
             return self._number_conflict(event, (ballot.first_seq, seq), brief(ballot.value))
         ballot.voters[node] = seq

@@ -37,6 +37,9 @@ class InvariantCheck:
     `watches` lists the event types that the check needs, and `rules` the invariants that it
     reports. A check with `needs_messages` is disabled for traces without message events, where it
     would report false violations.
+
+    Frequent events are told apart with `type(event) is ...`: on a struct, a class pattern or an
+    `isinstance` that fails takes five times as long.
     """
 
     watches: ClassVar[WatchedTypes] = ()
@@ -71,9 +74,10 @@ class DurabilityTracker(Generic[T]):
     def observe(self, entry: Entry) -> list[T]:
         """Process one entry, and return the items that it makes durable."""
         self.lost_writes = False
-        match entry.event:
-            case Synced(mark=mark):
-                return self._sync(entry.node, mark)
+        event = entry.event
+        if type(event) is Synced:
+            return self._sync(entry.node, event.mark)
+        match event:
             case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
                 self._lose_unsynced(entry.node)
             case Failed(kind=kind) if kind != "fail":  # a plain failure keeps the memory
@@ -131,6 +135,9 @@ class IntSet:
     def add(self, number: int) -> bool:
         """Add a number; return False if it was a member already."""
         lows, highs = self._lows, self._highs
+        if highs and number == highs[-1] + 1:  # fast path: most numbers extend the last run
+            highs[-1] = number
+            return True
         index = bisect_right(lows, number) - 1
         if index >= 0 and number <= highs[index]:
             return False
@@ -152,8 +159,6 @@ class IntSet:
 def digest(value: Value) -> int:
     """Return a 64-bit hash of `value`, valid only within this process."""
     if isinstance(value, Command):
-        content = value.value
         # Python gives a text and the bytes of that text the same hash.
-        kind = isinstance(content, bytes)
-        return hash((value.client, value.session, value.sequence, kind, content, value.oldest))
+        return hash((value, type(value.value) is bytes))
     return hash(tuple(map(digest, commands_of(value))))  # the no-op has no commands

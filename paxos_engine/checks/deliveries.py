@@ -47,14 +47,14 @@ class DeliveryCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, Sent):
+        if type(event) is Sent:
             to = self._new[entry.node].setdefault(event.message, event.to)
             if to != event.to:
                 self._extra_recipients.setdefault((entry.node, event.message), set()).add(event.to)
             self._count += 1
             if self._count >= GENERATION_SIZE:
                 self._rotate()
-        elif isinstance(event, Delivered):
+        elif type(event) is Delivered:
             recent = self._new.get(event.from_)
             if recent is not None and recent.get(event.message) == entry.node:
                 return None

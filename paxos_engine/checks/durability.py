@@ -52,17 +52,17 @@ class WriteAheadCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, Sent):
+        if type(event) is Sent:
             if event.after and event.after > self._synced.get(entry.node, 0):
                 return self._sent_before_sync(entry, event)
             body = event.body
-            if isinstance(body, Accepted):
+            if type(body) is Accepted:
                 return self._check_accepted(entry, event, body)
-            if isinstance(body, Promise):
+            if type(body) is Promise:
                 return self._check_promise(entry, event, body)
-        elif isinstance(event, Synced | Restarted):
+        elif type(event) is Synced or type(event) is Restarted:
             self._synced[entry.node] = event.mark
-        elif isinstance(event, Crashed) and event.kind == WIPE:
+        elif type(event) is Crashed and event.kind == WIPE:
             self._synced[entry.node] = 0
         return None
 
@@ -76,7 +76,10 @@ class WriteAheadCheck(InvariantCheck):
     def _check_accepted(self, entry: Entry, event: Sent, body: Accepted) -> Violation | None:
         state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
         for low, high in body.intervals:
-            for instance in range(low, min(high, low + MAX_INTERVAL_LENGTH) + 1):
+            last = min(high, low + MAX_INTERVAL_LENGTH)
+            if state.votes.covers(low, last, body.number, event.after):
+                continue
+            for instance in range(low, last + 1):  # a vote may be superseded or compacted
                 vote = state.vote(instance, body.number)
                 if vote is None:
                     if not state.may_have_voted(instance):

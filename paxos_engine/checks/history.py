@@ -7,6 +7,7 @@ so all votes that a leader can know of are counted before its `learned` event.
 from __future__ import annotations
 
 from array import array
+from collections import defaultdict
 from typing import ClassVar, Final
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker
@@ -91,8 +92,10 @@ class LearnerCheck(InvariantCheck):
                 )
                 return Violation(VOTERS_ARE_QUORUM, (entry.seq,), text)
         is_chosen = self._agreement.is_chosen(event.instance, event.value)
+        if is_chosen:
+            return None
         before = max(self._applied_before_trace, self._acceptors.inherited_up_to)
-        if is_chosen or (is_chosen is None and 0 < event.instance <= before):
+        if is_chosen is None and 0 < event.instance <= before:
             return None
         reason = "nothing is chosen there" if is_chosen is None else "another value is chosen there"
         text = f"{entry.node} learned {brief(event.value)} for #{event.instance}, but {reason}"
@@ -135,7 +138,7 @@ class ApplyOrderCheck(InvariantCheck):
         self._states = array("q")
         self._digests = array("q")  # value digests, parallel to `_states`
         self._assembler = BatchAssembler()
-        self._commands: dict[tuple[str, int], IntSet] = {}
+        self._commands: dict[tuple[str, int], IntSet] = defaultdict(IntSet)
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
@@ -183,9 +186,10 @@ class ApplyOrderCheck(InvariantCheck):
         if index == len(self._states):
             self._states.append(state_hash)
             self._digests.append(value_digest)
-            return next(
-                filter(None, (self._check_applied_once(entry.node, row) for row in rows)), None
-            )
+            for row in rows:
+                if violation := self._check_applied_once(entry.node, row):
+                    return violation
+            return None
         if self._digests[index] != value_digest:
             text = (
                 f"{entry.node} applied {brief(value)} in #{event.instance}, but another value"
@@ -217,7 +221,7 @@ class ApplyOrderCheck(InvariantCheck):
             return None
         if command.opens_session:
             return None  # a retry opens a second session, which stays unused
-        known = self._commands.setdefault((command.client, command.session), IntSet())
+        known = self._commands[command.client, command.session]
         if known.add(command.sequence):
             return None
         text = f"{node} applied {brief(command)} again, in #{event.instance}"
@@ -250,28 +254,31 @@ class ReplyOnceCheck(InvariantCheck):
 
     def __init__(self, agreement: AgreementChecker) -> None:
         self._agreement = agreement
-        self._answered: dict[str, IntSet] = {}
+        self._answered: dict[str, IntSet] = defaultdict(IntSet)
         self._pending: dict[tuple[str, int], tuple[Command, ...]] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
-        match entry.event:
-            case Submitted(client=client, sequence=sequence, command=command):
-                submitted = self._pending.get((client, sequence), ())  # the client restarted
-                self._pending[client, sequence] = (*submitted, command)
-            case Answered() as event:
-                return self._check_reply(entry, event)
+        event = entry.event
+        if type(event) is Submitted:
+            key = (event.client, event.sequence)  # a restarted client uses it again
+            self._pending[key] = (*self._pending.get(key, ()), event.command)
+        elif type(event) is Answered:
+            return self._check_reply(entry, event)
         return None
 
     def _check_reply(self, entry: Entry, event: Answered) -> Violation | None:
         label = f"{event.client}#{event.sequence}"
-        if not self._answered.setdefault(event.client, IntSet()).add(event.sequence):
+        if not self._answered[event.client].add(event.sequence):
             return Violation(ONE_ANSWER, (entry.seq,), f"{label} was answered a second time")
         submitted = self._pending.pop((event.client, event.sequence), ())
         if not submitted:
             return Violation(ANSWER_IS_TRUE, (entry.seq,), f"{label} was answered, but not asked")
-        if event.outcome != "chosen" or any(self._is_chosen(event.instance, c) for c in submitted):
+        if event.outcome != "chosen":
             return None
+        for command in submitted:
+            if self._is_chosen(event.instance, command):
+                return None
         text = f"{label} was answered, but it is not chosen in #{event.instance}"
         return Violation(ANSWER_IS_TRUE, (entry.seq,), text)
 
@@ -280,5 +287,10 @@ class ReplyOnceCheck(InvariantCheck):
         if found is None:
             return self._agreement.is_chosen(instance, command) is not None
         # Its session may have been opened only after it was submitted.
-        submitted = (command.client, command.sequence, command.value)
-        return submitted in ((c.client, c.sequence, c.value) for c in commands_of(found))
+        for each in commands_of(found):
+            if each.sequence == command.sequence and (each.client, each.value) == (
+                command.client,
+                command.value,
+            ):
+                return True
+        return False

@@ -119,20 +119,19 @@ class ClientHistory:
         event = entry.event
         if self._seq_after_header is not None and entry.seq > self._seq_after_header:
             self.inherited = True  # the cluster ran before it was recorded
-        self._seq_after_header = entry.seq + 1 if isinstance(event, Header) else None
-        match event:
-            case Submitted():
-                self._submit(event, entry.seq)
-            case Answered():
-                self._answer(event, entry.seq)
-            case Applied():
-                self._applied.observe(entry, event)
-            case Restarted(applied=applied, accepted=accepted):
-                if entry.node not in self._seen:
-                    self.inherited = self.inherited or applied > 0 or accepted > 0
-                self._applied.on_restart(entry.node, applied)
-            case Skipped():
-                self.mark_incomplete(event.summary)
+        self._seq_after_header = entry.seq + 1 if type(event) is Header else None
+        if type(event) is Submitted:
+            self._submit(event, entry.seq)
+        elif type(event) is Answered:
+            self._answer(event, entry.seq)
+        elif type(event) is Applied:
+            self._applied.observe(entry, event)
+        elif type(event) is Restarted:
+            if entry.node not in self._seen:
+                self.inherited = self.inherited or event.applied > 0 or event.accepted > 0
+            self._applied.on_restart(entry.node, event.applied)
+        elif type(event) is Skipped:
+            self.mark_incomplete(event.summary)
         self._seen.add(entry.node)
 
     def _submit(self, event: Submitted, seq: int) -> None:

@@ -6,6 +6,7 @@ remembers the highest-numbered proposal that it has tried to issue.)
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import ClassVar, Final
 
 from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes
@@ -51,21 +52,21 @@ class ProposalNumberCheck(InvariantCheck):
 
     def __init__(self) -> None:
         self._ranges: dict[ProposalNumber, int] = {}  # number -> seq of its prepare for a range
-        self._singles: dict[ProposalNumber, IntSet] = {}
+        self._singles: dict[ProposalNumber, IntSet] = defaultdict(IntSet)
         self._unsynced: dict[str, list[ProposalNumber]] = {}
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
-        match entry.event:
-            case Synced():
-                self._unsynced.pop(entry.node, None)
-            case Prepared(number=number) as prepared:
-                return _check_owner(entry, number) or self._check_prepare(entry, prepared)
-            case Proposed(number=number) | BecamePrimary(number=number):
-                return _check_owner(entry, number)
-            case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
-                for number in self._unsynced.pop(entry.node, ()):
-                    self._ranges.pop(number, None)
+        event = entry.event
+        if type(event) is Synced:
+            self._unsynced.pop(entry.node, None)
+        elif type(event) is Proposed or type(event) is BecamePrimary:
+            return _check_owner(entry, event.number)
+        elif type(event) is Prepared:
+            return _check_owner(entry, event.number) or self._check_prepare(entry, event)
+        elif type(event) is Crashed and event.kind != "crash":  # which keeps written data
+            for number in self._unsynced.pop(entry.node, ()):
+                self._ranges.pop(number, None)
         return None
 
     def _check_prepare(self, entry: Entry, event: Prepared) -> Violation | None:
@@ -77,7 +78,7 @@ class ProposalNumberCheck(InvariantCheck):
                 return None
             text = f"{entry.node} prepares {number} a second time"
             return Violation(ONE_USE, (first_seq, entry.seq), text)
-        if self._singles.setdefault(number, IntSet()).add(event.from_instance):
+        if self._singles[number].add(event.from_instance):
             return None
         text = f"{entry.node} prepares {number} for #{event.from_instance} a second time"
         return Violation(ONE_USE, (entry.seq,), text)
@@ -105,20 +106,20 @@ class UniqueProposalCheck(InvariantCheck):
     )
 
     def __init__(self) -> None:
-        self._proposed: dict[ProposalNumber, IntSet] = {}
+        self._proposed: dict[ProposalNumber, IntSet] = defaultdict(IntSet)
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, AcceptedValue):
+        if type(event) is AcceptedValue:
             if event.instance in self._proposed.get(event.number, ()):
                 return None
             text = (
                 f"{entry.node} accepted {event.number} for #{event.instance}, which nobody proposed"
             )
             return Violation(PROPOSED_FIRST, (entry.seq,), text)
-        if isinstance(event, Proposed):
-            if self._proposed.setdefault(event.number, IntSet()).add(event.instance):
+        if type(event) is Proposed:
+            if self._proposed[event.number].add(event.instance):
                 return None
             subject = f"for #{event.instance} under {event.number}"
             text = f"{entry.node} proposes {subject} a second time"

@@ -7,8 +7,10 @@ responded to a prepare request having a number greater than n.)
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from copy import deepcopy
-from typing import ClassVar, Final, NamedTuple
+from collections import defaultdict
+from typing import ClassVar, Final
+
+from msgspec import Struct
 
 from paxos_engine.checks.acceptor_state import WIPE
 from paxos_engine.checks.base import (
@@ -19,6 +21,7 @@ from paxos_engine.checks.base import (
     InvariantCheck,
     WatchedTypes,
 )
+from paxos_engine.roles.clone import clone
 from paxos_engine.roles.events import (
     AcceptedValue,
     Crashed,
@@ -38,7 +41,7 @@ MAX_INTERVAL_LENGTH: Final = 65_536
 """Maximum instances tracked per bounded promise; a trace may claim a range of 2^48."""
 
 
-class _Promise(NamedTuple):
+class _Promise(Struct, frozen=True, gc=False):
     """A promise for `first`..`last` (None: open-ended); a vote implies one for its instance."""
 
     number: ProposalNumber
@@ -47,7 +50,7 @@ class _Promise(NamedTuple):
     seq: int
 
 
-class _HighestPromise(NamedTuple):
+class _HighestPromise(Struct, frozen=True, gc=False):
     """The highest promised number, and the `seq` of the entries that prove it."""
 
     number: ProposalNumber
@@ -115,7 +118,7 @@ class _PromiseTable:
 
     def copy(self) -> _PromiseTable:
         """Return an independent copy."""
-        return deepcopy(self)
+        return clone(self)
 
     def _add_open_ended(self, promise: _Promise) -> None:
         index = bisect_right(self._starts, promise.first)
@@ -154,15 +157,15 @@ class PromiseCheck(InvariantCheck):
     )
 
     def __init__(self) -> None:
-        self._current: dict[str, _PromiseTable] = {}
-        self._durable: dict[str, _PromiseTable] = {}
+        self._current: dict[str, _PromiseTable] = defaultdict(_PromiseTable)
+        self._durable: dict[str, _PromiseTable] = defaultdict(_PromiseTable)
         self._compacted: dict[str, int] = {}
         self._written: DurabilityTracker[tuple[str, _Promise]] = DurabilityTracker()
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, AcceptedValue):
+        if type(event) is AcceptedValue:
             number, instance = event.number, event.instance
             current = self._current.get(entry.node)
             if current is not None and current.is_latest_promise(number, instance):
@@ -170,29 +173,29 @@ class PromiseCheck(InvariantCheck):
             # Accepting raises the promise of that instance to the number.
             promise = _Promise(number, instance, instance, entry.seq)
             return self._check_and_add(entry.node, promise, event.mark, NOT_BELOW, "accepted")
-        if isinstance(event, Promised):
+        if type(event) is Promised:
             promise = _Promise(event.number, event.from_instance, event.to_instance, entry.seq)
             return self._check_and_add(entry.node, promise, event.mark, NEVER_LESS, "promised")
-        if isinstance(event, Dropped):
+        if type(event) is Dropped:
             self._compacted[entry.node] = event.up_to
             return None
-        if isinstance(event, Crashed) and event.kind == WIPE:
+        if type(event) is Crashed and event.kind == WIPE:
             self._current.pop(entry.node, None)
             self._durable.pop(entry.node, None)
         for node, promise in self._written.observe(entry):
-            self._durable.setdefault(node, _PromiseTable()).add(promise)
-        if self._written.lost_writes or isinstance(event, Restarted):
+            self._durable[node].add(promise)
+        if self._written.lost_writes or type(event) is Restarted:
             self._current[entry.node] = self._durable.get(entry.node, _PromiseTable()).copy()
         return None
 
     def _check_and_add(
         self, node: str, promise: _Promise, mark: int, rule: str, verb: str
     ) -> Violation | None:
-        current = self._current.setdefault(node, _PromiseTable())
+        current = self._current[node]
         before = current.highest(promise.first, promise.last, self._compacted.get(node, 0))
         current.add(promise)
         if self._written.add(node, mark, (node, promise)):
-            self._durable.setdefault(node, _PromiseTable()).add(promise)
+            self._durable[node].add(promise)
         if promise.number >= before.number:
             return None
         text = (

@@ -73,12 +73,16 @@ class _CompletePromise:
 
     def covers(self, instance: int) -> bool:
         """Return whether any page reports on `instance`."""
-        return any(
-            _covers(page.first, instance, page.last)
-            and _covers(page.cursor, instance, page.covers_to)
-            and instance > page.compacted
-            for page in self.pages
-        )
+        for page in self.pages:
+            if (
+                page.first <= instance
+                and page.cursor <= instance
+                and page.compacted < instance
+                and (page.last is None or instance <= page.last)
+                and (page.covers_to is None or instance <= page.covers_to)
+            ):
+                return True
+        return False
 
 
 class ProposalValueCheck(InvariantCheck):
@@ -114,16 +118,16 @@ class ProposalValueCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, Delivered):
+        if type(event) is Delivered:
             page = self._in_flight.pop(event.message, None)
             if page is not None:
                 page.arrived = True
-        elif isinstance(event, Proposed):
+        elif type(event) is Proposed:
             return self._check_proposal(entry, event)
-        elif isinstance(event, Sent) and isinstance(event.body, Promise):
+        elif type(event) is Sent and type(event.body) is Promise:
             if event.to == event.body.number.leader:
                 self._store(entry, event.message, event.body)
-        elif isinstance(event, Prepared):
+        elif type(event) is Prepared:
             self._promises_for(event.number)
         return None
 
@@ -222,10 +226,6 @@ class ProposalValueCheck(InvariantCheck):
             f" {self._quorums.phase1} needed{why}"
         )
         return Violation(QUORUM_PROMISED, (*sorted(justification.evidence), entry.seq), text)
-
-
-def _covers(first: int, instance: int, last: int | None) -> bool:
-    return first <= instance and (last is None or instance <= last)
 
 
 def _assemble(pages: list[_PromisePage]) -> _CompletePromise | None:

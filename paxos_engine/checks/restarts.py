@@ -67,20 +67,20 @@ class RestartCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, Applied):
+        if type(event) is Applied:
             if not event.more:
                 self._disk(entry.node).applied = event.instance
-        elif isinstance(event, Synced):
+        elif type(event) is Synced:
             disk = self._disk(entry.node)
             disk.mark, disk.mark_seq = event.mark, entry.seq
             if disk.applied != disk.applied_durably:
                 disk.applied_durably, disk.applied_seq = disk.applied, entry.seq
-        elif isinstance(event, SnapshotMade):
+        elif type(event) is SnapshotMade:
             disk = self._disk(entry.node)
             disk.applied = max(disk.applied, event.applied)
-        elif isinstance(event, Crashed) and event.kind == WIPE:
+        elif type(event) is Crashed and event.kind == WIPE:
             self._disks[entry.node] = _Disk()
-        elif isinstance(event, Restarted):
+        elif type(event) is Restarted:
             return self._check_restart(entry, event)
         return None
 

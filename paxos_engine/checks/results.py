@@ -10,7 +10,9 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Iterable
-from typing import ClassVar, Final, NamedTuple
+from typing import ClassVar, Final
+
+from msgspec import Struct
 
 from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
 from paxos_engine.checks.batches import AppliedRow, BatchAssembler
@@ -22,7 +24,7 @@ MAX_PENDING_RESULTS: Final = 100_000
 """Maximum instances with results that await a reply; clients may have given up on older ones."""
 
 
-class _Result(NamedTuple):
+class _Result(Struct, frozen=True, gc=False):
     """The result of one applied command, and the `seq` of its entry."""
 
     client: str
@@ -59,14 +61,14 @@ class ReplyResultCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if isinstance(event, Applied):
+        if type(event) is Applied:
             rows = self._assembler.add(entry, event)
             if rows and event.instance > self._highest:
                 self._highest = event.instance
                 self._store(event.instance, rows)
-        elif isinstance(event, Answered):
+        elif type(event) is Answered:
             return self._check_reply(entry, event)
-        elif isinstance(event, Restarted):
+        elif type(event) is Restarted:
             self._assembler.discard(entry.node)
             self._highest = max(self._highest, event.applied)  # perhaps applied before this trace
         return None
@@ -90,12 +92,14 @@ class ReplyResultCheck(InvariantCheck):
                 return None
             text = f"{label} was answered with instance {event.instance}, which nobody has applied"
             return Violation(RIGHT_RESULT, (entry.seq,), text)
-        index = next((n for n, result in enumerate(results) if result.matches(event)), None)
-        if index is None:
+        for index, found in enumerate(results):
+            if found.matches(event):
+                del results[index]
+                break
+        else:
             contents = " and ".join(map(str, results)) or "the no-op"
             text = f"{label} was answered with instance {event.instance}, which holds {contents}"
             return Violation(RIGHT_RESULT, (*(r.seq for r in results), entry.seq), text)
-        found = results.pop(index)
         if not results:
             del self._results[event.instance]
         if found.result == event.result:

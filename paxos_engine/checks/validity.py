@@ -9,7 +9,7 @@ unanswered commands.
 
 from __future__ import annotations
 
-from collections import OrderedDict
+from collections import OrderedDict, defaultdict
 from typing import ClassVar, Final
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker, command_digest
@@ -47,15 +47,15 @@ class ValidityCheck(InvariantCheck):
     def __init__(self, agreement: AgreementChecker, acceptors: AcceptorTracker) -> None:
         agreement.on_decided = self.check_decision
         self._acceptors = acceptors
-        self._sequences: dict[str, IntSet] = {}
+        self._sequences: dict[str, IntSet] = defaultdict(IntSet)
         self._digests: OrderedDict[tuple[str, int], int] = OrderedDict()
 
     def observe(self, entry: Entry) -> None:
         """Track submitted and answered commands."""
         event = entry.event
-        if isinstance(event, Submitted):
+        if type(event) is Submitted:
             self._submit(event)
-        elif isinstance(event, Answered) and event.outcome == "chosen":
+        elif type(event) is Answered and event.outcome == "chosen":
             self._digests.pop((event.client, event.sequence), None)
 
     def check_decision(self, decided: Decided) -> Violation | None:
@@ -71,7 +71,7 @@ class ValidityCheck(InvariantCheck):
 
     def _submit(self, event: Submitted) -> None:
         key = (event.client, event.sequence)
-        if not self._sequences.setdefault(event.client, IntSet()).add(event.sequence):
+        if not self._sequences[event.client].add(event.sequence):
             self._digests.pop(key, None)  # reused after a restart: either may be chosen
             return
         self._digests[key] = command_digest(event.command)

@@ -5,16 +5,19 @@ A packed row takes 48 bytes; a tuple of Python integers takes about five times a
 
 from __future__ import annotations
 
+import struct
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
-from struct import Struct
-from typing import Final, NamedTuple
+from itertools import starmap
+from typing import Final
+
+from msgspec import Struct
 
 from paxos_engine.roles.values import ProposalNumber
 
 
-class VoteRow(NamedTuple):
+class VoteRow(Struct, frozen=True, gc=False):
     """One vote, as integers.
 
     Args:
@@ -37,7 +40,7 @@ class VoteRow(NamedTuple):
         return ProposalNumber(self.round, self.rank)
 
 
-_ROW: Final = Struct(f"{len(VoteRow._fields)}q")
+_ROW: Final = struct.Struct(f"{len(VoteRow.__struct_fields__)}q")
 
 
 class VoteTable:
@@ -58,24 +61,32 @@ class VoteTable:
     def get(self, instance: int) -> VoteRow | None:
         """Return the vote in `instance`, None where there is none."""
         index = self._index_of(instance)
-        return (
-            None
-            if index is None
-            else VoteRow._make(_ROW.unpack_from(self._rows, index * _ROW.size))
-        )
+        return None if index is None else VoteRow(*_ROW.unpack_from(self._rows, index * _ROW.size))
 
-    def put(self, instance: int, vote: VoteRow) -> None:
-        """Store a vote, replacing any earlier one for `instance`."""
+    def put(self, instance: int, vote: VoteRow) -> VoteRow | None:
+        """Store a vote, and return the earlier one for `instance` that it replaces, if any."""
         instances = self._instances
+        row = _ROW.pack(vote.mark, vote.round, vote.rank, vote.digest, vote.seq)
         if not instances or instance > instances[-1]:  # the common case
             instances.append(instance)
-            self._rows += _ROW.pack(*vote)
-            return
-        index = bisect_left(instances, instance)
-        replaced = instances[index] == instance
-        if not replaced:
+            self._rows += row
+            return None
+        index, previous = bisect_left(instances, instance), self.get(instance)
+        if previous is None:
             instances.insert(index, instance)
-        self._rows[index * _ROW.size : (index + replaced) * _ROW.size] = _ROW.pack(*vote)
+        self._rows[index * _ROW.size : (index + (previous is not None)) * _ROW.size] = row
+        return previous
+
+    def covers(self, first: int, last: int, number: ProposalNumber, max_mark: int) -> bool:
+        """Return whether all of `first`..`last` have a vote under `number`, up to `max_mark`."""
+        low, high = self._index_of(first), self._index_of(last)
+        if low is None or high is None or high - low != last - first:
+            return False
+        rows = self._rows[low * _ROW.size : (high + 1) * _ROW.size]
+        for mark, round_, rank, _, _ in _ROW.iter_unpack(rows):
+            if mark > max_mark or (round_, rank) != number:
+                return False
+        return True
 
     def remove(self, instance: int) -> None:
         """Remove the vote for `instance`; raise KeyError if there is none."""
@@ -93,7 +104,7 @@ class VoteTable:
         low = bisect_left(self._instances, first)
         high = len(self._instances) if last is None else bisect_right(self._instances, last)
         rows = _ROW.iter_unpack(self._rows[low * _ROW.size : high * _ROW.size])
-        return zip(self._instances[low:high], map(VoteRow._make, rows), strict=True)
+        return zip(self._instances[low:high], starmap(VoteRow, rows), strict=True)
 
     def _delete_range(self, low: int, high: int) -> None:
         del self._instances[low:high]

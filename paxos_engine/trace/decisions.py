@@ -6,7 +6,9 @@ import threading
 from bisect import bisect_left, bisect_right
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, TypeAlias
+
+from msgspec import Struct
 
 from paxos_engine.roles.events import (
     AcceptedValue,
@@ -31,7 +33,7 @@ MAX_UNDECIDED: Final = 65_536
 """Undecided instances that are remembered. One whose votes were missed is never seen decided."""
 
 
-class ObservedVote(NamedTuple):
+class ObservedVote(Struct, frozen=True, gc=False):
     """A vote that has just become durable.
 
     Args:
@@ -76,23 +78,22 @@ class VoteCounter:
 
     def observe(self, node: str, event: Event) -> list[ObservedVote]:
         """Process an acceptor's event, and return the votes that it makes durable."""
-        match event:
-            case AcceptedValue():
-                self._unsynced[node].append(event)
-            case Synced(mark=mark):
-                written, counted = self._unsynced[node], []
-                while written and written[0].mark <= mark:
-                    vote = written.popleft()
-                    if not self._is_gone(vote.instance):
-                        counted.append(self._count(node, vote.instance, vote.number, vote.value))
-                return counted
-            case Restarted(newest=newest):
-                for report in newest:  # votes that predate the trace are not returned
-                    self._count(node, *report)
-            case Crashed(kind=kind) if kind != PROCESS_CRASH:
-                self._unsynced[node].clear()
-            case Skipped():  # a missed power cut may have taken these votes back
-                self._unsynced.clear()
+        if type(event) is AcceptedValue:
+            self._unsynced[node].append(event)
+        elif type(event) is Synced:
+            written, counted = self._unsynced[node], []
+            while written and written[0].mark <= event.mark:
+                vote = written.popleft()
+                if not self._is_gone(vote.instance):
+                    counted.append(self._count(node, vote.instance, vote.number, vote.value))
+            return counted
+        elif type(event) is Restarted:
+            for report in event.newest:  # votes that predate the trace are not returned
+                self._count(node, *report)
+        elif type(event) is Crashed and event.kind != PROCESS_CRASH:
+            self._unsynced[node].clear()
+        elif type(event) is Skipped:  # a missed power cut may have taken these votes back
+            self._unsynced.clear()
         return []
 
     def _count(
@@ -101,10 +102,11 @@ class VoteCounter:
         voters = self._votes.setdefault(instance, {}).setdefault((number, value), set())
         voters.add(node)
         before = self._chosen.get(instance)
-        chooses = len(voters) >= self._quorum and before != value
+        chooses = len(voters) >= self._quorum and before is not value and before != value
         if chooses:
             self._chosen[instance] = value
-        self._evict()
+        if chooses or len(voters) == 1:  # otherwise neither table has grown
+            self._evict()
         return ObservedVote(instance, number, voters, chooses, chooses and before is not None)
 
     def _evict(self) -> None:
@@ -120,6 +122,9 @@ class VoteCounter:
     def _drop(self, instance: int) -> None:
         del self._votes[instance]
         self._chosen.pop(instance, None)
+        if self._evicted and self._evicted[-1] == instance:  # the last range grows
+            self._evicted[-1] += 1
+            return
         if self._is_gone(instance):
             return
         for bound in (instance, instance + 1):  # a bound shared by two ranges joins them

@@ -54,7 +54,7 @@ class TraceReader:
             released.append(self._header)
             self._header = None
         capacity = None if most is None else most - len(released)
-        overflowed = self._fill_buffer(capacity)
+        overflowed = self._read_ring(released, capacity)
         self._release(released, most)
         if not self._reorder_buffer or self._next_seq in self._reorder_buffer:
             self._stalled_drains = 0
@@ -77,8 +77,8 @@ class TraceReader:
         self._header = header
         self._next_seq = seq
 
-    def _fill_buffer(self, capacity: int | None) -> bool:
-        """Move entries from the ring to the reorder buffer; return whether the ring was full."""
+    def _read_ring(self, released: list[Entry], capacity: int | None) -> bool:
+        """Release the ring's entries, or buffer those after a hole; return whether it was full."""
         count = len(self._ring)
         overflowed = self._limit is not None and count >= self._limit
         if capacity is not None:
@@ -92,8 +92,10 @@ class TraceReader:
             except IndexError:  # dropped by an overflow after we had counted
                 overflowed = True
                 break
-            # Ignore late entries that were already skipped or that predate this reader.
-            if entry.seq >= self._next_seq:
+            if entry.seq == self._next_seq and type(entry.event) is not Skipped:
+                released.append(entry)
+                self._next_seq += 1
+            elif entry.seq >= self._next_seq:  # others were skipped, or predate this reader
                 self._reorder_buffer[entry.seq] = entry
         return overflowed
 

@@ -6,6 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from paxos_engine.checks.votetable import VoteRow, VoteTable
+from paxos_engine.roles.values import ProposalNumber
 
 instances = st.integers(-2, 12) | st.integers(2**63 - 2, 2**63 - 1)
 numbers = st.integers(-(2**63), 2**63 - 1)
@@ -32,3 +33,13 @@ def test_the_vote_table_matches_a_dict(steps: list[tuple[str, int, VoteRow]]) ->
         assert [rows.get(i) for i in range(-3, 14)] == [table.get(i) for i in range(-3, 14)]
         assert len(rows) == len(table)
         assert all((i in rows) == (i in table) for i in range(-3, 14))
+
+
+def test_a_range_is_covered_only_if_each_instance_has_a_fitting_vote() -> None:
+    rows, number = VoteTable(), ProposalNumber(1, 2)
+    votes = {1: (1, 1, 2), 2: (2, 1, 2), 4: (3, 1, 2), 5: (9, 1, 2), 6: (4, 1, 2), 7: (5, 1, 1)}
+    for instance, vote in (votes | {8: (5, 1, 2), 9: (5, 2, 2)}).items():
+        rows.put(instance, VoteRow(*vote, 0, 0))
+    ranges = [(first, last) for first in range(11) for last in range(first, 11)]
+    covered = [each for each in ranges if rows.covers(*each, number, max_mark=5)]
+    assert covered == [(1, 1), (1, 2), (2, 2), (4, 4), (6, 6), (8, 8)]
