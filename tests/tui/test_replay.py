@@ -50,7 +50,7 @@ async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet
             *("go to", "commands"),
         ]
         moves = {
-            action.title for action in ACTIONS if action.name.startswith(("time.", "look.", "why."))
+            action.title for action in ACTIONS if action.name.startswith(("time.", "look.", "why.", "enter."))
         }
         assert {action.title for action in ACTIONS} & console.palette() == moves
 
