@@ -154,9 +154,9 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         position, visible_rows = self._row_at(self.cursor), max(1, self.size.height - 1)
         top = self.scroll_offset.y
         if position < top:
-            self.scroll_to(y=position, animate=False, immediate=True)
+            self.scroll_to(y=position, animate=False, immediate=True, force=True)
         elif position >= top + visible_rows:
-            self.scroll_to(y=position - visible_rows + 1, animate=False, immediate=True)
+            self.scroll_to(y=position - visible_rows + 1, animate=False, immediate=True, force=True)
 
     def on_mouse_down(self, event: events.MouseDown) -> None:
         """Put the cursor where the mouse is.
@@ -174,7 +174,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
         """Stop following when the mouse wheel leaves the newest row."""
         super().watch_scroll_y(old_value, new_value)
-        if self.follow and old_value != new_value:
+        if self.follow and old_value != new_value and self._count:
             position, visible_rows = self._row_at(self.cursor), max(1, self.size.height - 1)
             self.follow = new_value <= position < new_value + visible_rows
 
