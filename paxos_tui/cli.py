@@ -42,6 +42,7 @@ from paxos_tui.commands.options import (
     cluster_options,
     console_options,
     exhaustive_options,
+    known_rule,
     node_names,
 )
 from paxos_tui.commands.repeats import check_repeats
@@ -455,8 +456,19 @@ def play(
 
 @cli.command()
 @click.option("--single", is_flag=True, help="The textbook case: one instance, two proposers.")
+@click.option("--acceptors", default=3, show_default=True, help="Number of acceptors.")
+@click.option("--leaders", default=2, show_default=True, help="Number of leaders.")
+@click.option(
+    "--rule",
+    default="",
+    metavar="NAME",
+    callback=lambda context, parameter, name: known_rule(name),
+    help="Start under this wrong rule, such as own-value.",
+)
 @console_options
-def lab(single: bool, theme: str, no_mouse: bool, plain: bool) -> None:
+def lab(
+    single: bool, acceptors: int, leaders: int, rule: str, theme: str, no_mouse: bool, plain: bool
+) -> None:
     """Stop time, and decide what happens to each message.
 
     First keys: . delivers the selected message and > its whole row, l and L lose them, p fails the
@@ -465,11 +477,15 @@ def lab(single: bool, theme: str, no_mouse: bool, plain: bool) -> None:
     In a running cluster, a recording or a scenario, O opens the lab at the cursor.
     """
     require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
-    from paxos_engine.lab import Lab  # noqa: PLC0415 - as above
+    from paxos_engine.lab import Lab, LabError  # noqa: PLC0415 - as above
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
     from paxos_tui.timeline.lab import SINGLE_WELCOME, WELCOME, LabTimeline  # noqa: PLC0415 - as above
 
-    timeline = LabTimeline(Lab.single() if single else Lab())
+    start = Lab.single if single else Lab
+    try:
+        timeline = LabTimeline(start(rule, acceptors=acceptors, leaders=leaders))
+    except LabError as error:
+        fail(str(error))
     timeline.remark = SINGLE_WELCOME if single else WELCOME
     app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
     sys.exit(app.run_on_terminal(mouse=not no_mouse))

@@ -38,6 +38,7 @@ class SafetyChecker:
 
     def __init__(self, quorums: Quorums, level: TraceLevel = TraceLevel.EVERYTHING) -> None:
         self.violations: list[Violation] = []
+        self.found_at: list[int] = []  # for each violation, the `seq` of the entry that showed it
         self.explanation: list[str] = []  # of the first violation, line by line
         self.hole = ""  # describes entries missing before the first violation
         self.events = 0
@@ -120,6 +121,7 @@ class SafetyChecker:
             self.hole = self.unchecked
             self.explanation = explain(violation, [*shown, entry], self.hole)
         self.violations.append(violation)
+        self.found_at.append(entry.seq)
         return violation
 
     def _check_agreement_only(self) -> None:

@@ -262,7 +262,7 @@ _LAB: Final = (
     Action(
         *("enter.lab", "O", "O", "open the lab"),
         "Stop time at the cursor and decide what happens next; the real run is untouched",
-        short="lab",
+        *((), 8, 7, "lab"),
     ),
     Action(
         *("enter.what_if", "I", "I", "what if"),

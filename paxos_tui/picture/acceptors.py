@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, words
+from paxos_engine.lab import AcceptorState
 from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.instances import HOLDS
@@ -14,25 +15,38 @@ from paxos_tui.picture.parts import Part, width_of
 from paxos_tui.text import Quoted, fit, visible
 
 
-def acceptor_lines(view: ClusterView, instance: int, columns: Columns) -> list[list[Part]]:
-    """Return the three lines: promised number, accepted number, accepted value."""
+def acceptor_lines(
+    view: ClusterView, instance: int, states: Sequence[AcceptorState] | None, columns: Columns
+) -> list[list[Part]]:
+    """Return the three lines: promised number, accepted number, accepted value.
+
+    Without `states` they come from `view`, which knows only each acceptor's highest promise.
+    """
     promised, accepted, values = {}, {}, {}
-    for node in view.acceptors:
-        name, cell = node.name, view.cell(node.name, instance)
-        promised[name] = _number(node.number, "promised")
-        if cell.state in HOLDS and cell.value is not None:
-            is_chosen = any(cell.value == value for _, value in view.chosen_values(instance))
-            paint = "chosen" if is_chosen else "accepted"
-            accepted[name] = _number(cell.number, paint)
-            values[name] = Part(visible(words(cell.value), columns.width), paint)
+    chosen = [value for _, value in view.chosen_values(instance)]
+    for state in states or _observed(view, instance):
+        name = state.name
+        promised[name] = _number(state.promised, "promised")
+        if state.value is not None:
+            paint = "chosen" if state.value in chosen else "accepted"
+            accepted[name] = _number(state.accepted, paint)
+            values[name] = Part(visible(words(state.value), columns.width), paint)
         else:
-            is_unknown = cell.state is CellState.UNSEEN or not view.is_kept(instance)
-            accepted[name] = values[name] = Part("?" if is_unknown else "-", "dim")
+            missing = "compacted" if states else "?"
+            accepted[name] = values[name] = Part(missing if state.compacted else "-", "dim")
     return [
-        _line("promised", promised, columns),
+        _line(f"promised #{instance}" if states else "promised", promised, columns),
         _line(f"accepted #{instance}", accepted, columns),
         _line("value", values, columns),
     ]
+
+
+def _observed(view: ClusterView, instance: int) -> Iterator[AcceptorState]:
+    for node in view.acceptors:
+        cell = view.cell(node.name, instance)
+        vote = (cell.number, cell.value) if cell.state in HOLDS else (None, None)
+        is_gone = cell.state is CellState.UNSEEN or not view.is_kept(instance)
+        yield AcceptorState(node.name, node.status, instance, node.number, *vote, is_gone)
 
 
 def _number(number: ProposalNumber | None, paint: str) -> Part:

@@ -66,16 +66,23 @@ def active_nodes(rows: Iterable[Row], nodes: Sequence[str]) -> list[str]:
     return [name for group in (senders, receivers - senders) for name in nodes if name in group]
 
 
-def lay_out(nodes: Sequence[str], width: int, busy: Iterable[str] = ()) -> Columns:
+def lay_out(
+    nodes: Sequence[str],
+    width: int,
+    busy: Iterable[str] = (),
+    *,
+    for_labels: int = DEFAULT_LABEL_WIDTH,
+) -> Columns:
     """Return a layout with as many node columns as fit.
 
     Args:
         nodes: all nodes, from left to right.
         width: the total width, in cells.
         busy: the nodes to keep if some must be hidden, most important first.
+        for_labels: the cells that labels get before the columns are spread out.
     """
     first = 11 if width >= WIDE else 8
-    label_width = min(MAX_LABEL_WIDTH, max(DEFAULT_LABEL_WIDTH, int(width * LABEL_SHARE)))
+    label_width = min(MAX_LABEL_WIDTH, max(for_labels, int(width * LABEL_SHARE)))
     narrowest = max(NARROWEST, 1 + max(map(len, nodes), default=0))  # names do not run together
     max_columns = 1 + max(narrowest, width - first - GAP - MIN_LABEL_WIDTH) // narrowest
     shown = [*nodes]

@@ -72,7 +72,7 @@ def heads(
         glyphs: the glyph set to draw with.
         elections: False shows each leader as a proposer in phase 1 or 2, and none as primary.
     """
-    names, status = _line("", columns), _line("state", columns)
+    names, status = _line("", columns), _line("state" if elections else "", columns)
     beat, number = _line("beat", columns), _line("number", columns)
     _, *others = partition_sides(view) or [[]]
     isolated = {name for side in others for name in side} if rows < MIN_ROWS_FOR_SIDES else set()

@@ -9,7 +9,7 @@ from typing import Final
 
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.lab import Branch, Choice, Lab
+from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
 from paxos_engine.lab.narration import describe_move
 from paxos_engine.ladder.rows import Row
 from paxos_tui.timeline.choice_list import ChoiceList
@@ -87,20 +87,24 @@ class LabTimeline(Timeline):
         self.focus = lab.focus
         self._move_ends = [lab.begins + offset for offset in lab.offsets]
         self._choices_after: dict[int, list[Choice]] = {len(lab.moves): lab.choices()}
+        self._earlier: Lab | None = None
         self._branches, self.remark = None, ""
         for listener in self.listeners:
             listener()
 
     def _read_violations(self) -> None:
         checker, index = self.lab.checker, self._index
-        found, unchecked = self.lab.violations, checker.unchecked
+        found = [*zip(checker.found_at, checker.violations, strict=True)]
+        unchecked = checker.unchecked
         try:
             if not found and (history := self.lab.linearizability()) is not None:
-                found.append(history)
+                found.append((max(history.evidence, default=self._source.lines - 1), history))
         except NotDecided:
             unchecked = unchecked or "linearizability is undecided"
         # Two chosen values are the harm that any earlier violation only leads to.
-        self._violations: list[Violation] = sorted(found, key=lambda each: each.rule != ONE_VALUE)
+        self._violations: list[Violation] = sorted(
+            (violation for _, violation in found), key=lambda each: each.rule != ONE_VALUE
+        )
         index.set_verdict(found, unchecked, len(checker.rules))
         worst = next(iter(self._violations), None)
         if worst != index.violation:
@@ -135,12 +139,32 @@ class LabTimeline(Timeline):
     def choices(self) -> ChoiceList:
         """What can happen next at the cursor."""
         number = self.move_number
-        if number not in self._choices_after and not (self.is_busy or self.is_seeking):
-            earlier = self.lab.fork()
-            earlier.rewind(number)
-            self._choices_after[number] = earlier.choices()
+        if number not in self._choices_after and (lab := self._lab_at_cursor()) is not None:
+            self._choices_after[number] = lab.choices()
         self._choices.update(self._choices_after.get(number, self._choices.rows))
         return self._choices
+
+    def acceptors(self, instance: int) -> list[AcceptorState] | None:
+        """Return the acceptors' real state, or None if the cursor is not between two moves.
+
+        Events do not show all of it: a wrong rule may forget a vote without saying so.
+        """
+        end = self._move_ends[self.move_number]
+        if not self.follows and any(self.seq < row.seq <= end for row in self.ladder().rungs):
+            return None
+        lab = self._lab_at_cursor()
+        return lab.acceptors(instance) if lab is not None else None
+
+    def _lab_at_cursor(self) -> Lab | None:
+        number = self.move_number
+        if self.is_busy or self.is_seeking:
+            return None
+        if number == len(self.moves):
+            return self.lab
+        if self._earlier is None or len(self._earlier.moves) != number:
+            self._earlier = self.lab.fork()
+            self._earlier.rewind(number)
+        return self._earlier
 
     @property
     def branches(self) -> Sequence[Branch]:
@@ -158,6 +182,13 @@ class LabTimeline(Timeline):
         return SafetyVerdict(self._index.unchecked, rules=self._index.rules)
 
     # --- moving --------------------------------------------------------------------------
+
+    def go_to_start(self) -> None:
+        """Go to the moment before the first move."""
+        if self.moves:
+            self.go_to_event(self._source.begins)
+        else:
+            self.go_to_now()
 
     def go_to_violation(self) -> None:
         """Go to the violation that the top line names."""

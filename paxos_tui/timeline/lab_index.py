@@ -110,12 +110,13 @@ class LabIndex(TraceIndex):
         """The number of invariants that the lab checks."""
         return self._rules
 
-    def set_verdict(self, violations: Sequence[Violation], unchecked: str, rules: int) -> None:
-        """Record what the lab's checker has found, before those events are indexed."""
+    def set_verdict(
+        self, violations: Sequence[tuple[int, Violation]], unchecked: str, rules: int
+    ) -> None:
+        """Record what the lab's checker has found at which events, before they are indexed."""
         self._unchecked, self._rules = unchecked, rules
         self._violations, self.violation_lines = {}, {}
-        for violation in violations:
-            seq = max(violation.evidence, default=self._source.lines - 1)
+        for seq, violation in violations:
             self._violations.setdefault(seq, []).append(violation)
             self.violation_lines.setdefault(violation.rule, seq + 1)
 

@@ -26,6 +26,7 @@ WITH_A_CLUSTER = {
     "test_explore_dask.py": "processes that play",
     "test_failures.py": "exceptions in a running cluster",
     "test_keys.py": "each key that acts on a cluster, once",
+    "test_lab_entry.py": "the lab from a running cluster",
     "test_levels.py": "runs that tell less",
     "test_output.py": "pipes and exit codes",
     "test_pages.py": "a page in a pager",

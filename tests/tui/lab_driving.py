@@ -24,6 +24,12 @@ class LabDriver(ConsoleDriver):
             await self.wait_for_work()
         self.app.frame()
 
+    async def moves(self, keys: str) -> None:
+        """Press keys in one go, and wait until each has made one move."""
+        count = self.timeline.move_number + len(keys.split())
+        self.press_at_once("".join(" " if key == "space" else key for key in keys.split()))
+        await self.until(lambda: len(self.timeline.moves) == count)
+
     async def wait_for_work(self) -> None:
         """Wait until no progress dialog is open."""
         if isinstance(self.app.screen, WorkScreen):

@@ -21,14 +21,14 @@ from tests.tui.lab_driving import open_lab
 async def test_nine_keys_let_a_takeover_find_the_value() -> None:
     async with open_lab() as console:
         assert console.choices()[0] == "> L1 ─▶[A1] A2 A3 L2 accept #2 X 1.L1"
-        await console.keys(". L p T >")
+        await console.moves(". L p T >")
         assert console.acceptors() == [
-            "promised 2.L2 2.L2 2.L2",
+            "promised #2 2.L2 2.L2 2.L2",
             "accepted #2 1.L1 - -",
             "value X - -",
         ]
         assert "X from A1 new" in console.choices()[0]
-        await console.keys("> > > space")
+        await console.moves("> > > space")
         assert (console.lab.chosen()[2], console.lab.unanswered) == ("X", 0)
         assert console.top().endswith("  SAFE ")
 
@@ -44,9 +44,12 @@ async def test_eight_keys_choose_two_values_under_own_value_and_one_under_the_ri
     async with open_lab() as console:
         await console.keys("R enter")
         assert "WRONG RULE: own-value" in console.top()
-        await console.keys(". . L p T > > >")
+        await console.moves(". . L p T > > >")
         assert "NOT SAFE: #2 has two chosen values" in console.top()
         assert "WRONG RULE" in console.top()
+        await console.keys("!")
+        assert len(console.view.chosen_values(2)) == 2
+        await console.close()
         await console.keys("R enter")
         assert console.top().endswith("  SAFE ")
         assert console.acceptors()[2] == "value X X X"
@@ -56,19 +59,20 @@ async def test_textbook_the_second_proposer_adopts_the_value() -> None:
     async with open_lab(Lab.single()) as console:
         assert "wants X" in console.choices()[0]
         assert "wants Y" in console.choices()[1]
-        await console.keys("T > > . L T > >")
+        await console.moves("T > > . L T > >")
         assert "accept #1 X 1.L2" in console.choices()[0]
         assert "A1" in await console.why("enter")
-        await console.keys(">")
+        await console.moves(">")
         assert "X is chosen" in console.status()
         assert not any(word in console.screen() for word in ("C1", "primary", "heartbeat", "lead"))
 
 
 async def test_textbook_two_proposers_duel() -> None:
     async with open_lab(Lab.single()) as console:
-        await console.keys("T > > T > down > > > T > down >")
+        console.press_at_once("T>>T>j>>>T>j>")
+        await console.until(lambda: len(console.timeline.moves) == 11)
         assert "has promised 2.L1" in console.choices()[0]
-        assert console.acceptors()[::2] == ["promised 2.L1 2.L1 2.L1", "value - - -"]
+        assert console.acceptors()[::2] == ["promised #1 2.L1 2.L1 2.L1", "value - - -"]
         assert "Nothing is chosen" in console.status()
 
 
@@ -182,3 +186,15 @@ async def test_saving_asks_before_it_replaces_a_file(tmp_path: Path) -> None:
         await console.keys("enter")
         await console.wait_for_text("Saved")
     assert perform(read_scenario(path)).good
+
+
+async def test_a_vote_that_a_wrong_rule_forgets_is_not_shown() -> None:
+    lab = Lab("forget-votes")
+    for move in ("deliver accept L1->A1,A2", "crash A1", "restart A1", "claim L2"):
+        lab.do(move)
+    async with open_lab(lab) as console:
+        assert console.acceptors()[2] == "value - X -"
+        await console.go_up_to("A1 is back")
+        assert console.acceptors()[2] == "value - X -"
+        await console.go_up_to("accepted #2")
+        assert console.acceptors()[2] == "value X X -"

@@ -46,11 +46,13 @@ async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet
         assert "L2 tries to lead" in first
         offered = [*dict.fromkeys(console.footer())]
         assert offered == [
-            *("help", "next", "previous", "play", "explain", "quit", "scenarios", "about"),
+            *("help", "next", "previous", "play", "explain", "quit", "lab", "scenarios", "about"),
             *("go to", "commands"),
         ]
         moves = {
-            action.title for action in ACTIONS if action.name.startswith(("time.", "look.", "why.", "enter."))
+            action.title
+            for action in ACTIONS
+            if action.name.startswith(("time.", "look.", "why.", "enter."))
         }
         assert {action.title for action in ACTIONS} & console.palette() == moves
 

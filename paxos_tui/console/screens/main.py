@@ -38,7 +38,7 @@ from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.course.session import LessonTimeline
-from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
+from paxos_tui.picture.columns import DEFAULT_LABEL_WIDTH, Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
@@ -50,6 +50,9 @@ MIN_SIZE: Final = (60, 16)
 
 WIDE: Final = 160
 """Minimum terminal width for showing a side pane next to the ladder."""
+
+LAB_LABEL_WIDTH: Final = 37
+"""In an 80-column terminal, this leaves room for "no-op" under each of three acceptors."""
 
 CONTEXT_ROWS: Final = 40
 """If not all nodes fit, those active within this many rows of the cursor get a column."""
@@ -265,7 +268,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if isinstance(timeline, LabTimeline) and timeline.is_single:
             nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
-        columns = lay_out(nodes, width)
+        for_labels = LAB_LABEL_WIDTH if isinstance(timeline, LabTimeline) else DEFAULT_LABEL_WIDTH
+        columns = lay_out(nodes, width, for_labels=for_labels)
         if not columns.hidden:
             return columns
         rows = [*timeline.ladder().rungs]

@@ -75,7 +75,7 @@ class WorkScreen(DialogScreen[None]):
         super().__init__()
         self.job = job
         self.is_busy = not job.can_cancel
-        self._text, self._bar = QuotedText(""), Line(id="bar")
+        self._text, self._bar = QuotedText(visible(job.text, full=True)), Line(id="bar")
 
     def expect(self, event: object) -> None:
         """Do nothing: no key closes this dialog directly."""

@@ -37,7 +37,8 @@ class AcceptorPane(_Lines):
 
     def show(self, timeline: LabTimeline, columns: Columns, instance: int | None) -> None:
         """Show `instance`, or else the instance that the selected message or row is about."""
-        self._lines = acceptor_lines(timeline.view, instance or _instance_of(timeline), columns)
+        instance = instance or _instance_of(timeline)
+        self._lines = acceptor_lines(timeline.view, instance, timeline.acceptors(instance), columns)
         self.refresh_changed()
 
 
@@ -51,7 +52,7 @@ def _instance_of(timeline: LabTimeline) -> int:
         rows = [*timeline.ladder().rungs]
         earlier = reversed(rows[: timeline.selected_row(rows) + 1])
         spans = next((row.instances for row in earlier if row.instances), ())
-    return max(1, min(spans[0][0], timeline.focus) if spans else timeline.focus)
+    return max(1, spans[0][0] if spans else timeline.focus)
 
 
 class RemarkPane(_Lines):

@@ -19,7 +19,7 @@ NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxo
 class EntryHandler(JobHandler):
     """Handles the "enter" actions."""
 
-    _left: LabTimeline | None = None
+    _last_lab: LabTimeline | None = None
 
     def lab(self) -> None:
         """Open the lab at the cursor."""
@@ -31,7 +31,8 @@ class EntryHandler(JobHandler):
             self.refuse(NO_JOURNAL)
             return
         at, wrong, known = self._cut_seq(), self._is_wrong, index_snapshot(timeline)
-        newest = timeline.seq
+        newest, row = timeline.seq, self._row()
+        ids = [message.ident for message in row.letters] if row and at is not None else []
 
         def enter(job: Job[LabTimeline]) -> LabTimeline:
             if isinstance(origin, Scenario):
@@ -41,7 +42,9 @@ class EntryHandler(JobHandler):
             else:
                 origin.wait_for(newest)
                 lab = Lab.from_past(origin, at, job.report)
-            return LabTimeline(lab, known=known, progress=job.report)
+            opened = LabTimeline(lab, known=known, progress=job.report)
+            opened.choices.select_move(",".join(ids))
+            return opened
 
         self.run(Job("Rebuilding the nodes at this moment.", enter), self._show)
 
@@ -89,13 +92,14 @@ class EntryHandler(JobHandler):
         def compare(job: Job[LabTimeline]) -> LabTimeline:
             result = what_if(source, ids, at=at, wrong=wrong, progress=job.report)
             opened = LabTimeline(result.lab, "what if", known, job.report)
-            opened.remark = " ".join([result.summary, *result.lines])
+            details = [line for line in result.lines if line not in result.summary]
+            opened.remark = " ".join([result.summary, "Tab compares the branches.", *details])
             return opened
 
         self.run(Job("Running on twice: with the loss, and without it.", compare), self._show)
 
     def _show(self, lab: LabTimeline) -> None:
-        lab.parent = self.timeline
+        lab.parent, self._last_lab = self.timeline, lab
         self.viewer.switch(lab)
 
     def leave(self) -> None:
@@ -111,14 +115,14 @@ class EntryHandler(JobHandler):
         elif self.viewer.is_home:
             self.dialogs.show_status("Press q to quit.")
         else:
-            self._left = lab
+            self._last_lab = lab
             self.viewer.switch(lab.parent or self.viewer.home)
             if not isinstance(self.timeline, LabTimeline):
                 self.dialogs.show_status("You have left the lab. Backspace returns to it.")
 
     def resume(self) -> None:
         """Return to the lab that was left last, with its branches."""
-        if self._left is None:
+        if self._last_lab is None:
             self.refuse("There is no lab to return to. Press O to open one.")
         else:
-            self._show(self._left)
+            self._show(self._last_lab)

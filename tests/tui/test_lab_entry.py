@@ -1,0 +1,79 @@
+"""Entering the lab from a live cluster, a recording and a scenario."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import TraceFile
+from paxos_engine.scenarios import perform, read_scenario
+from paxos_tui.commands.scenarios import run_and_record
+from paxos_tui.timeline.story import NarratedScenario
+from tests.bundled_scenarios import played
+from tests.tui.driving import TRACES, open_console, timeline_of
+from tests.tui.lab_driving import LabDriver, open_lab
+from tests.work_budget import one_in
+
+
+async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_gap(
+    tmp_path: Path,
+) -> None:
+    async with open_console((80, 24)) as live:
+        console = LabDriver(live.app, live.pilot)
+        await console.submit("X")
+        await console.wait_for_answers(1)
+        # The first accept: a busy machine may have made the primary repeat it.
+        await console.go_up_to("accept #2 X")
+        await console.keys("O")
+        for name, first, count, value in (("A", ".", 8, "X"), ("B", "", 7, "no-op")):
+            await console.keys("home")
+            console.press_at_once(f"{first}LsY\r>>pT S")
+            await console.wait_for_question("Save branch")
+            await console.type(str(tmp_path / name))
+            await console.wait_for_text("Saved")
+            assert f"branch {name}, move {count}" in console.top()
+            assert (console.lab.chosen()[2], console.lab.chosen()[3]) == (value, "Y")
+            replayed, entries = (
+                perform(read_scenario(tmp_path / f"{name}.toml")),
+                console.lab.entries,
+            )
+            assert replayed.good
+            assert [*replayed.entries[-len(entries) :]] == entries
+        await console.wait_for_text("no-op  fills a gap")
+        await console.wait_for_text("    #4 ")
+        await console.keys("tab")
+        await console.wait_for_text("#2  X  found by L")
+        await console.wait_for_text("#2  no-op  gap filled by L")
+        await console.keys("escape escape end")
+        assert console.app.timeline.is_live
+        assert console.view.chosen_count == 2
+        assert not any(map(console.cluster.is_failed, console.cluster.nodes))
+        await console.keys("backspace")
+        assert "branch B" in console.top()
+
+
+@pytest.mark.parametrize("is_recorded", one_in(2, [False, True]))
+async def test_the_lab_and_what_if_begin_at_the_cursor(is_recorded: bool, tmp_path: Path) -> None:
+    path = tmp_path / "run.jsonl"
+    performance = run_and_record(played("S01", False).scenario, False, path)
+    timeline = timeline_of(TraceFile(path) if is_recorded else NarratedScenario(performance))
+    async with open_lab(timeline) as console:
+        await console.press("end")
+        await console.go_up_to("accept #2")
+        before = console.cursor_row()
+        await console.keys("O")
+        assert any(line[0] == ">" and "accept #2" in line for line in console.choices())
+        await console.keys("L escape")
+        await console.until(lambda: console.cursor_row() == before)
+        await console.keys("I")
+        assert "what if" in console.top()
+        assert "accept L1->A1,A2,A3,L2 instance 2" in console.lab.moves[0]
+        assert len(console.timeline.branches) == 2
+
+
+async def test_an_old_recording_is_refused_in_one_line() -> None:
+    async with open_lab(timeline_of(TraceFile(TRACES / "fresh.jsonl"))) as console:
+        await console.keys("end O")
+        assert console.app.viewer.is_home
+        assert "cannot" in console.last_message()

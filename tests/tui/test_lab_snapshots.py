@@ -1,0 +1,31 @@
+"""Snapshots of the lab at three terminal sizes."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from textual.pilot import Pilot
+
+from paxos_engine.lab import Lab
+from paxos_tui.console.app import PaxosApp
+from paxos_tui.timeline.lab import LabTimeline
+
+
+@pytest.mark.parametrize("size", ["80x24", "120x36", "200x50"])
+def test_a_takeover_in_the_lab(snap_compare: Any, size: str) -> None:
+    lab = Lab()
+    lab.do("run-on")
+    lab.undo()
+    for move in ("deliver accept L1->A1", "lose accept L1->*", "fail L1", "claim L2"):
+        lab.do(move)
+    lab.do("deliver prepare L2->A1,A2")
+    app = PaxosApp(timeline=LabTimeline(lab), fps=0)
+
+    async def settle(pilot: Pilot[None]) -> None:
+        while not app.main.choices.size:
+            await pilot.pause()
+        app.frame()
+        await pilot.pause()
+
+    assert snap_compare(app, terminal_size=tuple(map(int, size.split("x"))), run_before=settle)
