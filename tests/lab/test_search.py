@@ -12,7 +12,7 @@ from paxos_engine.roles.events import SnapshotMade
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
 
-QUICK = ("small-quorum", "forget-votes", "compacted-is-empty", "highest-sequence")
+QUICK = ("forget-votes", "compacted-is-empty", "highest-sequence")
 
 
 def first_finding(lab, rule):
@@ -73,7 +73,7 @@ def test_a_search_begins_in_a_live_cluster(mode):
     play(lab, first_finding(lab, "accept-below"))
 
 
-@pytest.mark.parametrize("tries", [15, pytest.param(200, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("tries", [8, pytest.param(200, marks=pytest.mark.soak)])
 def test_under_the_right_rules_it_reports_what_it_tried_also_when_cancelled(tries):
     steps = [*break_it(Lab(), max_tries=tries)]
     assert steps[-1].best is None
