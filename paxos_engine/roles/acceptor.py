@@ -107,28 +107,26 @@ class PaxosAcceptor(Role):
     def receive(self, envelope: Envelope, now: float) -> Effects:
         """Handle one message; an invalid message is dropped with a `Refused` event."""
         effects = Effects(self._mark, self._mark)
-        match envelope.message:
-            case Accept() | Accepts() | Prepare() as request if reason := self._check_bounds(
-                request
-            ):
+        message = envelope.message
+        if type(message) is Accept or type(message) is Accepts or type(message) is Prepare:
+            if reason := self._check_bounds(message):
                 effects.emit(_refused(envelope, reason))
-            case Accept() | Accepts() as accepts:
-                self._accept_each(envelope, accepts, effects)
-            case Prepare() as prepare:
-                self._prepare(envelope, prepare, effects)
-            case Heartbeat(number=number) as heartbeat:
-                effects.emit(HeartbeatHeard(number, envelope.sender))
-                self._compact(envelope, heartbeat, effects)
-                reply = HeartbeatReply(number, self.highest)
-                effects.send(envelope.sender, reply)
-                if heartbeat.leads:
-                    self._last_heartbeat = (number, now)
-            case PreVote():
-                number, heard_at = self._last_heartbeat
-                ago = max(0, round((now - heard_at) * 1000))
-                effects.send(envelope.sender, PreVoteReply(number, ago))
-            case other:
-                effects.emit(_refused(envelope, f"an acceptor takes no {KINDS[type(other)]}"))
+            elif isinstance(message, Prepare):
+                self._prepare(envelope, message, effects)
+            else:
+                self._accept_each(envelope, message, effects)
+        elif type(message) is Heartbeat:
+            effects.emit(HeartbeatHeard(message.number, envelope.sender))
+            self._compact(envelope, message, effects)
+            effects.send(envelope.sender, HeartbeatReply(message.number, self.highest))
+            if message.leads:
+                self._last_heartbeat = (message.number, now)
+        elif type(message) is PreVote:
+            number, heard_at = self._last_heartbeat
+            ago = max(0, round((now - heard_at) * 1000))
+            effects.send(envelope.sender, PreVoteReply(number, ago))
+        else:
+            effects.emit(_refused(envelope, f"an acceptor takes no {KINDS[type(message)]}"))
         # A crash must not undo a promise or vote that was already sent (2.5).
         assert effects.required_mark == effects.mark, (
             "an acceptor's answer waits for all its records"
@@ -202,13 +200,13 @@ class PaxosAcceptor(Role):
         """Return why the request's round or instances are implausible, or "" if they are fine."""
         if not self._rounds.admit(request.number.round):
             return f"round {request.number.round} is more than {MAX_ROUND_JUMP} above any heard of"
-        match request:
-            case Prepare(first=instance):
-                return self._check_instance(instance)
-            case Accept(instance=instance, chosen_up_to=chosen):
-                first = last = instance
-            case Accepts(first=first, last=last, chosen_up_to=chosen):
-                pass
+        if isinstance(request, Accept):
+            first = last = request.instance
+        elif isinstance(request, Accepts):
+            first, last = request.first, request.last
+        else:
+            return self._check_instance(request.first)
+        chosen = request.chosen_up_to
         if chosen >= first:
             return f"nobody proposes for {first} who knows {chosen} as chosen"
         if last > chosen + MAX_INSTANCE_JUMP:
@@ -398,7 +396,8 @@ class PaxosAcceptor(Role):
         """
         vote = self._votes.get(instance)
         promised = self._promises.get(instance, vote[0] if vote else ZERO)
-        return self._protocol(instance, max(promised, self._range_promise(instance)), vote)
+        by_range = self._range_promise(instance)
+        return self._protocol(instance, by_range if by_range > promised else promised, vote)
 
     def _store(self, protocol: PaxosAcceptorProtocol) -> None:
         """Write the promise and vote of `protocol` back to the in-memory state."""

@@ -83,16 +83,16 @@ class PaxosAcceptorProtocol:
 
     def transition(self, message: Prepare | Accept) -> bool:
         """Apply a prepare or accept; return False, with no state change, if it is rejected."""
-        match message:
-            case Prepare(number=number):
-                if not self.may_promise(number):
-                    return False
-                self.promised = number
-            case Accept(number=number, value=value):
-                if not self.may_accept(number):
-                    return False
-                # An accept is also a promise: without this a late accept below `number`, from a
-                # leader whose prepare never reached us, could overwrite a chosen value (S13).
-                self.promised = number
-                self.accepted_number, self.accepted_value = number, value
+        number = message.number
+        if isinstance(message, Accept):
+            if not self.may_accept(number):
+                return False
+            # An accept is also a promise: without this a late accept below `number`, from a
+            # leader whose prepare never reached us, could overwrite a chosen value (S13).
+            self.promised = number
+            self.accepted_number, self.accepted_value = number, message.value
+        else:
+            if not self.may_promise(number):
+                return False
+            self.promised = number
         return True

@@ -105,7 +105,8 @@ def _in_intervals(
     votes: Iterable[VoteRange],
 ) -> Iterator[tuple[ProposalNumber, tuple[tuple[int, int], ...]]]:
     """Yield (number, intervals), merging only adjacent ranges so that no vote is invented."""
-    number, intervals, end = ZERO, list[tuple[int, int]](), 0
+    intervals: list[tuple[int, int]] = []
+    number, end = ZERO, 0
     for voted, low, high in votes:
         if low == end + 1 and voted == number and intervals:
             intervals[-1] = (intervals[-1][0], high)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
@@ -162,6 +163,7 @@ class ProtocolConfig:
         return leader
 
 
+@lru_cache(64)
 def node_names(prefix: str, count: int) -> tuple[str, ...]:
     """Return the ids of `count` nodes of a kind: `A1`, `A2`, ..."""
     return tuple(f"{prefix}{position}" for position in range(1, count + 1))

@@ -115,11 +115,21 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
 
     def send_all(self, nodes: Iterable[str], message: Message) -> None:
         """Add the same message to each of `nodes`."""
-        self.messages += [Outgoing(node, message, self.required_mark) for node in nodes]
+        for node in nodes:
+            self.messages.append(Outgoing(node, message, self.required_mark))
 
     def emit(self, event: Event) -> None:
         """Add an event for the trace."""
         self.events.append(event)
+
+
+def earliest(times: Iterable[float | None]) -> float | None:
+    """Return the earliest of the times that are set, or None."""
+    first = None
+    for at in times:
+        if at is not None and (first is None or at < first):
+            first = at
+    return first
 
 
 class Role:
@@ -139,7 +149,7 @@ class Role:
     @property
     def deadline(self) -> float | None:
         """The time of the next tick that would do something."""
-        return min([at for at in self.timers.values() if at is not None], default=None)
+        return earliest(self.timers.values())
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
         """Rebuild the state from the durable records after a restart.

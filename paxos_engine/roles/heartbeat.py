@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Any, Final
 
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.election import Timing
@@ -48,8 +48,8 @@ class HeartbeatTracker:
 
     def on_response(self, envelope: Envelope, number: ProposalNumber, now: float) -> None:
         """Mark the sender as active if the message responds to our `number`."""
-        message = envelope.message
-        if isinstance(message, Promise | Accepted | HeartbeatReply) and message.number == number:
+        message: Any = envelope.message
+        if type(message) in (Accepted, HeartbeatReply, Promise) and message.number == number:
             self._last_response[envelope.sender] = now
 
     def report_quorum_change(self, number: ProposalNumber, now: float, effects: Effects) -> None:

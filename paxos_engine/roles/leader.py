@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Iterable
+from typing import Final
 
 from paxos_engine.roles.compaction import SnapshotTracker
 from paxos_engine.roles.effects import Effects, Record, Role, RoundRecord
@@ -54,6 +55,11 @@ from paxos_engine.roles.requests import RequestHandler
 from paxos_engine.roles.retransmit import RetransmitTimer
 from paxos_engine.roles.validation import refusal_reason
 from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber
+
+# Python 3.11 looks up a member of an enum as slowly as it calls a function.
+FOLLOWING: Final = LeaderState.FOLLOWING
+PREPARING: Final = LeaderState.PREPARING
+PRIMARY: Final = LeaderState.PRIMARY
 
 
 class PaxosLeader(Role):
@@ -103,7 +109,7 @@ class PaxosLeader(Role):
         self.name = name
         self.peers = tuple(leader for leader in everyone if leader != name)
         self.quorums, self.timing = quorums, timing
-        self.state = LeaderState.FOLLOWING
+        self.state: LeaderState = FOLLOWING
         self.number = ZERO
         self.election = election(name, rank, len(everyone), timing, rng)
         self._pre_vote = PreVotePoll(self.election, quorums, rng)
@@ -139,14 +145,14 @@ class PaxosLeader(Role):
     @property
     def timers(self) -> dict[str, float | None]:
         """The expiry time of each timer; None if it is not set."""
-        leads, follows = LeaderState.PRIMARY, LeaderState.FOLLOWING
+        leads, follows = self.state is PRIMARY, self.state is FOLLOWING
         return {
             "catch-up": self.learner.ask_at,
             "retransmission": self._proposals.deadline,
-            "suspicion": self.election.suspect_at if self.state is follows else None,
-            "pre-vote": self._pre_vote.ask_at if self.state is follows else None,
-            "heartbeat": self._heartbeats.next_at if self.state is leads else None,
-            "gap": self._gaps.deadline if self.state is leads else None,
+            "suspicion": self.election.suspect_at if follows else None,
+            "pre-vote": self._pre_vote.ask_at if follows else None,
+            "heartbeat": self._heartbeats.next_at if leads else None,
+            "gap": self._gaps.deadline if leads else None,
             "promises": self._phase_one.retransmit_at if self._phase_one is not None else None,
         }
 
@@ -171,7 +177,7 @@ class PaxosLeader(Role):
     def tick(self, now: float) -> Effects:
         """Handle expired timers: election, pre-vote, heartbeat, retransmission, gap, catch-up."""
         effects = self._effects()
-        follows = self.state is LeaderState.FOLLOWING
+        follows = self.state is FOLLOWING
         if (
             follows
             and self.election.suspects(now)
@@ -184,7 +190,7 @@ class PaxosLeader(Role):
             self._pre_vote.start(effects)
         if (phase := self._phase_one) is not None and now >= phase.retransmit_at:
             phase.send_prepares(now, self.timing, self._rng, effects)
-        if self.state is LeaderState.PRIMARY:
+        if self.state is PRIMARY:
             if now >= self._heartbeats.next_at:
                 self._send_heartbeat(now, effects)
             self._proposals.retransmit(now, self.peers, self.log.chosen_up_to, effects)
@@ -194,7 +200,7 @@ class PaxosLeader(Role):
     def fill_gaps(self, now: float) -> Effects:
         """Fill every gap now: a primary runs phase 1 for them, any other leader asks its peers."""
         effects = self._effects()
-        if self.state is not LeaderState.PRIMARY:
+        if self.state is not PRIMARY:
             self.learner.catch_up_now(now)
         elif self._phase_one is None and (self.log.has_holes or self._proposals.in_flight):
             self._prepare("on demand", now, effects)
@@ -228,55 +234,52 @@ class PaxosLeader(Role):
         return [RoundRecord(self._round_used), *self.learner.checkpoint()]
 
     def _dispatch(self, envelope: Envelope, now: float, effects: Effects) -> None:
-        sender = envelope.sender
+        sender, message = envelope.sender, envelope.message
         self._heartbeats.on_response(envelope, self.number, now)
-        match envelope.message:
-            case Accepted() | Decision() as votes:
-                self._proposals.on_response(envelope, now)
-                if new := self.learner.on_votes(envelope, votes, now, effects):
-                    self.election.on_progress(votes.number, now)
-                    self._on_decided(new, now, effects)
-            case Request() | Requests() as request:
-                self._on_requests(sender, request.commands, now, effects)
-            case PreVoteReply() as reply:
-                self._on_pre_vote_reply(sender, reply, now, effects)
-            case Promise() as promise:
-                self._on_promise(envelope, promise, now, effects)
-            case Nack() as nack:
-                self._outbid(sender, nack, now, effects)
-            case Heartbeat() as heartbeat:
-                self._on_heartbeat(sender, heartbeat, now, effects)
-            case HeartbeatReply() as reply:
-                self.snapshot_tracker.update(sender, reply.snapshot)
-                self._proposals.on_response(envelope, now)
-                self._outbid(sender, reply, now, effects)
-            case Compacted(up_to=up_to):
-                self.learner.on_peer_progress(up_to, now)
-            case SnapshotChunk() as chunk:
-                snapshot = self.learner.on_snapshot_chunk(sender, envelope.id, chunk, now, effects)
-                if snapshot is not None:
-                    self._proposals.on_snapshot_installed(snapshot.applied)
-                    # Commands in the snapshot produce no replies here, so make the clients retry.
-                    self._request_handler.redirect_all(None, effects)
-                    self._filling = {i: g for i, g in self._filling.items() if i > snapshot.applied}
-            case _:
-                self._on_decided(self.learner.receive(envelope, now, effects), now, effects)
+        if type(message) is Accepted or type(message) is Decision:
+            self._proposals.on_response(envelope, now)
+            if new := self.learner.on_votes(envelope, message, now, effects):
+                self.election.on_progress(message.number, now)
+                self._on_decided(new, now, effects)
+        elif type(message) is Request or type(message) is Requests:
+            self._on_requests(sender, message.commands, now, effects)
+        elif type(message) is HeartbeatReply:
+            self.snapshot_tracker.update(sender, message.snapshot)
+            self._proposals.on_response(envelope, now)
+            self._outbid(sender, message, now, effects)
+        elif type(message) is Heartbeat:
+            self._on_heartbeat(sender, message, now, effects)
+        elif type(message) is PreVoteReply:
+            self._on_pre_vote_reply(sender, message, now, effects)
+        elif type(message) is Promise:
+            self._on_promise(envelope, message, now, effects)
+        elif type(message) is Nack:
+            self._outbid(sender, message, now, effects)
+        elif type(message) is Compacted:
+            self.learner.on_peer_progress(message.up_to, now)
+        elif type(message) is SnapshotChunk:
+            snapshot = self.learner.on_snapshot_chunk(sender, envelope.id, message, now, effects)
+            if snapshot is not None:
+                self._proposals.on_snapshot_installed(snapshot.applied)
+                # Commands in the snapshot produce no replies here, so make the clients retry.
+                self._request_handler.redirect_all(None, effects)
+                self._filling = {i: g for i, g in self._filling.items() if i > snapshot.applied}
+        else:
+            self._on_decided(self.learner.receive(envelope, now, effects), now, effects)
 
     def _finish(self, effects: Effects, now: float) -> Effects:
         if (phase := self._phase_one) is not None and phase.is_complete:
             self._begin_when_caught_up(phase, now, effects)
-        if self.state is LeaderState.PRIMARY:
+        if self.state is PRIMARY:
             self._propose_more(now, effects)
             self._watch_for_gaps(now, effects)
         else:
             self.learner.check_lag(now)
         if applied := self.learner.apply(effects):
             self._request_handler.send_replies(applied, effects)
-        if self.state is LeaderState.PRIMARY and self.log.applied_up_to >= self._recover_last:
-            for (
-                node,
-                command,
-            ) in self._request_handler.drain_deferred():  # duplicates are detectable now
+        if self.state is PRIMARY and self.log.applied_up_to >= self._recover_last:
+            # Duplicates are detectable now.
+            for node, command in self._request_handler.drain_deferred():
                 self._on_request(node, command, now, effects)
                 self._propose_more(now, effects)
         self._mark, self._bound = effects.mark, effects.required_mark
@@ -301,8 +304,8 @@ class PaxosLeader(Role):
         self._proposals.pause()
         self._phase_one = PhaseOne(self.number, first, self.quorums, reason)
         effects.emit(Prepared(self.number, first, None, reason, self._round_mark))
-        if self.state is not LeaderState.PRIMARY:
-            self.state = LeaderState.PREPARING
+        if self.state is not PRIMARY:
+            self.state = PREPARING
             self.learner.catch_up_now(now)
         self._phase_one.send_prepares(now, self.timing, self._rng, effects)
 
@@ -338,8 +341,8 @@ class PaxosLeader(Role):
         assert phase.is_complete, "phase 2 begins with the promises of a quorum"
         assert phase.number == self.number, "only promises for this number count"
         self._phase_one, self._promises = None, phase
-        was_primary = self.state is LeaderState.PRIMARY
-        self.state = LeaderState.PRIMARY
+        was_primary = self.state is PRIMARY
+        self.state = PRIMARY
         self._recover_next = self.log.chosen_up_to + 1
         wanted = max(self._proposals.own, default=0)
         self._recover_last = max(phase.highest_reported, self.log.highest_chosen, wanted)
@@ -406,10 +409,9 @@ class PaxosLeader(Role):
         assert proposal.number == self.number, "a number that was given up proposes nothing more"
         instance = proposal.instance
         own = self._proposals.own.get(instance, NOOP)
-        found = proposal.highest_report
         value = proposal.propose(own)
         if instance in self._filling:
-            self._filling[instance] = (self._filling[instance][0], found)
+            self._filling[instance] = (self._filling[instance][0], proposal.highest_report)
         if value is not own and value != own:
             self._proposals.requeue_displaced(instance, value)
         effects.emit(Proposed(instance, proposal.number, value, proposal.promise_messages))
@@ -437,7 +439,7 @@ class PaxosLeader(Role):
         self.learner.compact(heartbeat.compacted, effects)
         snapshot = self.learner.snapshot_applied
         effects.send(sender, HeartbeatReply(heartbeat.number, heartbeat.number, snapshot))
-        if self.state is not LeaderState.FOLLOWING:
+        if self.state is not FOLLOWING:
             unanswered = self._phase_one is not None and self._phase_one.is_unanswered
             if not (unanswered or self.election.yields_to(heartbeat.number, self.number)):
                 return
@@ -450,7 +452,7 @@ class PaxosLeader(Role):
     def _on_pre_vote_reply(
         self, acceptor: str, reply: PreVoteReply, now: float, effects: Effects
     ) -> None:
-        if self.state is LeaderState.FOLLOWING and self._pre_vote.on_reply(acceptor, reply, now):
+        if self.state is FOLLOWING and self._pre_vote.on_reply(acceptor, reply, now):
             self._request_handler.on_primary(reply.number.leader, reply.number, effects)
 
     def _send_heartbeat(self, now: float, effects: Effects) -> None:
@@ -479,7 +481,7 @@ class PaxosLeader(Role):
     ) -> None:
         """Step down, or prepare again, if `acceptor` has promised a number above ours."""
         number, promised = answer.number, answer.promised
-        current = number == self.number and self.state is not LeaderState.FOLLOWING
+        current = number == self.number and self.state is not FOLLOWING
         if current and promised > number and promised.rank != self.election.rank:
             self._step_down(promised, f"{acceptor} has promised {promised}", now, effects)
         elif current and promised > number:
@@ -488,8 +490,8 @@ class PaxosLeader(Role):
 
     def _step_down(self, number: ProposalNumber, reason: str, now: float, effects: Effects) -> None:
         """Become a follower; the next phase 1 finds any proposal that may still be chosen."""
-        assert self.state is not LeaderState.FOLLOWING
-        self.state = LeaderState.FOLLOWING
+        assert self.state is not FOLLOWING
+        self.state = FOLLOWING
         self._phase_one = None
         self._proposals.abandon()
         self._filling.clear()
@@ -516,7 +518,7 @@ class PaxosLeader(Role):
 
     def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         """Queue, answer, forward or redirect a command; return whether it was already pending."""
-        if self.state is LeaderState.PRIMARY:
+        if self.state is PRIMARY:
             return self._request_handler.handle_as_primary(node, command, effects)
         self._request_handler.handle_as_follower(node, command, self.election.primary, now, effects)
         return False

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from enum import Enum
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from msgspec import Struct
 
@@ -33,6 +33,13 @@ class ProposalState(Enum):
     PREPARED = "prepared"
     ACCEPTING = "accepting"
     CHOSEN = "chosen"
+
+
+# Python 3.11 looks up a member of an enum as slowly as it calls a function.
+PREPARING: Final = ProposalState.PREPARING
+PREPARED: Final = ProposalState.PREPARED
+ACCEPTING: Final = ProposalState.ACCEPTING
+CHOSEN: Final = ProposalState.CHOSEN
 
 
 class PromiseReceived(Struct, frozen=True, gc=False):
@@ -89,7 +96,7 @@ class PaxosLeaderProtocol:
         self.instance = instance
         self.number = number
         self.quorums = quorums
-        self.state = ProposalState.PREPARING
+        self.state: ProposalState = PREPARING
         self.promises: dict[str, PromiseReceived] = {}
         self.voters: list[str] = []
         self.decision: DecisionReceived | None = None
@@ -113,7 +120,7 @@ class PaxosLeaderProtocol:
 
     def awaits(self, acceptor: str) -> bool:
         """Return whether `acceptor` has yet to respond in the current phase."""
-        preparing = self.state is ProposalState.PREPARING
+        preparing = self.state is PREPARING
         return acceptor not in (self.promises if preparing else self.voters)
 
     @property
@@ -125,37 +132,34 @@ class PaxosLeaderProtocol:
     @property
     def promise_messages(self) -> tuple[str, ...]:
         """The ids of the messages that made the quorum of promises."""
-        return tuple(m for promise in self.promises.values() for m in promise.messages)
+        return tuple([m for promise in self.promises.values() for m in promise.messages])
 
     def propose(self, own: Value) -> Value:
         """Fix the proposal's value, once: the highest reported value, or else `own`."""
-        assert self.state is ProposalState.PREPARED, f"propose in state {self.state}"
+        assert self.state is PREPARED, f"propose in state {self.state}"
         assert self.value is None, "a second value under the same number"
         assert self.is_quorum(self.promises, self.quorums.phase1), "P2c needs a quorum of promises"
         self.value = self.value_to_propose(own)
-        self.state = ProposalState.ACCEPTING
+        self.state = ACCEPTING
         return self.value
 
     def transition(self, received: ProposalInput) -> ProposalState:
         """Apply one input and return the new state; an irrelevant input is ignored."""
-        match received:
-            case VoteReceived(acceptor=acceptor):
-                self.voters.append(acceptor)
-                self._check_chosen()
-            case DecisionReceived() as decision:
-                self.decision = decision
-                self._check_chosen()
-            case AcceptSeen(value=value) if self.value is None:
-                self.value = value
-                self.state = ProposalState.ACCEPTING
-                self._check_chosen()
-            # Later promises are not needed: any quorum reports whatever may have been chosen.
-            case PromiseReceived() if self.state is ProposalState.PREPARING:
-                self.promises.setdefault(received.acceptor, received)
-                if self.is_quorum(self.promises, self.quorums.phase1):
-                    self.state = ProposalState.PREPARED
-            case _:
-                pass
+        if type(received) is VoteReceived:
+            self.voters.append(received.acceptor)
+            self._check_chosen()
+        elif type(received) is DecisionReceived:
+            self.decision = received
+            self._check_chosen()
+        elif type(received) is AcceptSeen and self.value is None:
+            self.value = received.value
+            self.state = ACCEPTING
+            self._check_chosen()
+        # Later promises are not needed: any quorum reports whatever may have been chosen.
+        elif type(received) is PromiseReceived and self.state is PREPARING:
+            self.promises.setdefault(received.acceptor, received)
+            if self.is_quorum(self.promises, self.quorums.phase1):
+                self.state = PREPARED
         return self.state
 
     def _check_chosen(self) -> None:
@@ -164,4 +168,4 @@ class PaxosLeaderProtocol:
         if self.value is not None and (
             self.decision is not None or self.is_quorum(self.voters, self.quorums.phase2)
         ):
-            self.state = ProposalState.CHOSEN
+            self.state = CHOSEN

@@ -35,10 +35,10 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.instance_record import InstanceRecord
 from paxos_engine.roles.leader_protocol import (
+    CHOSEN,
     AcceptSeen,
     DecisionReceived,
     PaxosLeaderProtocol,
-    ProposalState,
     VoteReceived,
 )
 from paxos_engine.roles.log import ReplicatedLog, Snapshot
@@ -152,7 +152,7 @@ class Learner:
             if not self.is_open(accept.instance):
                 continue
             proposal = self.record(accept.instance).proposal(accept.number)
-            if proposal.transition(AcceptSeen(accept.value)) is ProposalState.CHOSEN:
+            if proposal.transition(AcceptSeen(accept.value)) is CHOSEN:
                 new += self._chosen(proposal, effects)
         return new
 
@@ -172,13 +172,13 @@ class Learner:
         new: list[int] = []
         unknown = 0
         for proposal in self._open_proposals(votes):
-            if proposal.transition(received) is ProposalState.CHOSEN:
+            if proposal.transition(received) is CHOSEN:
                 new += self._chosen(proposal, effects)
             elif proposal.value is None and self._has_quorum(proposal):
                 unknown = proposal.instance
         if unknown:  # the only sign of lag for a leader that is cut off from the primary alone
             self.on_peer_progress(unknown, now)
-        if isinstance(votes, Decision):
+        if type(votes) is Decision:
             self.on_peer_progress(max((high for _, high in votes.intervals), default=0), now)
         elif new and self._distinguished:
             for decision in decisions(votes.number, new):
@@ -199,7 +199,7 @@ class Learner:
 
     def _chosen(self, proposal: PaxosLeaderProtocol, effects: Effects) -> list[int]:
         value = proposal.value
-        assert proposal.state is ProposalState.CHOSEN
+        assert proposal.state is CHOSEN
         assert value is not None, "a decision and a quorum of votes count only for a known value"
         instance, number = proposal.instance, proposal.number
         mark = self.commit(instance, number, value, effects)
@@ -416,7 +416,7 @@ class Learner:
         self.ask_at = now + self._timing.catch_up_after
 
     def _is_lagging(self) -> bool:
-        return max(self._target, self.log.highest_chosen) > self.log.chosen_up_to
+        return self._target > self.log.chosen_up_to or self.log.has_holes
 
     def _next_peer(self, primary: str | None) -> str:
         self._turn += 1

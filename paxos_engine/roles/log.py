@@ -125,7 +125,7 @@ class ReplicatedLog:
     @property
     def highest_chosen(self) -> int:
         """The highest instance known as chosen, beyond holes included."""
-        return max(self._highest, self.chosen_up_to)
+        return self._highest if self._highest > self.chosen_up_to else self.chosen_up_to
 
     @property
     def state(self) -> str:
@@ -146,7 +146,7 @@ class ReplicatedLog:
     @property
     def has_holes(self) -> bool:
         """Whether any instance is open below one that is chosen."""
-        return self.highest_chosen > self.chosen_up_to
+        return self._highest > self.chosen_up_to
 
     def holes(self) -> Iterator[int]:
         """Yield the undecided instances below the highest chosen instance."""

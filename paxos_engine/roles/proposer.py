@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from paxos_engine.roles.effects import Effects
-from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, ProposalState
+from paxos_engine.roles.leader_protocol import PREPARING, PaxosLeaderProtocol
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import Accept, Accepted, Envelope, Prepare
 from paxos_engine.roles.retransmit import RetransmitTimer
@@ -88,7 +88,9 @@ class Proposals:
         assert proposal.instance not in self.in_flight, "one proposal for each instance"
         self.in_flight[proposal.instance] = proposal
         self._first_sent[proposal.instance] = now
-        self._next_check_at = min(self._next_check_at, now + self._min_timeout)
+        for timer in self.retransmit_timers.values():
+            if now + timer.timeout < self._next_check_at:
+                self._next_check_at = now + timer.timeout
 
     def on_decided(self, instance: int, value: Value) -> None:
         """Stop tracking a decided instance, and requeue our commands that it did not choose."""
@@ -102,7 +104,7 @@ class Proposals:
         A command that is chosen twice in the end is still applied once (`log.py`).
         """
         wanted = self.own.pop(instance, NOOP)
-        if wanted is value:
+        if wanted is value or wanted is NOOP:
             return
         included = {_key(command) for command in commands_of(value)}
         lost = [(c, command_size(c)) for c in commands_of(wanted) if _key(c) not in included]
@@ -132,7 +134,7 @@ class Proposals:
         timer, message = self.retransmit_timers.get(envelope.sender), envelope.message
         if timer is None:
             return
-        if isinstance(message, Accepted) and message.intervals:
+        if type(message) is Accepted and message.intervals:
             instance = message.intervals[-1][1]
             proposal = self.in_flight.get(instance)
             ours = proposal is not None and proposal.number == message.number
@@ -173,10 +175,6 @@ class Proposals:
         due = self.retransmit_timers[acceptor].due
         return min((due(self._first_sent[i]) for i in unanswered[acceptor]), default=math.inf)
 
-    @property
-    def _min_timeout(self) -> float:
-        return min(timer.timeout for timer in self.retransmit_timers.values())
-
 
 def send_proposal(
     proposal: PaxosLeaderProtocol,
@@ -198,7 +196,7 @@ def send_proposal(
     """
     instance, number = proposal.instance, proposal.number
     unanswered = [acceptor for acceptor in acceptors if proposal.awaits(acceptor)]
-    if proposal.state is ProposalState.PREPARING:
+    if proposal.state is PREPARING:
         effects.send_all(unanswered, Prepare(number, instance, instance, instance))
     else:
         assert proposal.value is not None, "phase 2 begins with a value"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
+from functools import lru_cache
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +39,7 @@ class Quorums:
 
     def distinct(self, voters: Iterable[str]) -> frozenset[str]:
         """Return the acceptors among `voters`, each once: a duplicate is no second vote."""
-        return frozenset(self.acceptors).intersection(voters)
+        return _distinct(self.acceptors, tuple(voters))
 
     def pick_phase2(self, instance: int, alive: Collection[str]) -> tuple[str, ...]:
         """Pick a phase 2 quorum for `instance`, preferring acceptors that are `alive`.
@@ -51,6 +52,11 @@ class Quorums:
         picked = tuple(sorted(rotated, key=lambda acceptor: acceptor not in alive)[: self.phase2])
         assert len(picked) == self.phase2, "fewer could not choose anything"
         return picked
+
+
+@lru_cache(1_024)  # the same few sets of voters decide every instance
+def _distinct(acceptors: tuple[str, ...], voters: tuple[str, ...]) -> frozenset[str]:
+    return frozenset(acceptors).intersection(voters)
 
 
 def majority(count: int) -> int:

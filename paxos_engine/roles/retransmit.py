@@ -73,7 +73,7 @@ class RetransmitTimer:
             now: the current time, in seconds.
         """
         instance, first_sent = self._probe
-        if any(low <= instance <= high for low, high in intervals):
+        if instance and any(low <= instance <= high for low, high in intervals):
             if self._first_vote is None:
                 self._first_vote = (message, now - first_sent)
             elif self._first_vote[0] != message:

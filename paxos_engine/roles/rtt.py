@@ -49,28 +49,19 @@ class RttEstimator:
     def __init__(
         self, initial_timeout: float, min_timeout: float, max_backoff: float, min_samples: int = 1
     ) -> None:
-        self._initial_timeout, self._min_timeout, self._max_backoff = (
-            initial_timeout,
-            min_timeout,
-            max_backoff,
-        )
+        self._min_timeout, self._max_backoff = min_timeout, max_backoff
         self._samples_needed = min_samples
         self._smoothed_rtt = 0.0
         self._deviation = 0.0
         self._backoffs = 0
-
-    @property
-    def base_timeout(self) -> float:
-        """The timeout in seconds before backoff: the smoothed RTT plus a safety margin."""
-        if self._samples_needed > 0:
-            return self._initial_timeout
-        base = (RTT_MARGIN * self._smoothed_rtt + self._deviation) / MIN_JITTER_FACTOR
-        return min(max(base, self._min_timeout), max(MAX_BASE_TIMEOUT, self._min_timeout))
+        self.base_timeout = initial_timeout  # before backoff: the smoothed RTT plus a margin
 
     @property
     def timeout(self) -> float:
         """The timeout in seconds, with backoff but without jitter."""
         base = self.base_timeout
+        if not self._backoffs:
+            return base
         return min(base * 2.0 ** min(self._backoffs, 16), max(base, self._max_backoff))
 
     def add_sample(self, rtt: float) -> None:
@@ -81,6 +72,9 @@ class RttEstimator:
             self._deviation += (abs(rtt - self._smoothed_rtt) - self._deviation) / 4.0
             self._smoothed_rtt += (rtt - self._smoothed_rtt) / 8.0
         self._samples_needed -= 1
+        if self._samples_needed <= 0:
+            base = (RTT_MARGIN * self._smoothed_rtt + self._deviation) / MIN_JITTER_FACTOR
+            self.base_timeout = max(min(base, MAX_BASE_TIMEOUT), self._min_timeout)
 
     def back_off(self) -> None:
         """Double the timeout after a retransmission."""

@@ -7,7 +7,7 @@ earlier ones are detected by `watermark.py`.
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Any, Final
 
 from paxos_engine.roles.election import Election
 from paxos_engine.roles.learner import Learner
@@ -23,7 +23,6 @@ from paxos_engine.roles.messages import (
     Envelope,
     Heartbeat,
     HeartbeatReply,
-    Message,
     Nack,
     PreVoteReply,
     Promise,
@@ -33,12 +32,11 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
 
-FROM_CLIENTS: Final = (Request, Requests)
-FROM_ACCEPTORS: Final = (Promise, Accepted, Nack, Compacted, PreVoteReply)
-FROM_LEADERS: Final = (
+FROM_CLIENTS: Final = {Request, Requests}
+FROM_ACCEPTORS: Final = {Promise, Accepted, Nack, Compacted, PreVoteReply}
+FROM_LEADERS: Final = {
     Accept,
     Accepts,
     Decision,
@@ -47,7 +45,20 @@ FROM_LEADERS: Final = (
     CatchUpReply,
     SnapshotRequest,
     SnapshotChunk,
-)
+}
+
+NUMBER_FIELDS: Final[dict[type[Any], str]] = {
+    **dict.fromkeys((Nack, HeartbeatReply), "promised"),
+    **dict.fromkeys((Heartbeat, Accept, Accepts, Decision, PreVoteReply), "number"),
+}
+"""The field with a proposal number that the leader's next number must exceed."""
+
+COMPACTED_FIELDS: Final[dict[type[Any], str]] = {
+    Promise: "compacted",
+    SnapshotChunk: "applied",
+    Compacted: "up_to",
+}
+"""The field with the instance up to which a message forces the leader to catch up."""
 
 MAX_SNAPSHOT_BYTES: Final = 2**30
 """The size limit of a received snapshot, which is assembled in memory."""
@@ -65,64 +76,43 @@ def refusal_reason(
     As a side effect, the message's round and instance advance the watermarks of `election` and
     `learner`.
     """
-    message = envelope.message
-    if isinstance(message, FROM_CLIENTS):
+    message: Any = envelope.message
+    kind = type(message)
+    if kind in FROM_CLIENTS:
         return ""  # any node may send a request, and it has no numbers to check
     reason = _check_sender(envelope, peers, quorums)
-    if reason or isinstance(message, Accepted):
+    if reason or kind is Accepted:
         return reason  # votes count only towards a value that was proposed
-    if isinstance(message, Accept | Accepts | Decision) and message.number.rank == election.rank:
+    if kind in (Accept, Accepts, Decision) and message.number.rank == election.rank:
         return f"{message.number} is a number that only {election.name} proposes under"
-    if isinstance(message, Decision) and message.number.leader != envelope.sender:
+    if kind is Decision and message.number.leader != envelope.sender:
         return f"{message.number} is a number whose votes {envelope.sender} does not hear"
-    if isinstance(message, SnapshotChunk) and not _chunk_in_bounds(message):
+    if kind is SnapshotChunk and not _chunk_in_bounds(message):
         return f"a piece of {len(message.data)} bytes in a snapshot of {message.size}"
-    number = _number_in_use(message)
-    if number is not None and not election.observe_number(number):
-        return f"round {number.round} is more than {MAX_ROUND_JUMP} above any heard of"
-    instance = _compacted_instance(message)
-    if not learner.admit_instance(instance):
-        return f"instance {instance} is more than {MAX_INSTANCE_JUMP} beyond any heard of"
+    if kind in NUMBER_FIELDS:
+        number = getattr(message, NUMBER_FIELDS[kind])
+        if not election.observe_number(number):
+            return f"round {number.round} is more than {MAX_ROUND_JUMP} above any heard of"
+    if kind in COMPACTED_FIELDS:
+        instance = getattr(message, COMPACTED_FIELDS[kind])
+        if not learner.admit_instance(instance):
+            return f"instance {instance} is more than {MAX_INSTANCE_JUMP} beyond any heard of"
     return ""
 
 
 def _check_sender(envelope: Envelope, peers: tuple[str, ...], quorums: Quorums) -> str:
-    sender, message = envelope.sender, envelope.message
-    kind = KINDS[type(message)]
-    if isinstance(message, FROM_ACCEPTORS):
-        return "" if sender in quorums.acceptors else f"a {kind} comes from acceptors only"
-    if isinstance(message, FROM_LEADERS):
-        return "" if sender in peers else f"a {kind} comes from other leaders only"
-    if isinstance(message, HeartbeatReply):
-        known = sender in (*quorums.acceptors, *peers)
-        return "" if known else f"a {kind} comes from other nodes of the cluster only"
-    return f"a leader takes no {kind}"
+    sender, kind = envelope.sender, type(envelope.message)
+    name = KINDS[kind]
+    if kind in FROM_ACCEPTORS:
+        return "" if sender in quorums.acceptors else f"a {name} comes from acceptors only"
+    if kind in FROM_LEADERS:
+        return "" if sender in peers else f"a {name} comes from other leaders only"
+    if kind is HeartbeatReply:
+        known = sender in quorums.acceptors or sender in peers
+        return "" if known else f"a {name} comes from other nodes of the cluster only"
+    return f"a leader takes no {name}"
 
 
 def _chunk_in_bounds(chunk: SnapshotChunk) -> bool:
     end = chunk.offset + len(chunk.data)
     return end <= chunk.size <= MAX_SNAPSHOT_BYTES
-
-
-def _number_in_use(message: Message) -> ProposalNumber | None:
-    """Return the proposal number in `message` that the leader's next number must exceed."""
-    match message:
-        case Nack(promised=number) | HeartbeatReply(promised=number):
-            return number
-        case Heartbeat(number=number) | Accept(number=number) | Accepts(number=number):
-            return number
-        case Decision(number=number) | PreVoteReply(number=number):
-            return number
-        case _:
-            return None
-
-
-def _compacted_instance(message: Message) -> int:
-    """Return the instance up to which `message` forces the leader to catch up, or 0."""
-    match message:
-        case Promise(compacted=instance) | SnapshotChunk(applied=instance):
-            return instance
-        case Compacted(up_to=instance):
-            return instance
-        case _:
-            return 0

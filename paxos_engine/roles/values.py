@@ -125,4 +125,7 @@ def utf8_size(text: str | bytes) -> int:
 
 def value_size(value: Value) -> int:
     """Return an upper bound on the encoded size of `value`, in bytes."""
-    return sum(map(command_size, commands_of(value))) + 8
+    size = 8
+    for command in commands_of(value):
+        size += command_size(command)
+    return size

@@ -33,16 +33,18 @@ class Votes:
 
     def cast(self, instance: int, number: ProposalNumber, value: Value) -> None:
         """Store a vote, replacing any earlier vote for the same instance."""
-        if instance > self.last:  # the common case
-            index = len(self.instances)
+        if not self.instances or instance > self.instances[-1]:  # the common case
+            self.instances.append(instance)
+            self._numbers.append(number)
+            self._values.append(value)
+            return
+        index = bisect_left(self.instances, instance)
+        if self.instances[index] == instance:
+            self._numbers[index], self._values[index] = number, value
         else:
-            index = bisect_left(self.instances, instance)
-            if self.instances[index] == instance:
-                self._numbers[index], self._values[index] = number, value
-                return
-        self.instances.insert(index, instance)
-        self._numbers.insert(index, number)
-        self._values.insert(index, value)
+            self.instances.insert(index, instance)
+            self._numbers.insert(index, number)
+            self._values.insert(index, value)
 
     def get(self, instance: int) -> Vote | None:
         """Return the vote for `instance`, None where there is none."""

@@ -42,9 +42,10 @@ class BoundedWatermark:
 
     def advance(self, claim: int) -> int:
         """Move at most one step towards the untrusted `claim`; return the clamped claim."""
-        clamped = min(claim, self.highest + self.step)
-        self.highest = max(self.highest, clamped)
-        return clamped
+        if claim <= self.highest:
+            return claim
+        self.highest = min(claim, self.highest + self.step)
+        return self.highest
 
     def admit(self, claim: int) -> bool:
         """Advance towards the untrusted `claim`; return whether the watermark now covers it."""
