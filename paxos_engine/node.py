@@ -21,6 +21,7 @@ from paxos_engine.roles.effects import (
     PromiseRecord,
     Record,
     Role,
+    earliest,
 )
 from paxos_engine.roles.events import (
     Crashed,
@@ -113,26 +114,28 @@ class Node:
         """The time of the next timer or sync; None if there is none or the node is down."""
         if self.status != "up":
             return None
-        tick_at, sync_at = self.role.deadline, self._cycle.sync_at
-        if tick_at is None or sync_at is None:
-            return sync_at if tick_at is None else tick_at
-        return min(tick_at, sync_at)
+        return earliest((self.role.deadline, self._cycle.sync_at))
 
     @property
     def awaits_sync(self) -> bool:
         """Whether outgoing messages are waiting for a WAL sync."""
         return self._cycle.awaits_sync
 
-    def turn(self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float) -> None:
+    def turn(
+        self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
+    ) -> float | None:
         """Handle messages, actions and expired timers, then sync once and send.
 
         A node that is not up loses the messages. A paused one must not be given any.
+
+        Returns:
+            The new `deadline`, so that the driver need not compute it again.
         """
         self._consumed, self._in_turn = 0, True
-        failure = ""
+        failure, deadline = "", None
         try:
             if self.status == "up":
-                self._run_turn(envelopes, actions, now)
+                deadline = self._run_turn(envelopes, actions, now)
             else:
                 self._drop_messages(envelopes)
         except DiskFailure as error:
@@ -142,6 +145,7 @@ class Node:
             self._journal_turn(now, failure)
         if failure:
             self._break(f"disk: {failure}")
+        return deadline
 
     def resume(self, other: Node) -> None:
         """Continue from the state of another node between two turns.
@@ -297,7 +301,7 @@ class Node:
 
     def _run_turn(
         self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
-    ) -> None:
+    ) -> float | None:
         cycle, role = self._cycle, self.role
         if self._has_to_start:
             self._has_to_start = False
@@ -310,7 +314,9 @@ class Node:
         deadline = role.deadline
         if deadline is not None and deadline <= now:
             cycle.tick(now)
+            deadline = role.deadline
         cycle.end_turn(now)
+        return earliest((deadline, cycle.sync_at))
 
     def _drop_messages(self, envelopes: Iterable[Envelope]) -> None:
         """Consume and drop the messages; any left in the inbox would trigger another turn."""

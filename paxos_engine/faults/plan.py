@@ -118,8 +118,9 @@ class FaultPlan:
         rng = self._generator(sender, to)
         if rng.random() < faults.loss:
             return Fate("loss", ())
-        count = 2 if rng.random() < faults.duplicate else 1
-        return Fate("", tuple(_draw_copy(faults, rng) for _ in range(count)))
+        if rng.random() < faults.duplicate:
+            return Fate("", (_draw_copy(faults, rng), _draw_copy(faults, rng)))
+        return Fate("", (_draw_copy(faults, rng),))
 
     def blocked(self, sender: str, to: str) -> str:
         """Return "cut" or "partition" if `sender` cannot reach `to`, otherwise ""."""

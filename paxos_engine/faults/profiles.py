@@ -78,15 +78,15 @@ class LinkFaults:
 
     def to_dict(self) -> dict[str, Any]:
         """Return the fields that differ from those of a perfect link."""
-        ours = {field.name: (getattr(self, field.name), field.default) for field in fields(self)}
-        return {name: value for name, (value, perfect) in ours.items() if value != perfect}
+        ours = {name: getattr(self, name) for name in _DEFAULTS}
+        return {name: value for name, value in ours.items() if value != _DEFAULTS[name]}
 
     @classmethod
     def from_dict(cls, raw: dict[str, Any]) -> LinkFaults:
         """Parse the output of `to_dict`; raise ValueError if it is invalid."""
         if not isinstance(raw, dict):
             raise ValueError("the faults of a link are not a table of names and values")
-        unknown = set(raw) - {field.name for field in fields(cls)}
+        unknown = set(raw) - set(_DEFAULTS)
         if unknown:
             raise ValueError(f"unknown fault {sorted(map(str, unknown))[0]!r}")
         return replace(cls(), **raw)
@@ -95,6 +95,8 @@ class LinkFaults:
 def _within(value: object, maximum: float) -> bool:
     return type(value) in (int, float) and 0 <= value <= maximum  # type: ignore[operator]
 
+
+_DEFAULTS: Final = {field.name: field.default for field in fields(LinkFaults)}
 
 PERFECT: Final = LinkFaults()
 

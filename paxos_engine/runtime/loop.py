@@ -8,7 +8,6 @@ thread switch costs more than a message.
 from __future__ import annotations
 
 import contextlib
-import math
 import selectors
 import socket
 import threading
@@ -16,6 +15,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
+from paxos_engine.roles.effects import earliest
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.ui_priority import UiPriority
@@ -168,19 +168,20 @@ class NodeLoop:
                     for node, at in due.items()
                     if node in ready or node.posted or (at is not None and at <= now)
                 ]
-                turn_lock = self._pick(runnable, now)
-                if runnable and not turn_lock:
+                picked = self._pick(runnable, now)
+                if runnable and not picked:
                     time.sleep(IDLE_SLEEP)
-                for node in turn_lock:
+                for node in picked:
                     self._ui_priority.wait()
                     self._run_turn(node, selector)
                     due[node] = node.next_turn(self._clock())
 
     def _timeout(self, due: dict[RunningNode, float | None]) -> float:
-        if any(node.posted for node in self._nodes):
-            return 0.0
-        first = min([at for at in due.values() if at is not None], default=math.inf)
-        return min(max(0.0, first - self._clock()), MAX_SLEEP)
+        for node in self._nodes:
+            if node.posted:
+                return 0.0
+        first = earliest(due.values())
+        return MAX_SLEEP if first is None else min(max(0.0, first - self._clock()), MAX_SLEEP)
 
     def _run_turn(self, node: RunningNode, selector: selectors.BaseSelector) -> None:
         listened = node.listens

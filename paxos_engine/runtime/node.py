@@ -13,7 +13,7 @@ from typing import Final, Protocol
 
 from paxos_engine.cycle import Publish
 from paxos_engine.node import Action, Node, Status
-from paxos_engine.roles.effects import Outgoing, Role
+from paxos_engine.roles.effects import Outgoing, Role, earliest
 from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk
@@ -95,6 +95,7 @@ class RunningNode:
     ) -> None:
         self.status: Status = "up"
         self.node = Node(make_role, disk, pump, publish, sync_after, allow_empty, traces_messages)
+        self._deadline: float | None = None  # of the node, after its last turn
         self._note = note
         self._pump = pump
         self._clock = clock
@@ -217,8 +218,7 @@ class RunningNode:
         if self._status_changes or self._inbox or (self._actions and up and self._admits()):
             return now
         poll_at = now + ADMISSION_POLL_INTERVAL if self._actions and up else None
-        due = [at for at in (self._pump.deadline, self.node.deadline, poll_at) if at is not None]
-        return min(due, default=None)
+        return earliest((self._pump.deadline, self._deadline if up else None, poll_at))
 
     def close(self) -> None:
         """Close its socket and its disk; after the last turn."""
@@ -244,7 +244,7 @@ class RunningNode:
         now = self._clock()
         self._inbox += self._pump.receive_all(MAX_PER_TURN - len(self._inbox))
         end = now + MAX_TURN_SECONDS
-        self.node.turn(self._due_messages(end), self._due_actions(end), now)
+        self._deadline = self.node.turn(self._due_messages(end), self._due_actions(end), now)
         if self.node.status == "up":
             self._after_turn()
         self._pump.tick(now)
@@ -262,6 +262,8 @@ class RunningNode:
         # Clear again: reply callbacks in this turn may have posted actions, which run now. Status
         # changes do not, but `next_turn` checks for them.
         self.posted = False
+        if not self._actions:
+            return
         for _ in range(min(len(self._actions), MAX_PER_TURN)):
             if not self._admits():
                 return

@@ -12,8 +12,7 @@ from typing import Final
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.config import ProtocolConfig
-from paxos_engine.roles.election import LeaderState
-from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leader import FOLLOWING, PaxosLeader
 from paxos_engine.runtime.node import RunningNode
 
 MAX_DEFERRAL: Final = 0.005
@@ -62,14 +61,14 @@ class TurnScheduler:
         found = []
         acceptors = 0
         for node in self.nodes:
-            role = node.role
+            role = node.node.role
             if node.node.status != "up":
                 continue
             if isinstance(role, PaxosAcceptor):
                 acceptors += 1
                 if acceptors > self._acceptors:
                     continue
-            elif isinstance(role, PaxosLeader) and role.state is LeaderState.FOLLOWING:
+            elif isinstance(role, PaxosLeader) and role.state is FOLLOWING:
                 continue
             found.append(node)
         return found

@@ -34,7 +34,7 @@ SINGULAR_KINDS: Final = {"requests": "request", "replies": "reply", "accepts": "
 MESSAGES: Final = tuple(kind for kind in KINDS.values() if kind not in SINGULAR_KINDS)
 """The message kinds for which network faults are counted."""
 
-_FATE_EVENTS: Final = (ev.Lost, ev.Duplicated, ev.Delayed)
+_FATE_EVENTS: Final = frozenset({ev.Lost, ev.Duplicated, ev.Delayed})
 
 
 class Coverage:
@@ -76,31 +76,46 @@ class Coverage:
 
 
 class CoverageCollector:
-    """Collects the coverage of one run from its trace."""
+    """Collects the coverage of one run from its trace.
+
+    `observe` only queues an entry. Counting them in batches is faster than between the turns.
+    """
 
     def __init__(self) -> None:
-        self.coverage = Coverage()
+        self._coverage = Coverage()
         self._tracker = PhaseTracker()
         self._patterns = PatternDetector(self._tracker)
+        self._queued: list[ev.Entry] = []
+        self.observe: Callable[[ev.Entry], None] = self._queued.append
 
-    def observe(self, entry: ev.Entry) -> None:
-        """Count one trace entry."""
-        event = entry.event
-        self.coverage.events[event.name] += 1
-        self._tracker.observe(entry)
-        for pattern in self._patterns.observe(entry):
-            self.coverage.patterns[pattern] += 1
-        if isinstance(event, _FATE_EVENTS):
-            kind = kind_of(self._tracker, event.message)
-            self.coverage.messages[event.name, SINGULAR_KINDS.get(kind, kind)] += 1
+    @property
+    def coverage(self) -> Coverage:
+        """The counts of everything observed so far."""
+        self._count_queued()
+        return self._coverage
+
+    def _count_queued(self) -> None:
+        coverage, tracker, patterns = self._coverage, self._tracker, self._patterns
+        coverage.events.update([entry.event.name for entry in self._queued])
+        for entry in self._queued:
+            tracker.observe(entry)
+            for pattern in patterns.observe(entry):
+                coverage.patterns[pattern] += 1
+            event: Any = entry.event
+            if type(event) in _FATE_EVENTS:
+                kind = kind_of(tracker, event.message)
+                coverage.messages[event.name, SINGULAR_KINDS.get(kind, kind)] += 1
+        self._queued.clear()
 
     def before_fault(self, fault: PlannedFault) -> Callable[[], None]:
         """Capture the current phase; return a callback that counts `fault` once injected."""
+        self._count_queued()
         return partial(self._count, fault, self._tracker.phase)
 
     def _count(self, fault: PlannedFault, phase: str) -> None:
         if fault.kind in FAULTS and not _ends_fault(fault):
-            self.coverage.pairs[fault.kind, phase] += 1
+            self._count_queued()
+            self._coverage.pairs[fault.kind, phase] += 1
             self._patterns.on_fault(fault.kind, fault.nodes)
 
 

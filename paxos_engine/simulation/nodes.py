@@ -181,18 +181,19 @@ class SimulatedNodes:
 
     def turn(
         self, name: str, envelopes: list[Envelope], actions: Sequence[Action], local: float
-    ) -> None:
-        """Run one turn of a node, at the time `local` on its own clock.
+    ) -> float | None:
+        """Run one turn of a node, at the time `local` on its own clock; return its deadline.
 
         As in the runtime, an exception stops only the node. It is recorded in `defects`.
         """
         if self._write is not None:
             self.nodes[name].payloads += encode_payloads(envelopes)
         try:
-            self.nodes[name].turn(envelopes, actions, local)
+            return self.nodes[name].turn(envelopes, actions, local)
         except Exception as error:
             self.defects[name] = f"{type(error).__name__}: {error}"
             self.nodes[name].break_down(self.defects[name])
+            return None
 
     def permanently_lost(self) -> list[str]:
         """Return the leaders and acceptors that can never recover."""

@@ -124,11 +124,9 @@ class PatternDetector:
     # --- messages ------------------------------------------------------------------------
 
     def _sent(self, _: str, event: ev.Sent) -> Iterable[str]:
-        match event.body:  # hot path, a third of all events: avoid a generator
-            case Compacted():
-                return ("a compacted acceptor is asked",)
-            case Promise(first=first, compacted=compacted) if compacted >= first:
-                return ("a compacted acceptor is asked",)
+        body = event.body  # hot path, a third of all events: avoid a generator
+        if type(body) is Compacted or (type(body) is Promise and body.compacted >= body.first):
+            return ("a compacted acceptor is asked",)
         return ()
 
     def _lost(self, _: str, event: ev.Lost) -> Iterator[str]:

@@ -115,7 +115,7 @@ class PhaseTracker:
 
     def _sent(self, _: str, event: ev.Sent) -> None:
         self.kinds[event.message] = type(event.body)
-        if isinstance(event.body, Promise):
+        if type(event.body) is Promise:
             self.promises[event.message] = event.body
 
     def _delivered(self, node: str, event: ev.Delivered) -> None:

@@ -220,16 +220,19 @@ class World:
 
     def _turn(self, name: str, envelopes: list[Envelope], local: float) -> None:
         self.steps.append(ScheduleStep("turn", self.now, local, name, tuple(envelopes)))
-        self.cluster.turn(name, envelopes, [], local)
-        self._schedule_wakeup(name)
+        self._wake_at(name, self.cluster.turn(name, envelopes, (), local))
 
     def _schedule_wakeup(self, name: str) -> None:
         """Schedule the node's next wake-up, at its timer deadline."""
-        deadline = self.cluster.nodes[name].deadline
+        self._wake_at(name, self.cluster.nodes[name].deadline)
+
+    def _wake_at(self, name: str, deadline: float | None) -> None:
         if deadline is None:
             self._wakes.pop(name, None)
             return
-        t = max(self.now, self.cluster.clocks[name].true_time(deadline))
+        t = self.cluster.clocks[name].true_time(deadline)
+        if t < self.now:
+            t = self.now
         if self._wakes.get(name) != (t, deadline):
             self._wakes[name] = (t, deadline)
             self._schedule(t, "wake", name)
@@ -244,13 +247,14 @@ class World:
             for envelope in envelopes:
                 self._publish(to, Lost(envelope.id, sender, fate.lost))
             return
+        shortest, longest = self.plan.latency
         for position, copy in enumerate(fate.copies):
             for envelope in envelopes:
                 if position:
                     self._publish(to, Duplicated(envelope.id, sender, "duplicate"))
                 if copy.delay:
                     self._publish(to, Delayed(envelope.id, sender, copy.why, copy.delay))
-            latency = self._latency_rng.uniform(*self.plan.latency)
+            latency = self._latency_rng.uniform(shortest, longest)
             self._schedule(self.now + copy.delay + latency, "arrive", (to, envelopes))
 
     # --- the trace -----------------------------------------------------------------------
@@ -258,8 +262,9 @@ class World:
     def _publish(self, node: str, *events: Event) -> None:
         for event in events:
             self.count += 1
-            if self._sinks:
-                self._emit(Entry(self.count, self.now, node, event))
+            entry = Entry(self.count, self.now, node, event)
+            for sink in self._sinks:
+                sink(entry)
             for fault in self._triggers:
                 if fault.after == event.name and fault.nodes[0] == node:
                     self._triggers.remove(fault)

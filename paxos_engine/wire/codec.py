@@ -22,6 +22,7 @@ from hashlib import blake2b, sha256
 from typing import Any, Final, NamedTuple
 
 import msgpack
+from msgspec import Struct
 
 from paxos_engine.roles.messages import Envelope, Message
 from paxos_engine.wire.fields import (
@@ -63,6 +64,9 @@ _PREHASH_BYTES: Final = 512
 _EMPTY_SHA256: Final = sha256()
 """A template hash object: OpenSSL copies one faster than it creates one."""
 
+_SHORT_BODY_BYTES: Final = 24
+"""Messages up to this size are cached by their bytes: all acceptors send the same vote."""
+
 _DECODE_CACHE_SIZE: Final = 256
 """The number of decoded datagrams cached for their other receivers.
 
@@ -78,14 +82,14 @@ class _Secret(NamedTuple):
     key: bytes
 
 
-class _Head(NamedTuple):
+class _Head(Struct, frozen=True, gc=False):
     """The sender and receivers of a datagram."""
 
     sender: str
     receivers: tuple[str, ...]
 
 
-class _Decoded(NamedTuple):
+class _Decoded(Struct, frozen=True, gc=False):
     """The decoded contents of a datagram."""
 
     head: _Head
@@ -178,14 +182,15 @@ def decode_payload(payload: bytes, to: str) -> list[Envelope]:
 
 
 def _envelopes_for(decoded: _Decoded, to: str) -> list[Envelope]:
-    (sender, receivers), first, messages = decoded
+    sender, receivers, messages = decoded.head.sender, decoded.head.receivers, decoded.messages
     if to not in receivers:
         raise WireError(f"for {', '.join(receivers[:2]) or 'nobody'}, and this is {to}")
-    first += len(messages) * receivers.index(to)
-    return [
-        Envelope(f"{sender}.{number}", sender, to, message)
-        for number, message in enumerate(messages, first)
-    ]
+    number = decoded.first + len(messages) * receivers.index(to)
+    envelopes = []
+    for message in messages:
+        envelopes.append(Envelope(f"{sender}.{number}", sender, to, message))
+        number += 1
+    return envelopes
 
 
 @lru_cache(1_024)
@@ -204,7 +209,7 @@ def _decode_head(cluster_id: str | None, encoded: bytes) -> _Head:
     return _Head(read_name(sender), tuple(map(read_name, read_list(receivers))))
 
 
-class _Verified(NamedTuple):
+class _Verified(Struct, frozen=True, gc=False):
     """A decode cache entry: a datagram, its contents, and the secret that verified it."""
 
     secret: _Secret
@@ -249,11 +254,19 @@ def _parse_payload(payload: memoryview, cluster_id: str | None) -> _Decoded:
     """Decode the part of a datagram after the MAC, or raise WireError."""
     begins = _HEAD_START - 1 - MAC_BYTES
     ends = begins + int.from_bytes(payload[begins - 2 : begins])
+    body = payload[ends:]
     return _Decoded(
         _decode_head(cluster_id, bytes(payload[begins:ends])),
         int.from_bytes(payload[: begins - 2]),
-        tuple([from_plain(each) for each in read_list(_unpack(payload[ends:]))]),
+        _parse_short_body(bytes(body)) if len(body) <= _SHORT_BODY_BYTES else _parse_body(body),
     )
+
+
+def _parse_body(body: bytes | memoryview) -> tuple[Message, ...]:
+    return tuple([from_plain(each) for each in read_list(_unpack(body))])
+
+
+_parse_short_body: Final = lru_cache(64)(_parse_body)
 
 
 def mac_of(key: bytes, head: bytes, *content: bytes | memoryview) -> bytes:

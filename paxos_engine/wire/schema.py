@@ -199,15 +199,14 @@ _FIRST_BEFORE: Final = ("last", "cursor")
 def to_plain(message: Message) -> tuple[Any, ...]:
     """Return a message as (tag, *fields), for msgpack with the `encode_value` hook."""
     kind = _TAGS[type(message)]
-    match message:
-        case Requests(commands):
-            return kind, columns_of_commands(commands)
-        case Replies(replies):
-            return kind, columns_of_replies(replies)
-        case Accepts(number, first, values, chosen) if {*map(type, values)} == {Command}:
-            return kind, number, first, columns_of_commands(values), chosen  # type: ignore[arg-type]
-        case _:
-            return kind, *astuple(message)
+    if type(message) is Requests:
+        return kind, columns_of_commands(message.commands)
+    if type(message) is Replies:
+        return kind, columns_of_replies(message.replies)
+    if type(message) is Accepts and {*map(type, message.values)} == {Command}:
+        columns = columns_of_commands(message.values)  # type: ignore[arg-type]
+        return kind, message.number, message.first, columns, message.chosen_up_to
+    return kind, *astuple(message)
 
 
 def encode_value(value: Any) -> Any:
@@ -218,8 +217,8 @@ def encode_value(value: Any) -> Any:
             choose a value that was never proposed.
     """
     match value:
-        case Command(client, sequence, content, oldest, session):
-            return client, sequence, oldest, session, content
+        case Command():
+            return value.client, value.sequence, value.oldest, value.session, value.value
         case Batch(commands):
             return columns_of_commands(commands)
         case NoOp():

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
 from typing import TypeAlias
 
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Event, Lost, Sent
+from paxos_engine.roles.messages import Message
 from paxos_engine.wire.codec import MAX_DATAGRAM, MAX_RECEIVERS, Codec
 
 PublishEvent: TypeAlias = Callable[[str, Event], None]
@@ -35,19 +36,21 @@ class Sender:
         Peers with identical batches get the same datagram. `Sent` is published before the system
         call, so that the trace never shows a delivery before its send.
         """
-        for receivers in _group_receivers(batches):
-            messages = [outgoing.message for outgoing in batches[receivers[0]]]
+        name, publish = self.name, self._publish
+        for receivers, messages in _group_receivers(batches):
             self.counts["sent"] += len(messages) * len(receivers)
             done = 0
-            for data, count in self._codec.encode(self.name, self.next_id, receivers, messages):
+            for data, count in self._codec.encode(name, self.next_id, receivers, messages):
                 for to in receivers:
-                    ids = range(self.next_id, self.next_id + count)
-                    self.next_id += count
-                    if self._publish is not None:
-                        for number, outgoing in zip(ids, batches[to][done:], strict=False):
-                            fields = (outgoing.message, outgoing.after, outgoing.cause)
-                            sent = Sent(self._id(number), to, *fields)
-                            self._publish(self.name, sent)
+                    first = self.next_id
+                    for each in batches[to][done : done + count]:
+                        if publish is not None:
+                            message_id = f"{name}.{self.next_id}"
+                            publish(
+                                name, Sent(message_id, to, each.message, each.after, each.cause)
+                            )
+                        self.next_id += 1
+                    ids = range(first, self.next_id)
                     if len(data) > MAX_DATAGRAM:
                         self._lose(to, ids, f"too large: {len(data):,} bytes fit no datagram")
                     else:
@@ -68,14 +71,31 @@ class Sender:
                 self._publish(to, Lost(self._id(number), self.name, reason))
 
 
-def _group_receivers(batches: Mapping[str, Sequence[Outgoing]]) -> Iterator[list[str]]:
-    """Yield groups of receivers whose batches hold the same message objects."""
-    if len(batches) == 1:
-        yield [*batches]
-        return
-    groups: dict[tuple[int, ...], list[str]] = defaultdict(list)
+def _group_receivers(
+    batches: Mapping[str, Sequence[Outgoing]],
+) -> list[tuple[list[str], list[Message]]]:
+    """Return (receivers, messages) for each group whose batches hold the same message objects."""
+    groups: list[tuple[list[str], list[Message]]] = []
     for to, batch in batches.items():
-        groups[tuple([id(outgoing.message) for outgoing in batch])].append(to)
-    for group in groups.values():
-        for first in range(0, len(group), MAX_RECEIVERS):
-            yield group[first : first + MAX_RECEIVERS]
+        for receivers, messages in groups:
+            if _holds(batch, messages):
+                receivers.append(to)
+                break
+        else:
+            groups.append(([to], [outgoing.message for outgoing in batch]))
+    if len(batches) <= MAX_RECEIVERS:
+        return groups
+    return [
+        (receivers[first : first + MAX_RECEIVERS], messages)
+        for receivers, messages in groups
+        for first in range(0, len(receivers), MAX_RECEIVERS)
+    ]
+
+
+def _holds(batch: Sequence[Outgoing], messages: list[Message]) -> bool:
+    if len(batch) != len(messages):
+        return False
+    for index, outgoing in enumerate(batch):  # noqa: SIM110 - a generator costs more than the loop
+        if outgoing.message is not messages[index]:
+            return False
+    return True

@@ -36,7 +36,7 @@ class SimTransport:
             for outgoing in batch:
                 message_id = f"{self._name}.{self.next_id}"
                 self.next_id += 1
-                fields = (outgoing.message, outgoing.after, outgoing.cause)
-                self._publish(self._name, Sent(message_id, to, *fields))
+                sent = Sent(message_id, to, outgoing.message, outgoing.after, outgoing.cause)
+                self._publish(self._name, sent)
                 envelopes.append(Envelope(message_id, self._name, to, outgoing.message))
             self._deliver(self._name, to, envelopes)
