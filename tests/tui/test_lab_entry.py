@@ -9,6 +9,8 @@ import pytest
 from paxos_engine import TraceFile
 from paxos_engine.scenarios import perform, read_scenario
 from paxos_tui.commands.scenarios import run_and_record
+from paxos_tui.console.handlers.lab import entry
+from paxos_tui.console.screens import work
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import TRACES, open_console, timeline_of
@@ -17,7 +19,7 @@ from tests.work_budget import one_in
 
 
 async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_gap(
-    tmp_path: Path,
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with open_console((80, 24)) as live:
         console = LabDriver(live.app, live.pilot)
@@ -25,7 +27,11 @@ async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_ga
         await console.wait_for_answers(1)
         # The first accept: a busy machine may have made the primary repeat it.
         await console.go_up_to("accept #2 X")
-        await console.keys("O")
+        monkeypatch.setattr(work, "QUICK_SECONDS", 0)
+        monkeypatch.setattr(entry, "TYPE_AHEAD_SECONDS", 60)
+        console.press_at_once("O.")  # the second key waits behind the progress dialog
+        await console.wait_for_text("move 1")
+        monkeypatch.setattr(work, "QUICK_SECONDS", 60)
         for name, first, count, value in (("A", ".", 8, "X"), ("B", "", 7, "no-op")):
             await console.keys("home")
             console.press_at_once(f"{first}LsY\r>>pT S")
@@ -76,4 +82,4 @@ async def test_an_old_recording_is_refused_in_one_line() -> None:
     async with open_lab(timeline_of(TraceFile(TRACES / "fresh.jsonl"))) as console:
         await console.keys("end O")
         assert console.app.viewer.is_home
-        assert "cannot" in console.last_message()
+        assert console.last_message().startswith("This file does not have the turns")

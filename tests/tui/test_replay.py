@@ -52,7 +52,7 @@ async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet
         moves = {
             action.title
             for action in ACTIONS
-            if action.name.startswith(("time.", "look.", "why.", "enter."))
+            if action.name.startswith(("time.", "look.", "why.", "enter.", "course."))
         }
         assert {action.title for action in ACTIONS} & console.palette() == moves
 

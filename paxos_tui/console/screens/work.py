@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from collections.abc import Callable
@@ -34,11 +35,20 @@ class Job(Generic[T]):
         text: what is being done; the function may update it.
         work: the function, which gets this job to report its progress to.
         can_cancel: whether escape cancels it. Otherwise keys wait until it has finished.
+        hold_keys: seconds for which keys wait anyway, because users type ahead.
     """
 
-    def __init__(self, text: str, work: Callable[[Job[T]], T], *, can_cancel: bool = True) -> None:
+    def __init__(
+        self,
+        text: str,
+        work: Callable[[Job[T]], T],
+        *,
+        can_cancel: bool = True,
+        hold_keys: float = 0.0,
+    ) -> None:
         self.text = text
-        self.can_cancel = can_cancel
+        self.hold_keys = hold_keys if can_cancel else math.inf
+        self.hint = "escape: cancel" if can_cancel else ""
         self.is_cancelled = False
         self.progress = (0, 0)
         self.future: Future[T] = Future()
@@ -74,7 +84,7 @@ class WorkScreen(DialogScreen[None]):
     def __init__(self, job: Job[Any]) -> None:
         super().__init__()
         self.job = job
-        self.is_busy = not job.can_cancel
+        self.is_busy = job.hold_keys > 0
         self._text, self._bar = QuotedText(visible(job.text, full=True)), Line(id="bar")
 
     def expect(self, event: object) -> None:
@@ -106,8 +116,12 @@ class WorkScreen(DialogScreen[None]):
             return
         if (text := visible(job.text, full=True)) != self._text.content:
             self._text.update(text)
+        seconds = time.monotonic() - job.started
+        if self.is_busy and seconds > job.hold_keys:
+            self.resume_input()
         done, total = job.progress
-        hint = "stopping" if job.is_cancelled else "escape: cancel" if job.can_cancel else ""
-        elapsed = Part(f"{time.monotonic() - job.started:.0f} s")
+        hint = "stopping" if job.is_cancelled else job.hint
+        elapsed = Part(f"{seconds:.0f} s")
         bar = progress_bar(done, total, MAX_BAR) if total else []
-        self._bar.set_parts([elapsed, *bar, Part(f"  {hint}", "dim")])
+        percent = Part(f"  {min(1, done / total):.0%}" if total else "")
+        self._bar.set_parts([elapsed, *bar, percent, Part(f"  {hint}", "dim")])

@@ -20,7 +20,7 @@ from paxos_tui.timeline.lab import LabTimeline
 
 ARROW: Final = "─▶"
 
-NOTHING: Final = "  No message is in flight. Press T for a takeover, or backspace to undo."
+IDLE_ADVICE: Final = "Press s to submit a value, or T for a takeover."
 
 
 class _Line(NamedTuple):
@@ -41,7 +41,10 @@ class ChoicePane(Drawn):
     def show(self, timeline: LabTimeline, columns: Columns) -> None:
         """Paint the choices at the cursor, scrolled to the selection."""
         choices, height = timeline.choices, max(1, self.size.height - 1)
-        lines = [*_lines(choices, columns)] or [_Line(-1, [Part(NOTHING, "dim")])]
+        lines = [*_lines(choices, columns)]
+        if all(choice.kind == "wait" for choice in choices.rows):
+            advice = "Backspace undoes a move." if timeline.is_single else IDLE_ADVICE
+            lines.append(_Line(-1, [Part(f"  No message is in flight. {advice}", "dim")]))
         at = next((y for y, line in enumerate(lines) if line.is_selected), 0)
         self._top = max(0, at - height + 1, min(self._top, at, len(lines) - height))
         title, hint = "what can happen next", "arrows select"

@@ -69,6 +69,8 @@ class BranchHandler(LabHandler):
             lab.rewind(number)
             for progress in break_it(lab, rule):
                 job.text, job.progress = progress.text, (progress.tried, progress.max_tries)
+                if progress.best is not None:
+                    job.hint = "escape: play what was found"
                 if job.is_cancelled:
                     break
             return progress

@@ -13,6 +13,9 @@ from paxos_tui.console.screens.work import Job
 from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.timeline.lab import LabTimeline, index_snapshot
 
+TYPE_AHEAD_SECONDS = 2.0
+"""If the lab opens within this time, it gets the keys that were pressed meanwhile."""
+
 NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxos-tui lab."
 
 
@@ -46,7 +49,10 @@ class EntryHandler(JobHandler):
             opened.choices.select_move(",".join(ids))
             return opened
 
-        self.run(Job("Rebuilding the nodes at this moment.", enter), self._show)
+        self.run(
+            Job("Rebuilding the nodes at this moment.", enter, hold_keys=TYPE_AHEAD_SECONDS),
+            self._show,
+        )
 
     def _cut_seq(self) -> int | None:
         """Return where to cut: on a row that one node sends, before any of it has arrived."""
