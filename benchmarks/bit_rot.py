@@ -79,7 +79,7 @@ def written_sqlite(directory: Path) -> Iterator[Path]:
     for pragma in ("journal_mode=wal", "synchronous=full", "wal_autocheckpoint=0"):
         database.execute(f"pragma {pragma}")
     database.execute("create table log (number integer primary key, body blob)")
-    database.execute("pragma wal_checkpoint(truncate)")  # the table itself is not in question
+    database.execute("pragma wal_checkpoint(truncate)")  # keeps the schema out of the damaged WAL
     for record in records(ROT_RECORDS):
         database.execute("insert into log (body) values (?)", (pack(record),))
     yield directory / "base.sqlite-wal"

@@ -1,4 +1,4 @@
-"""What the console needs of a running cluster, whether it is in this process or attached."""
+"""The console's interfaces to a running cluster, whether it is in this process or attached."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class PastEntries(Protocol):
 
 
 class ObservedCluster(Protocol):
-    """What a timeline reads: the trace of a running cluster, and its checker's verdict."""
+    """The read-only interface for timelines: a running cluster's trace and safety verdict."""
 
     @property
     def trace(self) -> Trace:
@@ -60,7 +60,7 @@ class ObservedCluster(Protocol):
 
 
 class LiveCluster(ObservedCluster, Protocol):
-    """What the application and its handlers use. Only `stop` may block."""
+    """The interface through which the console controls a cluster. Only `stop` may block."""
 
     config: ClusterConfig
     leaders: list[str]

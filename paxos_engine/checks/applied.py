@@ -37,7 +37,7 @@ class AppliedCommands:
 
     def __init__(self) -> None:
         self.instances: dict[CommandId, int] = {}
-        self.up_to = 0  # the highest instance that anybody has applied
+        self.up_to = 0  # the highest instance that any leader has applied
         self.mismatch = ""  # the first result that differs from the key-value store's
         self._assembler = BatchAssembler()
         self._machine: KeyValueStore | None = KeyValueStore()  # None if the state is unknown

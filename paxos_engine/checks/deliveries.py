@@ -39,7 +39,7 @@ class DeliveryCheck(InvariantCheck):
         # sender -> message id -> recipient, for the current and the previous generation.
         self._new: dict[str, dict[str, str]] = defaultdict(dict)
         self._old: dict[str, dict[str, str]] = {}
-        self._extra_recipients: dict[tuple[str, str], set[str]] = {}  # of reused ids
+        self._extra_recipients: dict[tuple[str, str], set[str]] = {}  # for ids that were sent twice
         self._count = 0  # messages in the current generation
         self._evicted_up_to: dict[str, int] = {}  # sender -> last evicted message number
         self._unnumbered: set[str] = set()  # senders whose evicted ids were not consecutive

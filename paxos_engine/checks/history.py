@@ -261,7 +261,7 @@ class ReplyOnceCheck(InvariantCheck):
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if type(event) is Submitted:
-            key = (event.client, event.sequence)  # a restarted client uses it again
+            key = (event.client, event.sequence)  # a restart reuses the sequence
             self._pending[key] = (*self._pending.get(key, ()), event.command)
         elif type(event) is Answered:
             return self._check_reply(entry, event)

@@ -64,7 +64,7 @@ class ProposalNumberCheck(InvariantCheck):
             return _check_owner(entry, event.number)
         elif type(event) is Prepared:
             return _check_owner(entry, event.number) or self._check_prepare(entry, event)
-        elif type(event) is Crashed and event.kind != "crash":  # which keeps written data
+        elif type(event) is Crashed and event.kind != "crash":  # a process crash keeps writes
             for number in self._unsynced.pop(entry.node, ()):
                 self._ranges.pop(number, None)
         return None

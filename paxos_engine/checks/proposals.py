@@ -151,7 +151,7 @@ class ProposalValueCheck(InvariantCheck):
     def _store(self, entry: Entry, message: str, body: Promise) -> None:
         stored = self._promises_for(body.number)
         if stored is None or (body.last == body.first and body.first in stored.proposed):
-            return  # too late: its phase is over
+            return  # the number is evicted, or the instance is already proposed
         if message in stored.pages:
             return  # a repeated id must not reset `arrived`
         page = _PromisePage(entry.node, body, entry.seq)

@@ -54,7 +54,7 @@ class ReplyResultCheck(InvariantCheck):
     )
 
     def __init__(self) -> None:
-        self._highest = 0  # the highest instance that anybody has applied
+        self._highest = 0  # the highest instance that any leader has applied
         self._assembler = BatchAssembler()
         self._results: OrderedDict[int, list[_Result]] = OrderedDict()
 

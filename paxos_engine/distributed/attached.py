@@ -1,4 +1,4 @@
-"""A console's side of a cluster of processes: one checked trace, and control of the nodes."""
+"""Attaches a console to a cluster of processes: merges and checks its trace, and controls it."""
 
 from __future__ import annotations
 
@@ -48,10 +48,10 @@ RENEW_SECONDS: Final = 1.0
 """The time between two renewals of the fault plan's lease."""
 
 ORDER_SECONDS: Final = 1.0
-"""How long an order is given to take effect."""
+"""Seconds allowed for a control request to take effect."""
 
 ERROR_SECONDS: Final = 8.0
-"""How long a failed order stays in `problems`."""
+"""Seconds for which a failed control request stays in `problems`."""
 
 _log = logging.getLogger(__name__)
 
@@ -59,8 +59,8 @@ _log = logging.getLogger(__name__)
 class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
     """A running cluster of processes, with the members of `Cluster` that the console uses.
 
-    Only the constructor and `stop` wait for the network. Orders are sent in the background, and
-    `problems` names those that failed.
+    Only the constructor and `stop` wait for the network. Control requests (orders) are sent in the
+    background, and `problems` names those that failed.
 
     Args:
         directory: holds cluster.toml and cluster.key.
@@ -205,7 +205,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self._order(node, "kill", "crashed")
 
     def recover(self, node: str) -> None:
-        """Resume a node, or restart its process; ValueError if it cannot be told to."""
+        """Resume a node, or restart its process; ValueError if that cannot be requested."""
         if not self.is_reachable(node):
             raise ValueError(f"{node} is unreachable, so it cannot be controlled")
         if self.status(node) == "unresponsive":
@@ -229,7 +229,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
 
     @property
     def problems(self) -> list[str]:
-        """What the trace cannot show: a failed order, and nodes that do not answer or start."""
+        """Messages about a failed control request, and nodes that do not answer or start."""
         at, error = self._collector.last_error
         lines = [f"Not done: {error}"] if time.monotonic() - at < ERROR_SECONDS else []
         nodes = [status for link in self._collector.links.values() if (status := link.status)]
@@ -311,12 +311,12 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             self._error = f"the events are no longer read: {error_text(error)}"
 
     def _owes(self, stopped_at: float) -> bool:
-        """Return whether orders are unconfirmed, or the recording ends before `stopped_at`."""
+        """Return whether control requests are pending, or the recording lags `stopped_at`."""
         is_recording = self._recorder is not None and self._merge.frontier < stopped_at
         return is_recording or bool(self._orders) or self._collector.has_orders
 
     def _tick(self, timeout: float) -> bool:
-        """Send orders, read events and merge them; return whether more are ready."""
+        """Send control requests, then read and merge events; return whether more are ready."""
         self._send_orders()
         self._collector.exchange(timeout)
         if not self._collector.is_positioned:
@@ -353,7 +353,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         if origin is not None:
             self.now = max(self.now, min(now, self._merge.frontier) - origin)
             self.lag = now - origin - self.now
-        # Once there is a hole, waiting can no longer save the verdict.
+        # A trace with a hole cannot be declared safe anyway, so skip sooner.
         patience = 1.0 if self.checked else self._catch_up
         if self.lag <= MAX_LAG_SECONDS:
             self._caught_up_at = now

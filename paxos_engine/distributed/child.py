@@ -65,7 +65,7 @@ class Child:
 
     @property
     def status(self) -> NodeStatus:
-        """The node's last report, with what only the supervisor knows."""
+        """The node's last status report, updated with the state of its process."""
         report = self._report
         silence = time.monotonic() - self._reported_at
         if report.status == "up" and silence > UNRESPONSIVE_SECONDS:
@@ -77,7 +77,7 @@ class Child:
 
     @property
     def will_restart(self) -> bool:
-        """Whether the process has ended although nobody asked for that."""
+        """Whether the process has exited unexpectedly and will be restarted."""
         return self._restart_at < math.inf
 
     def start(self) -> None:
@@ -92,7 +92,7 @@ class Child:
         self._accept_damaged_tail = False  # the user has accepted only the damage known so far
 
     def control(self, action: Action) -> None:
-        """Carry out an action; RpcError if the node cannot take it."""
+        """Apply a control action; raise RpcError if the node's state does not allow it."""
         _log.info("%s: %s, on request", self.name, action)
         self._check_exit()
         if action == "kill":

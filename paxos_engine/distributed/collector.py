@@ -1,7 +1,7 @@
 """Pulls every node's events from its supervisor, and feeds them to the causal merge.
 
 The nodes never wait for a collector. One that falls behind skips to the present on all nodes at
-once, so that what it shows afterwards belongs together.
+once, so that their streams resume at the same time.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ MAX_QUEUED: Final = 2_000
 
 @dataclass(slots=True)
 class NodeLink:
-    """The connection to one node's control port, and what was last heard on it."""
+    """The connection to one node's control port, and the node's last reported state."""
 
     rpc: RpcClient
     parser: EventParser
@@ -77,12 +77,12 @@ class Collector:
 
     @property
     def is_positioned(self) -> bool:
-        """Whether the first events of every reachable node have come, at the start or a skip."""
+        """Whether every reachable node has answered a read since the start or the last skip."""
         return all(link.is_positioned or link.is_lost for link in self.links.values())
 
     @property
     def has_orders(self) -> bool:
-        """Whether a reachable node has not confirmed an order yet."""
+        """Whether a reachable node has not acknowledged a control request yet."""
         return any(link.orders for link in self.links.values())
 
     def wait_for_contact(self) -> None:
@@ -105,7 +105,7 @@ class Collector:
 
     def exchange(self, timeout: float) -> None:
         """Send the reads that are due, and handle the replies that come in `timeout` seconds."""
-        now = time.monotonic()  # before the replies: the time that we take is no silence of theirs
+        now = time.monotonic()  # read first, so that our own work does not time nodes out
         for link in self.links.values():
             self._read_if_due(link, now)
         ready = dict(self._poller.poll(int(timeout * 1000)))
@@ -115,7 +115,7 @@ class Collector:
         self._drop_silent(now)
 
     def order(self, node: str, request: Control | SetFaults) -> None:
-        """Send an order once. It is not kept for later, when it would come as a surprise."""
+        """Send a control request without retries: a late one would surprise the user."""
         link = self.links[node]
         if not link.is_lost and (number := link.rpc.send(request)):
             link.orders.append(number)
@@ -160,7 +160,7 @@ class Collector:
 
     def _on_reply(self, link: NodeLink, reply: EventsReply) -> None:
         link.status, link.plan = reply.status, reply.plan
-        # The node's clock was read between our request and now. Correct the offset only that far.
+        # The node's clock was read between our request and now. Clamp the offset to that range.
         lowest, highest = reply.now - time.monotonic(), reply.now - link.sent_at
         link.clock_offset = min(max(link.clock_offset, lowest), highest)
         if (chunk := reply.chunk) is None:

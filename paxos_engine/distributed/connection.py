@@ -48,7 +48,7 @@ def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connect
 
 
 class Connection:
-    """What `connect` returns. Any thread may use it; close it, or use it as a context manager."""
+    """A thread-safe client connection from `connect`. Close it, or use it as a context manager."""
 
     def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float = 10.0) -> None:
         from paxos_engine.distributed.submitter import Submitter

@@ -12,11 +12,11 @@ from paxos_engine.trace.eventlog import EventChunk, Position
 Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps", "give up"]
 
 ProcessStatus: TypeAlias = Status | Literal["starting", "unresponsive", "unreachable", "refused"]
-"""An unresponsive process has stopped reporting. The last two are what a caller concludes."""
+"""An unresponsive process has stopped reporting. The last two are set by the caller."""
 
 
 class NodeStatus(Struct, frozen=True):
-    """What is known about one node.
+    """The status report of one node.
 
     Args:
         name: the node id.

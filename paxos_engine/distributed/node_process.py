@@ -89,7 +89,7 @@ class NodeProcess:
     Args:
         name: the node id.
         channel: carries orders from the supervisor, and status reports to it.
-        resources: takes everything that has to be closed.
+        resources: the exit stack that closes the sockets and files.
     """
 
     def __init__(self, name: str, channel: Connection, resources: contextlib.ExitStack) -> None:
@@ -146,7 +146,7 @@ class NodeProcess:
         self._stopping = True
 
     def run(self) -> None:
-        """Serve until `stop`; raise EOFError if the supervisor has gone, or what broke the node."""
+        """Serve until `stop`; raise the node's fatal error, or EOFError if the supervisor exits."""
         running, service = self._running, self._service
         poller = zmq.Poller()
         poller.register(self._channel.fileno(), READABLE)

@@ -51,7 +51,7 @@ class Predecessor(ABC):
         return read_small_file(self.marker).partition("\n")[0] if self.marker.exists() else ""
 
     def lock(self, stack: ExitStack) -> None:
-        """Keep others away until `stack` is closed; InUse if the cluster is running."""
+        """Lock the data until `stack` is closed; raise InUse if the cluster is running."""
         try:
             stack.callback(unlock_directory, lock_directory(self.directory, "the cluster"))
         except InUse as error:

@@ -92,7 +92,7 @@ class RemoteSubscription(BaseSubscription):
                 time.sleep(POLL_MILLISECONDS / 1000)
 
     def _fetch_page(self, leader: RpcClient) -> bool:
-        """Fetch what comes next; return False if another leader may know more."""
+        """Fetch the next page of the log; return False if another leader should be tried."""
         page = self._request(leader)
         if page is None:
             return False

@@ -39,7 +39,7 @@ class SessionRenewal:
         self._poll_at = 0.0
 
     def tick(self, now: float) -> None:
-        """If it is time, read the leaders' last answers and ask again."""
+        """When the poll is due, read the leaders' status replies and send new requests."""
         if now < self._poll_at:
             return
         self._poll_at = now + POLL_SECONDS

@@ -19,7 +19,7 @@ from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError,
 from paxos_engine.distributed.spec import ClusterSpec
 
 ROUND_SECONDS: Final = 1.0
-"""How long one round of questions waits for silent nodes."""
+"""Seconds for which one status poll waits for replies."""
 
 RETRY_SECONDS: Final = 0.1
 
@@ -104,7 +104,7 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
             nodes = poller.poll(min(timeout, ROUND_SECONDS))
             status = assess(spec, nodes, poller.warning)
             now = time.monotonic()
-            out_of_time = now + RETRY_SECONDS + (now - began) > deadline  # for another such round
+            out_of_time = now + RETRY_SECONDS + (now - began) > deadline  # no time for another poll
             if status.can_choose or out_of_time or all(n.status == "refused" for n in nodes):
                 return status
             time.sleep(RETRY_SECONDS)

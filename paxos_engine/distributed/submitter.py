@@ -67,8 +67,8 @@ class _Link:
     heard_at: float = 0.0
     progress_at: float = 0.0
     ready_at: float = 0.0
-    pinged_at: float | None = None  # None once anything has been heard since
-    unconfirmed: int = 0  # requests sent since anything was heard
+    pinged_at: float | None = None  # None once the node has responded
+    unconfirmed: int = 0  # requests sent since the last response
 
     def is_stalled(self, now: float) -> bool:
         silent = self.pinged_at is not None and now - self.pinged_at > STALLED_SECONDS
@@ -167,7 +167,7 @@ class Submitter:
         check_at = 0.0
         while not self._closed:
             ready = dict(poller.poll(int(CHECK_SECONDS * 1000)))
-            now = time.monotonic()  # before the callbacks: a slow one is no silence of a node
+            now = time.monotonic()  # read first: a slow callback must not time a node out
             if self._wake_in.fileno() in ready:
                 self._wake_in.recv(4096)
             for link in self._links:
@@ -212,7 +212,7 @@ class Submitter:
                 deliver_outcome(callback, Reply(reply.client, each.sequence, each.instance, result))
 
     def _check(self, link: _Link, now: float) -> None:
-        """Give up a node that is disconnected or silent, and ping a quiet one."""
+        """Abandon a node that is disconnected or has timed out, and ping an idle one."""
         silent = link.pinged_at is not None and now - link.pinged_at > LOST_SECONDS
         if silent or not link.rpc.is_connected():
             self._abandon(link)
@@ -252,7 +252,7 @@ class Submitter:
             batch.append(self._queue.popleft())
             size += len(batch[-1][0])
         if not link.rpc.send(Submit(self._next_number, tuple([each[0] for each in batch]))):
-            self._queue.extendleft(reversed(batch))  # nothing has left, so any node may take them
+            self._queue.extendleft(reversed(batch))  # unsent, so they can go to another node
             link.ready = False
             return
         if not link.pending:

@@ -51,7 +51,7 @@ class Successor:
 def create_successor(directory: Path, source: Path, **options: Any) -> Successor:
     """Create the successor of the cluster at `source`, and retire that one.
 
-    `options` are those of `plan_cluster`. Whatever they leave open is as in the old cluster.
+    `options` are those of `plan_cluster`. Omitted ones are inherited from the old cluster.
 
     Raises:
         ConfigError: an option, a directory or the state machine does not fit.

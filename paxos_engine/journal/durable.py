@@ -1,4 +1,4 @@
-"""Works out what is on a replayed node's disk. Checkpoints hold roles, but no records."""
+"""Rebuilds a replayed node's WAL, because checkpoints hold only the role's memory."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def durable_records(past: Past, index: int, replayed: ReplayNode) -> Callable[[]
         return list
     if node.status != "crashed" and not node.disk.pending:
         return node.role.checkpoint
-    # The role knows more than its disk, or nothing at all: add later syncs to an earlier role.
+    # The role has unsynced state or has crashed, so replay the syncs since an earlier checkpoint.
     start = next((s for s in past.node_starts(index) if _precedes(s.checkpoint.node, node)), None)
     if start is None:
         raise Hole(f"the contents of the disk of {node.name} are not in the record any more")
@@ -53,7 +53,7 @@ def durable_records(past: Past, index: int, replayed: ReplayNode) -> Callable[[]
 
 
 def _precedes(checkpoint: ReplayNode, node: Node) -> bool:
-    """Return whether all that the checkpoint's role knew has reached the disk of `node`."""
+    """Return whether all of the checkpoint's state is durable on the disk of `node`."""
     earlier = checkpoint.node
     return (
         earlier.status != "crashed"

@@ -108,12 +108,12 @@ class Past:
             self._grown.notify_all()
 
     def add_start(self, starts: Sequence[NodeStart]) -> None:
-        """Keep a checkpoint of all nodes that a replay has made. A recording has no others."""
+        """Store the node checkpoints from a replay; a recording contains none of its own."""
         with self._lock:
             self._starts.add(starts[0].checkpoint.seq, starts)
 
     def add_state(self, seq: int, state: RunState) -> None:
-        """Keep the checker and the network as of entry `seq`, so that a cut can start there."""
+        """Checkpoint the checker and the network at entry `seq`, for building a `RunCut`."""
         oldest = self.oldest
         with self._lock:
             self._last_accept = max(self._last_accept, state.network.last_accept)
@@ -137,7 +137,7 @@ class Past:
             self._blocks.close()
 
     def _note_open_turns(self, stamps: Sequence[Stamps]) -> None:
-        """Mark nodes that have events since their last copy; a slow turn's input comes later."""
+        """Mark nodes with events since their checkpoint; the turn's input may arrive later."""
         for row in stamps:
             for at, cursor in enumerate(self._latest):
                 self._dirty[at] |= (
@@ -236,7 +236,7 @@ class Past:
 
     @property
     def last_event(self) -> int:
-        """The number of the newest entry at which a cut makes sense."""
+        """The `seq` of the newest entry from which a lab can continue the run."""
         return self.newest
 
     def ends_at(self, seq: int) -> bool:

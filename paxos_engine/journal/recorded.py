@@ -34,7 +34,7 @@ class RecordedPast(Past):
     """The past of a recording. Events that cannot be replayed are read from the recording.
 
     Args:
-        setting: what ran.
+        setting: the run configuration.
         reread: returns the recorded entries from the start.
     """
 
@@ -45,11 +45,11 @@ class RecordedPast(Past):
 
     @property
     def last_event(self) -> int:
-        """The number of the last entry that is not a `turns` line."""
+        """The `seq` of the last event, ignoring the `TurnsTaken` entries that store inputs."""
         return self._last_event
 
     def ends_at(self, seq: int) -> bool:
-        """Return whether only `turns` lines follow entry `seq`."""
+        """Return whether only stored inputs (`TurnsTaken`) follow entry `seq`."""
         return seq >= self._last_event
 
     def wait_for(self, seq: int) -> bool:
@@ -63,7 +63,7 @@ class RecordedPast(Past):
         self._last_event = next(events, self._last_event)
 
     def take_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
-        """Add the inputs of a `turns` line, and the entries since the one before."""
+        """Append a block with the node inputs in `turns` and the preceding trace `entries`."""
         inputs, nodes = decode(decompress_block(turns.data)), range(len(self._node_index))
         if any(at not in nodes for at, _ in inputs):
             raise version_error("an input of an unknown node")
@@ -86,7 +86,7 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
 
     Args:
         path: the recording.
-        rules: the rules that were played.
+        rules: the rules that the run used.
 
     Raises:
         JournalError: the recording does not have the inputs of its nodes; the text says why.

@@ -22,7 +22,7 @@ _TRAILING: Final = (ValueChosen, Lost, Delayed, Duplicated)
 
 
 class Hole(Exception):
-    """Part of the record is missing here; the text says which."""
+    """Part of the journal is missing; the message says which."""
 
 
 class BlockSource(Protocol):
@@ -87,7 +87,7 @@ class JournalReplay:
         return not any(self._events)
 
     def checkpoint(self) -> list[NodeStart] | None:
-        """Return a start for a replay from the next entry; None if there can be none here."""
+        """Checkpoint all nodes for a replay from the next entry; None if that is impossible."""
         # A replay reads no stamps from blocks before its first input.
         if not self.is_between_turns or min(self.positions)[0] > self._block:
             return None

@@ -1,4 +1,4 @@
-"""What can happen next in the lab: rounds of held messages, claims, and the next timer."""
+"""Lists the lab's possible moves: deliver held messages, start phase 1, or wait for a timer."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Pending:
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """One thing that can happen next.
+    """One option for the next move: a round of held messages, starting phase 1, or waiting.
 
     Args:
         key: identifies the choice from one move to the next. Without messages, it is the move.
@@ -69,7 +69,7 @@ class Choice:
 
 
 def move_for(verb: str, envelopes: Sequence[Envelope]) -> str:
-    """Write the move for exactly these messages. It names their content too, for `Lab.replay`."""
+    """Format a move that names these messages by id and, for `Lab.replay`, by content."""
     bodies = [envelope.message for envelope in envelopes]
     link = f"{_list(e.sender for e in envelopes)}->{_list(e.to for e in envelopes)}"
     words = [verb, _list(KINDS[type(body)] for body in bodies), link]
@@ -142,7 +142,7 @@ def _details(held: Sequence[Pending]) -> str:
 
 
 def _reports(held: Sequence[Pending]) -> str:
-    """Say which acceptors report which values in their promises."""
+    """Describe which acceptors report which values in their promises."""
     reporters: dict[str, dict[str, None]] = {}
     for each in held:
         promise = each.envelope.message
@@ -160,7 +160,7 @@ def _short(value: Value) -> str:
 
 
 def _wait_text(world: LabWorld) -> str:
-    """Say what a wait would bring, by trying it on a copy: many timers expire without effect."""
+    """Describe the effect of waiting, by trying it on a copy: many timers have no effect."""
     nodes = world.cluster.nodes.values()
     syncing = {node.name for node in nodes if node.awaits_sync and node.status == "up"}
     if world.is_single and not syncing:

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
 
 SNAPSHOT_SPACING: Final = 2_000
-"""The events between two copies of the world, which is the most that an undo replays."""
+"""Events between two snapshots of the `LabWorld`; an undo replays at most this many."""
 
 MAX_SNAPSHOTS: Final = 8
 
@@ -63,7 +63,7 @@ class AcceptorState(NamedTuple):
 class Lab:
     """A cluster in which time stands still and each message waits for a move.
 
-    `Lab()` begins with L1 as primary and the accepts for X under way. An impossible move raises
+    `Lab()` begins with L1 as primary and the accepts for X in flight. An impossible move raises
     `LabError` and changes nothing. Only one thread may use a lab at a time.
 
     Args:
@@ -112,7 +112,7 @@ class Lab:
         Args:
             past: the journal.
             at: the `seq` of an event. The default is the end, or the last accept if no message is
-                under way at the end.
+                in flight at the end.
             progress: called with the events done and their total. It may raise to cancel.
             wrong_rule: the name of a wrong rule to switch to.
         """
@@ -222,11 +222,11 @@ class Lab:
         return self.checker.violations.copy()
 
     def linearizability(self) -> Violation | None:
-        """Check what the clients saw. Raises NotDecided if the search gives up."""
+        """Check the client history for linearizability; NotDecided if the search gives up."""
         return self._origin.check_linearizable(self.entries)
 
     def check(self, expected: Expectations) -> list[Check]:
-        """Check the present against a scenario's `[expect]` table."""
+        """Check the current state against a scenario's `[expect]` table."""
         entries = [*self.history(), *self.entries]
         sent = {e.event.message: e.event.body for e in entries if isinstance(e.event, Sent)}
         agreement, violations = self.checker.agreement, self._all_violations()
@@ -267,7 +267,7 @@ class Lab:
 
     @property
     def written_off(self) -> tuple[str, ...]:
-        """The leaders that are gone for good."""
+        """The leaders declared permanently lost, which compaction does not wait for."""
         return self._world.cluster.written_off
 
     @property
@@ -338,7 +338,7 @@ class Lab:
         return self._world.pending()
 
     def choices(self) -> list[Choice]:
-        """Return what can happen next: rounds of messages, newest first, then the next timer."""
+        """Return the possible moves: rounds of messages, newest first, then the next timer."""
         if self._choices is None:
             events = (e.event for e in self.entries[self.offsets[-2] if self.moves else 0 :])
             new_ids = {event.message for event in events if isinstance(event, Sent | Duplicated)}
@@ -531,7 +531,7 @@ class Lab:
         self._choices, self.outcome = None, ""
 
     def _find_branch(self) -> None:
-        """Make the branch current that holds or leads to the present, or start a new one."""
+        """Select the branch that the current moves lie on or extend, or start a new one."""
         if self._is_end_stale:
             return
         for index in (self._current, *range(len(self._ends))):

@@ -1,4 +1,4 @@
-"""Reads from a trace what was done to a cluster after a cut, and repeats it in the lab."""
+"""Extracts the submissions and faults after the lab's start from a trace, and repeats them."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ class LaterActions:
         self._limit = self._read(entries, lab.now + MAX_SECONDS)
 
     def repeat(self, lab: Lab) -> None:
-        """Do the actions at their times on a calm network, and run until all is answered."""
+        """Repeat the actions on a fault-free network, and run until every command is answered."""
         if lab.faults.profile != "calm":
             lab.do("network calm")
         for position, (t, action) in enumerate(self._actions):
@@ -71,7 +71,7 @@ class LaterActions:
             try:
                 lab.do(action if isinstance(action, str) else self._submit_move(lab, action))
             except LabError as error:
-                if not str(action).startswith("claim"):  # its timer may have come first
+                if not str(action).startswith("claim"):  # it may already have claimed
                     self._impossible[position] = str(error)
         lab.do("run-on")
 

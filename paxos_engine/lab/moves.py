@@ -35,14 +35,14 @@ def parse_line(line: str) -> Action:
 
 
 def submit_move(value: str, leader: str, client: str = "C1") -> str:
-    """Write the move that submits `value` as it is."""
+    """Format the move that submits `value` verbatim."""
     if "\n" in value:
         raise LabError("a value in the lab must fit on one line")
     return f"submit {shlex.quote(value)} at {leader}" + ("" if client == "C1" else f" by {client}")
 
 
 def match_by_content(line: str, world: LabWorld) -> str:
-    """Rewrite an action for the held messages that are most like those that it names by id."""
+    """Replace the message ids in an action with those of the most similar held messages."""
     action = parse_line(line)
     if not isinstance(action, MessageAction) or not action.pattern.ids:
         return line

@@ -30,7 +30,7 @@ MAX_TRIES_FOR_TWO_VALUES: Final = 400
 
 @dataclass(frozen=True, slots=True)
 class SearchProgress:
-    """What a search has done so far. Each one is also the result of a search cancelled there.
+    """A progress report of a search, which is also its result if the search is cancelled.
 
     Args:
         wrong_rule: the rule that it plays under; empty for the right rules.

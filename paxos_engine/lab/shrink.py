@@ -21,7 +21,7 @@ from paxos_engine.roles.events import Violation
 from paxos_engine.scenarios.actions import MessageAction
 
 MAX_REPLAYS: Final = 400
-"""The number of candidates after which shrinking settles for what it has."""
+"""The maximum number of candidates that shrinking replays."""
 
 
 @dataclass(frozen=True, slots=True)

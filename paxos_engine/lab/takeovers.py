@@ -1,9 +1,9 @@
 """Generates random branches for the search, as a series of takeovers.
 
 Uniformly random moves seldom complete a phase. So a branch follows the protocol in outline: a
-leader claims, hears a quorum, proposes, and reaches some acceptors. Faults fall in between, and
-undelivered messages may arrive much later. Each branch uses only some kinds of faults (Groce et
-al., "Swarm Testing", 2012). Nothing here knows which rules are in force.
+leader prepares, gets a quorum of promises, proposes, and reaches some acceptors. Faults fall in
+between, and undelivered messages may arrive much later. Each branch uses only some kinds of faults
+(Groce et al., "Swarm Testing", 2012). Nothing here knows which rules are in force.
 """
 
 from __future__ import annotations
@@ -187,7 +187,7 @@ class _RandomBranch:
         yield f"restart {name}"
 
     def _late(self) -> Moves:
-        """Deliver most of what is left of one round of accepts, or a few messages of any kind."""
+        """Deliver stale messages: most held accepts of one round, or a few of any kind."""
         rounds = defaultdict(list)
         pending = self._lab.pending()
         for envelope in pending:

@@ -125,7 +125,7 @@ def _in_run(
     if not held and not coming:
         raise LabError("the run cannot be stopped while this message is under way: try a neighbour")
     lab.rewind(0)
-    lab.do(move_for("drop", held + coming))  # unlike `lose`, also copies and unsent messages
+    lab.do(move_for("drop", held + coming))  # also covers duplicates and unsent messages
     later.repeat(lab)
     return _compare(lab, kept, [*_loss_notes(lab, held + coming, len(messages)), *later.notes()])
 
@@ -200,7 +200,7 @@ def _arrived(entries: Iterable[ev.Entry], messages: Sequence[_Message]) -> bool:
 
 
 def _enter_before_delivery(messages: Sequence[_Message], enter: Callable[[int], Lab]) -> Lab:
-    """Cut where the first message is sent, or earlier if overlapping turns delay the cut."""
+    """Open a lab where the first message is sent, or earlier if turns overlap there."""
     first, back = messages[0].seq, 0
     while True:
         lab = enter(max(0, first - back))

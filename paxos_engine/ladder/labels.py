@@ -369,7 +369,7 @@ def _reported(
 
 
 def _outranked(votes: dict[str, AcceptedReport]) -> Iterator[LabelPart]:
-    """Name the highest of the reports that lose, and the acceptors that reported its value."""
+    """Label the highest-numbered outranked vote, with the acceptors that reported its value."""
     best = max(votes.values(), key=attrgetter("number"))
     reporters = [name for name, report in votes.items() if report.value == best.value]
     yield LabelPart("outranks", "count", "beats")

@@ -84,7 +84,7 @@ class VoteTally(Struct, frozen=True, gc=False):
 
     Args:
         votes: the sequence numbers of their entries, ascending, one per acceptor.
-        promised_by: the acceptors that have promised, to ignore repeated promises.
+        heard: the acceptors that have promised, to ignore repeated promises.
     """
 
     votes: tuple[int, ...] = ()

@@ -1,1 +1,1 @@
-"""Lessons: scenarios with a task, which the learner solves in the lab."""
+"""Lessons: scenarios with a task, which the student solves in the lab."""

@@ -1,4 +1,4 @@
-"""Repeats a learner's moves under the right rules, and finds the move at which they differ."""
+"""Repeats a student's moves under the right rules, and finds the move at which they differ."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Divergence:
     """The first move that has another effect under the right rules.
 
     Args:
-        move: its number among the learner's moves, from 1.
+        move: its number among the student's moves, from 1.
         played: how many of `Comparison.moves` lead up to and include it.
         wrong: what a node did under the wrong rule.
         right: what it does under the right rules.
@@ -31,10 +31,10 @@ class Divergence:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """The learner's moves under the right rules.
+    """The result of replaying the student's moves under the correct protocol.
 
     Args:
-        moves: those that are still possible, as they are written there.
+        moves: the moves that remain possible, with the message ids of the replay.
         divergence: None if the rules made no difference.
         outcome: a sentence that says how these moves end.
     """
@@ -70,7 +70,7 @@ def _outcome(lesson: Lesson, lab: Lab) -> str:
 def _first_difference(
     wrong: Iterable[events.Entry], right: Iterable[events.Entry]
 ) -> tuple[str, str] | None:
-    """Return what the first node that acts differently does under each of the rules."""
+    """Describe the first differing protocol step, under the wrong and the right rules."""
     ours, theirs = _decisions(wrong), _decisions(right)
     for node in ours | theirs:
         pairs = zip_longest(ours.get(node, []), theirs.get(node, []), fillvalue="keeps waiting")

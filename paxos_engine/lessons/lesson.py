@@ -59,7 +59,7 @@ class Lesson:
         return not all(check.met for check in checks)
 
     def aside(self, lab: Lab) -> str:
-        """Return the text of the aside that the learner's moves triggered last, or ""."""
+        """Return the text of the aside that the student's moves triggered last, or ""."""
         events = (entry.event for entry in (*lab.history(), *lab.entries))
         messages = {event.message: event.body for event in events if isinstance(event, Sent)}
         latest, text = 0, ""

@@ -192,7 +192,7 @@ class PaxosAcceptor(Role):
         if number >= self.highest:
             return self.highest  # nothing promised anywhere is higher: no need to look
         highest = self._range_numbers[-1] if self._range_numbers else ZERO
-        promised = dict(self._votes.numbers(first))  # a vote is a promise, but by a wrong rule
+        promised = dict(self._votes.numbers(first))  # a vote normally implies a promise
         promised.update((i, promise) for i, promise in self._promises.items() if i >= first)
         return max([highest, *promised.values()])
 

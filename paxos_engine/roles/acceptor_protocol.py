@@ -4,9 +4,9 @@
     FREE ----------------------> PROMISED ------------------------> ACCEPTED
       '---------------- accept n, n >= promised -----------------------^
 
-Two rules bind this file ("Paxos Made Simple", 2.2): P1a, an acceptor accepts a proposal numbered
-n if and only if it has promised nothing higher than n; and a promise reports the highest-numbered
-proposal *accepted*, never the highest promised. A refused message changes nothing.
+This module implements two rules ("Paxos Made Simple", 2.2): P1a, an acceptor accepts a proposal
+numbered n if and only if it has promised nothing higher than n; and a promise reports the
+highest-numbered proposal *accepted*, never the highest promised. A refused message changes nothing.
 """
 
 from __future__ import annotations

@@ -61,7 +61,7 @@ class PaxosClient(Role):
             adapts to the RTT (see `FlowControl`) and doubles with each retry.
         max_backoff: the cap on that doubling, in seconds.
         window: the maximum number of commands in flight; further commands queue in order.
-        max_bytes: the maximum bytes in flight, sized to fit the socket buffers.
+        room: the maximum bytes in flight, sized to fit the socket buffers.
         session: an open session to continue; 0 opens one with the first command.
         client: the client id in commands; defaults to `name`. Each new client of an existing log
             needs a fresh id, because its sequence numbers start at 1 again.
@@ -337,10 +337,10 @@ class PaxosClient(Role):
 
 
 def check_value(value: str | bytes) -> None:
-    """Raise ValueError, in one line, if `value` has more than 60,000 bytes (text as UTF-8).
+    """Raise ValueError if `value` has more than 60,000 bytes (text as UTF-8).
 
     Raises:
-        TypeError: it is neither text nor bytes, and no node could take it.
+        TypeError: the value is neither text nor bytes.
     """
     if type(value) is not str and type(value) is not bytes:
         raise TypeError(f"a value must be text or bytes, not {type(value).__name__}")

@@ -263,7 +263,7 @@ class Election:
     def _randomized_timeout(self) -> float:
         above = self._leaders - self.rank
         if self.primary_number.rank > self.rank:
-            above -= 1  # the primary that is suspected claims nothing
+            above -= 1  # the suspected primary is not a candidate
         slower = 1.0 + RANK_STEP * above
         return self._failure_detector.timeout * slower * (1.0 + 0.1 * self._rng.random())
 

@@ -2,15 +2,14 @@
 
     PREPARING --quorum of promises--> PREPARED --propose--> ACCEPTING --quorum of votes--> CHOSEN
 
-Two rules bind this file ("Paxos Made Simple", 2.2 and 2.3): the value proposed is that of the
-highest-numbered proposal reported by the quorum of promises, and the leader's own only where none
-was reported (P2c); and a quorum is a set of distinct acceptors. A leader that does not lead runs
-the same protocol from ACCEPTING on: that is how it learns. Where votes go to the leader alone that
-proposed, its word stands for a quorum of them.
+This module implements two rules ("Paxos Made Simple", 2.2 and 2.3): the value proposed is that of
+the highest-numbered proposal reported by the quorum of promises, and the leader's own only where
+none was reported (P2c); and a quorum is a set of distinct acceptors. A leader that does not lead
+runs the same protocol from ACCEPTING on: that is how it learns. If only the proposer receives
+votes, its `Decision` replaces a quorum of them.
 
-A nack has no place in this table. It ends a number with all its proposals, so it is the leader
-that yields (`leader.py`); and it undoes no vote of other acceptors, so a proposal whose leader has
-yielded can still turn out chosen.
+Nacks are handled in `leader.py`, because a nack ends all proposals under a number. It undoes no
+vote of other acceptors, so a proposal whose leader has yielded can still turn out chosen.
 """
 
 from __future__ import annotations

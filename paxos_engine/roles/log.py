@@ -175,7 +175,7 @@ class ReplicatedLog:
         return True
 
     def open_initial_session(self, client: str) -> None:
-        """Open session 0 without a command, for a log that has no instance to spare for one."""
+        """Open session 0 without using an instance, for single-instance Paxos."""
         self._sessions.open(client, 0)
 
     def reply(self, command: Command) -> tuple[int, str] | None:
@@ -210,8 +210,9 @@ class ReplicatedLog:
     def install(self, snapshot: Snapshot) -> bool:
         """Replace the state with `snapshot`; return False if it is not newer or is malformed.
 
-        Rows that it covers are dropped: nobody has seen here which of them had an effect. One that
-        cannot be read leaves the state as it is, sets `restore_error` and returns False too.
+        Entries that it covers are dropped, because this leader does not know which were duplicates.
+        A snapshot that cannot be read leaves the state as it is, sets `restore_error` and returns
+        False too.
         """
         if snapshot.applied <= self.applied_up_to:
             return False

@@ -70,7 +70,7 @@ class Proposals:
         while self._queue and len(commands) < self.batch:
             command, cost = self._queue[0]
             size += cost
-            alone = command.opens_session  # its id is its instance
+            alone = command.opens_session  # a session's id is its instance
             if commands and (alone or size > MAX_COMMAND_BYTES):
                 break
             self._queue.popleft()

@@ -172,7 +172,7 @@ class Cluster:
         answer or for a subscription, or the cluster hangs.
 
         Raises:
-            ValueError: the value is too large for a datagram, in one line.
+            ValueError: the value is too large for a datagram.
             TypeError: it is neither text nor bytes.
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
@@ -189,7 +189,7 @@ class Cluster:
         unanswered; afterwards `told` is called before this returns.
 
         Raises:
-            ValueError: the value is too large for a datagram, in one line.
+            ValueError: the value is too large for a datagram.
             TypeError: it is neither text nor bytes.
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
@@ -288,7 +288,7 @@ class Cluster:
         return self._write_offs.names
 
     def forgets(self, node: str, kind: str = "crash") -> str:
-        """Return in one line what the node would lose in such a crash now."""
+        """Describe in one line the state that a crash of this kind would lose now."""
         return self._node(node).forgets(kind)
 
     def recover(self, node: str) -> None:
@@ -296,7 +296,7 @@ class Cluster:
 
         Raises:
             KeyError: there is no such node.
-            ValueError: its disk was wiped or has failed, in one line.
+            ValueError: its disk was wiped or has failed.
         """
         running = self._node(node)
         disk = running.disk

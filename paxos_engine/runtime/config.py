@@ -75,7 +75,7 @@ class ClusterConfig:
             both sizes must exceed `acceptors`. A `data_dir` keeps the sizes it was created with.
 
     Raises:
-        ConfigError: a value is out of range, in one line.
+        ConfigError: a value is out of range.
     """
 
     leaders: int = 2

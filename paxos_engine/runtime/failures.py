@@ -118,7 +118,7 @@ class Failures:
         return guarded
 
     def _check_fatal(self) -> None:
-        """End the waiters if something has failed and too few nodes are left."""
+        """Fail all pending commands and subscriptions if a failure has left too few nodes."""
         with self._lock:
             cause = self._cause
             for name in self._history_needed:

@@ -204,7 +204,7 @@ class _Attempt:
         self._stopped_primary = True
         if len(_up(cluster, cluster.leaders)) > 1:
             cluster.fail(self._primary)
-        else:  # it must succeed itself, so it has to forget what it proposed
+        else:  # it will be the next primary too, so it has to forget its proposal
             cluster.crash(self._primary)
 
     def _isolate(self) -> None:

@@ -194,7 +194,7 @@ class RunningNode:
         return self.node.status != "paused"
 
     def turn(self) -> None:
-        """Handle what has arrived. An exception breaks only this node."""
+        """Handle messages, posted actions and timers. An exception breaks only this node."""
         # Clear first: a later post is either seen by this turn or triggers another.
         self.posted = False
         try:

@@ -65,7 +65,7 @@ class Submissions:
         """Queue a value; `callback` is called once, when the value is applied or given up.
 
         Raises:
-            ValueError: the value is too large for a datagram, in one line.
+            ValueError: the value is too large for a datagram.
             TypeError: it is neither text nor bytes.
         """
         check_value(value)

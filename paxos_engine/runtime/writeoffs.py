@@ -35,7 +35,7 @@ class WriteOffs:
             self._publish(WrittenOff(self.names, "from the start"))
 
     def check_add(self, leader: str, is_up: bool) -> None:
-        """Raise ValueError, in one line, if that leader cannot be written off."""
+        """Raise ValueError if that leader cannot be written off."""
         if leader not in self._leaders:
             raise ValueError(f"{leader} is not a leader: choose from {', '.join(self._leaders)}")
         if is_up:

@@ -43,7 +43,7 @@ HOUSEKEEPING: Final = frozenset(
         *(msg.CatchUpRequest, msg.CatchUpReply, msg.SnapshotRequest, msg.SnapshotChunk),
     }
 )
-"""The messages that deliver themselves, unless a `hold` names them."""
+"""The messages that are delivered automatically, unless a `hold` names them."""
 
 LATENCY: Final = 0.001
 """Seconds that a message takes during `run-on`."""
@@ -255,7 +255,7 @@ class LabWorld(ScriptedWorld):
         return all(t > end for t, _ in self._wakes.values()) and self.is_quiet
 
     def _is_settled(self) -> bool:
-        """Return whether all is answered, and a primary leads that has nothing left to do."""
+        """Return whether every command is answered and there is an idle primary."""
         if self.unanswered or not self.is_quiet:
             return False
         active = [leader for leader in self.leaders if leader.state is not LeaderState.FOLLOWING]
@@ -296,7 +296,7 @@ class LabWorld(ScriptedWorld):
             super()._arrive(to, envelopes)
 
     def _release_automatic(self) -> None:
-        """Deliver the housekeeping that was in flight at the cut, or waited for a paused node."""
+        """Deliver held `HOUSEKEEPING` messages: from before the lab, or to a resumed node."""
         held, self._held = self._held, []
         for envelope in held:
             (self._held if self._is_held(envelope) else self._automatic).append(envelope)

@@ -163,7 +163,7 @@ class Puzzle:
     """The task that makes a scenario a lesson: the `[puzzle]` table.
 
     Args:
-        after: the number of steps that are played before the learner takes over.
+        after: the number of steps that are played before the student takes over.
         wrong: whether the lesson runs under the scenario's wrong rule.
         task: the goal, in words.
         goal: the goal, as it is checked.
@@ -195,7 +195,7 @@ class Scenario:
         asides: narration that is triggered by events, independently of the steps.
         right: the expectations under the right rules.
         wrong: the expectations under the wrong rule, if there is one.
-        puzzle: the task for a learner, if this scenario is a lesson.
+        puzzle: the task for a student, if this scenario is a lesson.
     """
 
     file: str

@@ -37,7 +37,7 @@ _last_recording: Final[dict[tuple[Path, int, int, int], Past]] = {}
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """A cut, with the run that led to it.
+    """The starting point of a lab: a snapshot of the cluster, and the run that led to it.
 
     Args:
         cut: the state to continue from.
@@ -69,7 +69,7 @@ class Origin:
         return (entry for entry in self.entries if entry.seq >= first)
 
     def check_linearizable(self, later: Iterable[Entry]) -> Violation | None:
-        """Check what clients saw, up to the end of the `later` entries.
+        """Check the client history for linearizability, up to the end of the `later` entries.
 
         After a journal, the store counts as unknown at the cut, and only new commands are judged.
 
@@ -117,7 +117,7 @@ def _sends_accept(entry: Entry) -> bool:
 
 
 def past_origin(past: Past, at: int | None, progress: Progress | None = None) -> Origin:
-    """Cut a journal at entry `at`, or else at its end, or at its last accept if the end is quiet.
+    """Return the state at entry `at`; by default at the end or, if idle, at the last accept.
 
     Raises:
         LabError: the run cannot be continued there.
@@ -144,7 +144,7 @@ def past_origin(past: Past, at: int | None, progress: Progress | None = None) ->
 
 
 def recording_origin(path: Path, at: int | None, progress: Progress | None = None) -> Origin:
-    """Cut a recording, which may have been made under a wrong rule; see `past_origin`."""
+    """Like `past_origin`, for a recording, which may have been made under a wrong rule."""
     return past_origin(recorded_past(path, at, progress), at, progress)
 
 

@@ -58,7 +58,7 @@ MAX_LINE_CHARACTERS: Final = 100_000
 """The longest action or pattern. It leaves room for the largest value and its quotes."""
 
 MAX_CHOICES: Final = 9
-"""A learner answers a question with one digit."""
+"""A student answers a question with one digit."""
 
 _SOURCE_FIELDS: Final = ("source", "at", "after", "wrong")
 

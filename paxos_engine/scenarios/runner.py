@@ -162,7 +162,7 @@ def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ())
 def scenario_origin(
     scenario: Scenario, at: int | None, after: int | None, wrong: bool, depth: int = 0
 ) -> Origin:
-    """Play a scenario up to event `at` or through step `after`, and cut it there.
+    """Play a scenario up to event `at` or through step `after`, and return its state there.
 
     Raises:
         LabError: the scenario does not get that far.
@@ -176,7 +176,7 @@ def scenario_origin(
 
 
 def _source_origin(scenario: Scenario, depth: int) -> Origin:
-    """Return the moment that `from` names. A path is relative to the scenario's file."""
+    """Load the origin that `from` names in `[start]`; a path is relative to the scenario."""
     start = scenario.start
     path = Path(scenario.file).resolve().parent / start.source
     try:
@@ -238,7 +238,7 @@ class _ScenarioRunner:
             self._world = self._continue(self._origin, all_sinks, command)
 
     def _continue(self, origin: Origin, sinks: tuple[Sink, ...], command: str) -> LabWorld:
-        """Report the source's events, and return a world that goes on from there."""
+        """Emit the events of the run that the scenario continues; return a world at its end."""
         world = LabWorld(origin.cut, sinks)
         world.interrupt = lambda: self._is_over
         self._checker = world.checker
@@ -258,7 +258,7 @@ class _ScenarioRunner:
         return stopped
 
     def cut(self, at: int | None, after: int | None) -> Origin:
-        """Run up to an event or through a step, and return that moment."""
+        """Run up to event `at` or through step `after`; return the state as a lab's origin."""
         scenario, stopped = self._scenario, self._set_up()
         is_early = at is not None and at < self._world.count
         self._stop_at = at

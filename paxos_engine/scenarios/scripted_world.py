@@ -87,7 +87,7 @@ class ScriptedWorld(World):
             self.run(self.now + 10.0, lambda: self.is_quiet)
 
     def cut(self, checker: SafetyChecker) -> RunCut:
-        """Return the present state, which is valid until this world goes on."""
+        """Return the cluster's state, uncopied: it is valid only until the next step."""
         paused = [envelope for inbox in self._paused_inboxes.values() for envelope in inbox]
         return RunCut(
             self.cluster.shape,
@@ -250,7 +250,7 @@ class ScriptedWorld(World):
                 self._send(sender, to, batch)
 
     def _send(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
-        """Pass on new messages that no rule has stopped."""
+        """Send the new messages that no message rule has held or dropped."""
         self._dispatch(sender, to, envelopes)
 
     def _rule_for(self, envelope: Envelope) -> MessageAction | None:

@@ -19,7 +19,7 @@ from paxos_engine.simulation.swarm import KINDS as FAULTS
 
 _NOT_EXPECTED: Final = (
     *(ev.Refused, ev.Skipped, ev.Violation),
-    *(ev.Overflowed, ev.Waiting, ev.TurnsTaken),  # of sockets, threads and recordings
+    *(ev.Overflowed, ev.Waiting, ev.TurnsTaken),  # only in real runs or recordings
 )
 
 EVENTS: Final = tuple(event.name for event in ev.ALL_EVENTS if event not in _NOT_EXPECTED)

@@ -18,7 +18,7 @@ class LabError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class RunCut:
-    """The state of a run after one entry. Whoever continues from it copies its parts.
+    """The state of a run after one entry. Copy its parts before changing them.
 
     Args:
         config: the protocol configuration.

@@ -272,7 +272,7 @@ class SimulatedNodes:
             self.set_written_off((*self.written_off, node.name), f"{node.name} was wiped")
 
     def set_written_off(self, leaders: Iterable[str], reason: str) -> None:
-        """Tell the trace and all leaders whose snapshots nothing waits for."""
+        """Publish the set of written-off leaders, and pass it to every leader."""
         self.written_off = tuple(dict.fromkeys(leaders))
         self._publish("cluster", WrittenOff(self.written_off, reason))
         for name in self.shape.leader_names:

@@ -1,4 +1,4 @@
-"""Cuts a live or recorded run at one entry, by replaying its journal from checkpoints."""
+"""Rebuilds the state of a live or recorded run at one entry, by replaying its journal."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ LONG_REPLAY: Final = 10_000
 
 
 class PastCut(NamedTuple):
-    """A cut, and how far each node's inputs were replayed to reach it."""
+    """A run's rebuilt state, and how far each node's inputs were replayed to reach it."""
 
     cut: RunCut
     positions: Sequence[InputPosition]
 
 
 def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
-    """Cut at the first entry from `at` on after which no node is within a turn.
+    """Rebuild the run's state at the first entry from `at` on that leaves no turn unfinished.
 
     Raises:
         LabError: the run cannot be continued there.

@@ -1,9 +1,9 @@
-"""The event files of a node that runs as a process: a capped log that nobody has to read.
+"""The event files of a node that runs as a process: a capped log that never waits for readers.
 
-A node's directory holds segments named `LIFE-NUMBER.events`, where a life is one process. A segment
-is a series of checksummed blocks, one per flush. Events are counted across segments and lives, so a
-reader knows how many it has missed. Nothing is synced: a write survives SIGKILL, and a life that
-does not end with the supervisor's `crashed` counts as incomplete.
+A node's directory holds segments named `INCARNATION-NUMBER.events`; an incarnation is one process.
+A segment is a series of checksummed blocks, one per flush. Events are counted across segments and
+incarnations, so a reader knows how many it has missed. Nothing is synced: a write survives SIGKILL,
+and an incarnation that does not end with the supervisor's `crashed` counts as incomplete.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ MAX_CHUNK_BYTES: Final = 256 * 1024
 _HEADER: Final = struct.Struct("<IIQI")  # payload bytes, CRC-32, events before, events in it
 _FILE_NAME: Final = re.compile(r"([0-9]{8,})-([0-9]{8,})\.events")
 
-_Segment: TypeAlias = tuple[int, int]  # life and number
+_Segment: TypeAlias = tuple[int, int]  # incarnation and number
 
 _log = logging.getLogger(__name__)
 
@@ -80,7 +80,7 @@ class EventWriter:
 
     Args:
         directory: the node's own directory for events; created if necessary.
-        life: the number of this process, counted from 1 without gaps.
+        incarnation: the number of this process, counted from 1 without gaps.
         max_bytes: the oldest segments are deleted to stay below this size, plus one block.
     """
 
@@ -94,7 +94,7 @@ class EventWriter:
         self._has_warned = False
         try:
             if any(other >= life for other, _ in _segments(directory)):
-                self._delete_all()  # the life counter was restored from a backup
+                self._delete_all()  # the counter was restored from a backup
             self._count = _newest_block(directory)[1]
             self._rotate()
         except OSError as error:
@@ -168,7 +168,7 @@ def record_exit(directory: Path, reason: str, life: int) -> None:
     Args:
         directory: the node's directory for events.
         reason: how the process ended, such as "killed by SIGKILL".
-        life: the number of that process.
+        incarnation: the number of that process.
     """
     try:
         segments = _segments(directory)

@@ -37,7 +37,7 @@ class HistoryView:
 
     @property
     def chosen_count(self) -> int:
-        """How many instances are chosen, by the votes."""
+        """The number of instances in which a quorum has voted for a value."""
         return self.matrix.chosen_count
 
     def cell(self, node: str, instance: int) -> Cell:

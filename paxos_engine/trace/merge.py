@@ -40,7 +40,7 @@ class _Stream:
 
 
 class CausalMerge:
-    """Numbers the events of all nodes, gives them a time that never falls, and adds `chosen`.
+    """Numbers the events of all nodes, gives them monotonic timestamps, and adds `chosen`.
 
     `origin` is the time of the first event, from which the entries' times are counted. A `Skipped`
     entry uses up as many sequence numbers as it counts.

@@ -75,7 +75,7 @@ class EntryReader:
 
     @property
     def gap(self) -> str:
-        """`skip` in words: like `hole`, but also for a recording that began late."""
+        """A description of the entries missing here, also at the start of a late recording."""
         if self.skip is None:
             return ""
         count = self._seq - self.skip.seq

@@ -26,7 +26,7 @@ _ROLE_CHANGES: Final = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
 
 
 def invalidate(node: NodeView) -> None:
-    """Forget what missing events may have changed on a node."""
+    """Mark a node's status and role as unknown, because events are missing."""
     node.status_seen = False
     node.counters["addressed"] -= node.backlog
     if node.role == "leader":

@@ -253,7 +253,7 @@ class MessagePump(FaultInjectingSender):
             except BlockingIOError:
                 break
             except OSError:
-                continue  # an ICMP error of an earlier send, or a closed socket: both pass
+                continue  # ignore an ICMP error of an earlier send, or a closed socket
             try:
                 datagram = self._reassemble(data, address)
                 if datagram is None:

@@ -1,4 +1,4 @@
-"""What the commands for a cluster of processes share: their options and their error handling."""
+"""Shared options and error handling of the commands for a cluster of processes."""
 
 from __future__ import annotations
 

@@ -88,7 +88,7 @@ class TerminalOutput:
 
 @runtime_checkable
 class DriverHost(Protocol):
-    """What the driver needs from its application. The driver's threads call these methods."""
+    """The application's interface for the terminal driver, whose threads call these methods."""
 
     def is_exit_requested(self) -> bool:
         """Return whether a signal or a hang-up has asked the console to exit."""

@@ -23,7 +23,7 @@ FILE_NAME: Final = "progress.json"
 
 
 class CourseProgress:
-    """The status of each lesson of one course. Trouble with the file never raises.
+    """The status of each lesson of one course. File errors are stored, not raised.
 
     Attributes:
         problem: a sentence about the last failure to read or write the file, or "".

@@ -146,7 +146,7 @@ def _status_labels(node: NodeView, elections: bool) -> tuple[tuple[str, ...], st
 
 
 def _heartbeat_labels(node: NodeView, now: float, glyphs: Glyphs) -> tuple[tuple[str, ...], str]:
-    """Return a heart while heartbeats come on time, or else the time since the last one."""
+    """Return a heart glyph while heartbeats come on time, or else the time since the last one."""
     if node.heartbeat_at is None or node.status != "up":
         return ("-",), "dim"
     silent = now - node.heartbeat_at

@@ -14,7 +14,7 @@ NOTICEABLE_LAG: Final = 1.0
 
 
 class AttachedTimeline(LiveTimeline):
-    """A live timeline that also shows what only the supervisors know.
+    """A live timeline that also shows the supervisors' status reports.
 
     Args:
         cluster: not started yet.

@@ -1,4 +1,4 @@
-"""The list of what can happen next in the lab, and the selection in it."""
+"""The list of the lab's possible next moves, and the selection in it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class ChoiceList:
 
     @property
     def choice(self) -> Choice | None:
-        """The selected row; None if nothing can happen."""
+        """The selected choice; None if no move is possible."""
         return self.rows[self.row] if self.rows else None
 
     @property

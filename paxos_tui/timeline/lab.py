@@ -33,7 +33,7 @@ FIXED_RULES: Final = "The rules cannot be changed in a lesson."
 
 
 class LabTimeline(Timeline):
-    """What the screen shows of a lab. Call `sync` after changing the lab.
+    """The timeline that displays a lab. Call `sync` after changing the lab.
 
     It keeps its own copy of what is painted, because a long move runs on a worker thread.
 
@@ -101,7 +101,7 @@ class LabTimeline(Timeline):
                 found.append((max(history.evidence, default=self._source.lines - 1), history))
         except NotDecided:
             unchecked = unchecked or "linearizability is undecided"
-        # Two chosen values are the harm that any earlier violation only leads to.
+        # Prefer the violation of agreement: earlier violations are only its causes.
         self._violations: list[Violation] = sorted(
             (violation for _, violation in found), key=lambda each: each.rule != ONE_VALUE
         )
@@ -137,7 +137,7 @@ class LabTimeline(Timeline):
 
     @property
     def choices(self) -> ChoiceList:
-        """What can happen next at the cursor."""
+        """The moves that are possible at the cursor."""
         number = self.move_number
         if number not in self._choices_after and (lab := self._lab_at_cursor()) is not None:
             self._choices_after[number] = lab.choices()
@@ -195,10 +195,10 @@ class LabTimeline(Timeline):
         self.cursor.go_to_violation(self.violation.rule if self.violation else "")
 
     def _moment_of(self, rows: list[Row], at: int) -> int:
-        """Stop within the move that began the row, so that its messages are still on offer."""
+        """Return the row's cursor `seq`, within its first move, while its messages are held."""
         return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
 
 
 def index_snapshot(timeline: Timeline) -> IndexSnapshot:
-    """Return what a lab that continues `timeline` can reuse of its index."""
+    """Snapshot the index of `timeline`, for reuse by a lab that continues the run."""
     return IndexSnapshot.of(timeline.cursor.index)

@@ -113,7 +113,7 @@ class LabIndex(TraceIndex):
     def set_verdict(
         self, violations: Sequence[tuple[int, Violation]], unchecked: str, rules: int
     ) -> None:
-        """Record what the lab's checker has found at which events, before they are indexed."""
+        """Store the checker's violations and their positions, before the events are indexed."""
         self._unchecked, self._rules = unchecked, rules
         self._violations, self.violation_lines = {}, {}
         for seq, violation in violations:

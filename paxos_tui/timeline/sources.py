@@ -55,7 +55,7 @@ class MemorySource:
     """A trace in memory, as a source.
 
     Args:
-        entries: what happened, the header first.
+        entries: the trace entries, the header first.
     """
 
     is_growing = False

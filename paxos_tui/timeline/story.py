@@ -62,7 +62,7 @@ class NarratedScenario:
         ]
 
     def _vote_sent_seq(self, seq: int) -> int:
-        """Return the last `seq` of the turn if entry `seq` is a vote, else `seq` itself."""
+        """Return the `seq` by which the vote at `seq` is sent; for other events, `seq`."""
         entries = self.performance.entries
         at = bisect_left(entries, seq, key=lambda entry: entry.seq)
         vote = entries[at]
@@ -126,7 +126,7 @@ class NarratedScenario:
         return max(slow_enough, default=SPEEDS[0])
 
     def narration_at(self, seq: int) -> tuple[int, str]:
-        """Return the count of lines up to entry `seq`, and the last one (or the question)."""
+        """Return the number and text of the narration line at `seq`; line 0 is the question."""
         count = self.narration.at(seq)
         return count, self.narration.lines[count - 1].text if count else self.scenario.question
 

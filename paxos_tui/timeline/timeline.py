@@ -40,7 +40,7 @@ class Timeline:
 
     is_live = False
     story: NarratedScenario | None = None
-    origin: Past | Path | Scenario | None = None  # what a lab can rebuild the nodes from
+    origin: Past | Path | Scenario | None = None  # the run that a lab continues
 
     def __init__(
         self,
@@ -324,7 +324,7 @@ class Timeline:
         self.cursor.go_to_event(moment)
 
     def _moment_of(self, rows: list[Row], at: int) -> int:
-        """Return the event at which the cursor stands on a row."""
+        """Return the `seq` that the cursor moves to when `rows[at]` is selected."""
         row = rows[at]
         moment = row.end
         if at + 1 < len(rows):

@@ -18,7 +18,7 @@ from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
 from paxos_tui.text import sentence, visible
 
 LOOKING_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save")
-"""The lab's actions that also work while the learner reads."""
+"""The lab's actions that also work while the student reads."""
 
 
 class CourseHandler(Handler):
@@ -43,7 +43,7 @@ class CourseHandler(Handler):
         return course, CourseProgress(course)
 
     def applies(self, name: str) -> bool:
-        """Return whether a "lesson" action gets its key, which otherwise has its usual meaning."""
+        """Return whether a "lesson" action applies now, overriding its key's usual binding."""
         session = self.session
         if session is None or not self.main.is_ladder_active:
             return False
@@ -55,7 +55,7 @@ class CourseHandler(Handler):
         return name == "lesson.skip" or is_reading or not session.timeline.moves
 
     def refuses(self, name: str) -> bool:
-        """Return whether a lab action has to wait for the task, and if so, say what to press."""
+        """Return whether a lab action is disabled on this page; if so, show a hint."""
         session = self.session
         if session is None or session.stage is Stage.TASK or name in LOOKING_ACTIONS:
             return False
@@ -169,7 +169,7 @@ class CourseHandler(Handler):
             self._show(session)
 
     def _open_task(self) -> LessonSession | None:
-        """Return the lesson if its task is open; otherwise say what to press."""
+        """Return the lesson if its task is in progress; otherwise show which key to press."""
         session = self.session
         if session is None:
             self.dialogs.show_status("This key works in a lesson. Press U for the course.")

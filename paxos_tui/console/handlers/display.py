@@ -35,7 +35,7 @@ EXPORT_WIDTH: Final = 160
 
 
 class DisplayHandler(Handler):
-    """Handles the "look" actions."""
+    """Handles the display actions ("look.*"): filter, zoom, export, theme and help."""
 
     def __init__(
         self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, theme_names: Sequence[str]

@@ -41,7 +41,7 @@ MAX_LINES: Final = 12
 
 
 class ExplainHandler(Handler):
-    """Handles the "why" actions."""
+    """Handles the actions that open an explanation ("why.*")."""
 
     def __init__(
         self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, seek: SeekHandler

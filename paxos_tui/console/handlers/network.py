@@ -124,7 +124,7 @@ def complete_groups(nodes: Collection[str], groups: list[set[str]]) -> list[set[
 
 
 def isolated_acceptors(acceptors: Sequence[str], phase1: int, phase2: int) -> Sequence[str]:
-    """Return too few acceptors for a primary to go on, leaving enough for a takeover."""
+    """Return the acceptors to isolate with the primary: no quorum, but leaving one for phase 1."""
     return acceptors[: min(phase2 - 1, len(acceptors) - max(phase1, phase2))]
 
 

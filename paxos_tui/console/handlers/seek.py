@@ -162,7 +162,7 @@ class SeekHandler(Handler):
 
     def _find_row(self, instance: int) -> None:
         self.timeline.go_to_row_of_instance(instance)
-        self.timeline.finish_seek()  # the row is near
+        self.timeline.finish_seek()  # quick, because the row is near
         self._sought = self.timeline.entry, instance
         for table in self.main.query(InstanceTable):
             if table.is_on_screen and table.size:

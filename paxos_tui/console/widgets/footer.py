@@ -14,7 +14,7 @@ from paxos_tui.picture.parts import Part
 
 
 class KeyLine(Line):
-    """As many keys as fit, whole words only; help and the palette have all of them."""
+    """Shows as many complete key hints as fit; help and the palette list all keys."""
 
     def __init__(self) -> None:
         super().__init__(id="footer")

@@ -25,10 +25,10 @@ def is_untouched(timeline: Timeline) -> bool:
 
 
 class WelcomePane(Drawn):
-    """Says what to press first."""
+    """Suggests the first keys to press."""
 
     def line(self, y: int, width: int) -> DrawnLine:
-        """Return one offer."""
+        """Return the key hint on line `y`."""
         if y >= len(OFFERS):
             return DrawnLine()
         key, text = OFFERS[y]

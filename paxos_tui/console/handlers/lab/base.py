@@ -60,7 +60,7 @@ class LabHandler(JobHandler):
         self.change(lambda lab: lab.do(*actions))
 
     def change(self, work: Callable[[Lab], T], then: Callable[[T], None] | None = None) -> None:
-        """Take the lab back to the cursor, apply `work`, and show the result.
+        """Rewind the lab to the cursor, apply `work`, and show the result.
 
         Args:
             work: changes the lab, on a worker thread. If it raises `LabError`, nothing changes.

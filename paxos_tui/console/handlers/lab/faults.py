@@ -118,7 +118,7 @@ class FaultHandler(LabHandler):
         self._do_for(lambda lab: f"{'resume' if lab.status(node) == 'paused' else 'pause'} {node}")
 
     def slow_disks(self) -> None:
-        """Make every sync take time, or none."""
+        """Toggle a delay on every fsync."""
         self._do_for(lambda lab: f"slow-disks {0 if lab.faults.disk_delay else SLOW_SYNC} s")
 
     # --- network -------------------------------------------------------------------------

@@ -19,7 +19,7 @@ MOVE_SECONDS: Final = 0.6
 
 
 class MoveHandler(LabHandler):
-    """Handles the "lab" actions. Keys that apply to the past go on to the usual handlers."""
+    """Handles the "lab" actions. Keys for earlier rows are passed to the usual handlers."""
 
     def __init__(
         self,
@@ -38,7 +38,7 @@ class MoveHandler(LabHandler):
     # --- selecting -----------------------------------------------------------------------
 
     def line(self, step: int) -> None:
-        """Move through the choices, and above them through the rows of the past."""
+        """Move the selection through the possible moves, and the ladder rows above them."""
         timeline = self.timeline
         if not timeline.follows or (not timeline.choices.move_line(step) and step < 0):
             self._seek.rows(step)
@@ -93,7 +93,7 @@ class MoveHandler(LabHandler):
             self.row(verb)
 
     def row(self, verb: str) -> None:
-        """Deliver or lose the messages of the selected row, or wait if that is the row."""
+        """Deliver or lose the messages of the selected row, or run its wait."""
         self.timeline.finish_seek()
         choice = self.timeline.choices.choice
         if choice is None:
@@ -108,7 +108,7 @@ class MoveHandler(LabHandler):
         self.change(Lab.take_over, self.select_newest)
 
     def run_on(self) -> None:
-        """Run until all is answered; while moves are playing, skip to the last of them."""
+        """Run until every command is answered; during playback, skip to the last move."""
         if self.timeline.queued_moves:
             self._play(len(self.timeline.queued_moves))
         else:
