@@ -99,7 +99,7 @@ def replay(path: Path) -> Sample:
     count, start = now() - start, now()
     while playback.work(INDEX_BATCH):
         pass
-    survey = now() - start
+    index_seconds = now() - start
     if playback.damage or playback.index.violation is not None:
         raise RuntimeError(
             f"cannot replay the trace: {playback.damage or 'an invariant was violated'}"
@@ -108,7 +108,7 @@ def replay(path: Path) -> Sample:
     seeks, steps = _time_seeks(playback)
     waits = (first, count, *_median_and_max(seeks), *_median_and_max(steps))
     return {
-        EVENT: survey / playback.source.lines * 1e6,
+        EVENT: index_seconds / playback.source.lines * 1e6,
         MEMORY: memory / MIB,
         **{name: seconds * 1e3 for name, seconds in zip(OPERATIONS, waits, strict=True)},
     }

@@ -60,20 +60,20 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
 def simulated(commands: int, *, checks: bool) -> dict[str, float]:
     """Time a fault-free simulation, with the garbage collector tuned as in `explore`."""
     relax_collector()
-    referee = RunChecker()
+    checker = RunChecker()
     asks = tuple(
         PlannedCommand(ELECTION_SECONDS + n * INTERVAL, "C1", f"set k{n % 9} {n}")
         for n in range(commands)
     )
     plan = SimulationPlan(1, ProtocolConfig(leaders=LEADERS, acceptors=ACCEPTORS), asks=asks)
-    world = World(plan, (referee.observe,) if checks else ())
+    world = World(plan, (checker.observe,) if checks else ())
     world.run(ELECTION_SECONDS - INTERVAL)
     first, entries = len(world.steps), world.count
     start = time.process_time()
     world.run(ELECTION_SECONDS + commands * INTERVAL + 1)
     seconds = time.process_time() - start
-    if referee.violation is not None:
-        raise RuntimeError(f"an invariant was violated: {referee.violation.text}")
+    if checker.violation is not None:
+        raise RuntimeError(f"an invariant was violated: {checker.violation.text}")
     turns = [step for step in world.steps[first:] if step.kind == "turn"]
     count = sum(max(1, len(step.what)) for step in turns)
     return {

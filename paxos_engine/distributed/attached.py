@@ -304,13 +304,13 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             if self._own_plans[-1].plan != self._calm:
                 self.faults.clear()
             stopped_at = time.monotonic()
-            while time.monotonic() < stopped_at + ORDER_SECONDS and self._owes(stopped_at):
+            while time.monotonic() < stopped_at + ORDER_SECONDS and self._has_pending(stopped_at):
                 self._tick(TICK_SECONDS)
         except Exception as error:
             _log.exception("reading the cluster's events failed")
             self._error = f"the events are no longer read: {error_text(error)}"
 
-    def _owes(self, stopped_at: float) -> bool:
+    def _has_pending(self, stopped_at: float) -> bool:
         """Return whether control requests are pending, or the recording lags `stopped_at`."""
         is_recording = self._recorder is not None and self._merge.frontier < stopped_at
         return is_recording or bool(self._orders) or self._collector.has_orders
@@ -354,9 +354,9 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             self.now = max(self.now, min(now, self._merge.frontier) - origin)
             self.lag = now - origin - self.now
         # A trace with a hole cannot be declared safe anyway, so skip sooner.
-        patience = 1.0 if self.checked else self._catch_up
+        max_lag = 1.0 if self.checked else self._catch_up
         if self.lag <= MAX_LAG_SECONDS:
             self._caught_up_at = now
-        elif now - self._caught_up_at > patience:
+        elif now - self._caught_up_at > max_lag:
             self._caught_up_at = now
             self._collector.skip_to_present()

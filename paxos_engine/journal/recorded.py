@@ -62,7 +62,7 @@ class RecordedPast(Past):
         events = (e.seq for e in reversed(entries) if not isinstance(e.event, TurnsTaken))
         self._last_event = next(events, self._last_event)
 
-    def take_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
+    def append_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
         """Append a block with the node inputs in `turns` and the preceding trace `entries`."""
         inputs, nodes = decode(decompress_block(turns.data)), range(len(self._node_index))
         if any(at not in nodes for at, _ in inputs):
@@ -115,7 +115,7 @@ def load_past(path: Path | str, known: Sequence[Rules], progress: Callable[[int]
             rules = next((r for r in known if [*wrong_rules(r)] == played), known[0])
             setting = RunConfig.from_plain(entry.event.setting, rules)
             past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
-        past.take_turns(entry.event, entries)
+        past.append_turns(entry.event, entries)
         entries = []
     if past is None:
         cause = (

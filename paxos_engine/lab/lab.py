@@ -460,9 +460,9 @@ class Lab:
         """Go to the moment that `moves` reach from the lab's start."""
         before = self.moves
         try:
-            self._travel(tuple(moves))
+            self._seek(tuple(moves))
         except LabError:
-            self._travel(before)
+            self._seek(before)
             raise
         self._find_branch()
 
@@ -486,7 +486,7 @@ class Lab:
         end = self._ends[self._current]
         if end.first_rule != self._first_rule:
             self._restart_under(end.first_rule)
-        self._travel(end.moves)
+        self._seek(end.moves)
 
     def switch_rules(self, wrong_rule: str) -> list[str]:
         """Make the same moves under other rules, as a branch; return those that were impossible."""
@@ -506,7 +506,7 @@ class Lab:
         self._first_rule, self._snapshots = rule, {}
         self._restore(0)
 
-    def _travel(self, moves: tuple[str, ...]) -> None:
+    def _seek(self, moves: tuple[str, ...]) -> None:
         shared = 0
         while shared < min(len(moves), len(self.moves)) and moves[shared] == self.moves[shared]:
             shared += 1

@@ -176,8 +176,8 @@ class _RandomBranch:
 
     def _restart(self) -> Moves:
         servers = (*self._leaders, *self._acceptors)
-        anyone = self._rng.sample(servers, self._rng.randint(1, len(servers) // 2 + 1))
-        for name in self._rng.choice((anyone, self._last_voters)):
+        random_side = self._rng.sample(servers, self._rng.randint(1, len(servers) // 2 + 1))
+        for name in self._rng.choice((random_side, self._last_voters)):
             yield f"power-cut {name}\nrestart {name}"
 
     def _old_copy(self) -> Moves:
@@ -205,16 +205,16 @@ class _RandomBranch:
     def _compaction(self) -> Moves:
         """Take snapshots while one leader is away, and let heartbeats start the compaction."""
         self._faults = [fault for fault in self._faults if fault != self._compaction]
-        away = self._rng.choice(self._leaders)
-        yield f"fail {away}"
-        yield f"write-off {away}"
+        lagging = self._rng.choice(self._leaders)
+        yield f"fail {lagging}"
+        yield f"write-off {lagging}"
         yield from (f"claim {name}" for name in self._leaders if not self._lab.primary)
         yield RUN_BRIEFLY
-        yield from (f"snapshot {name}" for name in self._leaders if name != away)
+        yield from (f"snapshot {name}" for name in self._leaders if name != lagging)
         yield "wait 0.4 s"
-        yield f"recover {away}"
+        yield f"recover {lagging}"
         if self._rng.random() < 0.5:  # otherwise it catches up at once
-            yield from (f"cut {name}->{away}" for name in self._leaders if name != away)
+            yield from (f"cut {name}->{lagging}" for name in self._leaders if name != lagging)
 
     # --- random choices ------------------------------------------------------------------
 

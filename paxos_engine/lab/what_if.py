@@ -121,13 +121,13 @@ def _in_run(
     later.repeat(lab)
     kept = _outcome(lab)
     held = [each.envelope for each in messages if each.seq <= lab.begins]
-    coming = _counterparts([each for each in messages if each.seq > lab.begins], lab.entries)
-    if not held and not coming:
+    unsent = _counterparts([each for each in messages if each.seq > lab.begins], lab.entries)
+    if not held and not unsent:
         raise LabError("the run cannot be stopped while this message is under way: try a neighbour")
     lab.rewind(0)
-    lab.do(move_for("drop", held + coming))  # also covers duplicates and unsent messages
+    lab.do(move_for("drop", held + unsent))  # also covers duplicates and unsent messages
     later.repeat(lab)
-    return _compare(lab, kept, [*_loss_notes(lab, held + coming, len(messages)), *later.notes()])
+    return _compare(lab, kept, [*_loss_notes(lab, held + unsent, len(messages)), *later.notes()])
 
 
 def _in_lab(lab: Lab, ids: set[str], at: int, progress: Progress) -> WhatIf:

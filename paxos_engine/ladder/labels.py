@@ -122,18 +122,20 @@ def _names(nodes: Iterable[str]) -> str:
 
 def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart]:
     """Label the messages that do not arrive in their row, once they are known to be delayed."""
-    flying = [message for message in links if not message.fate_in_row(at)]
-    if not any(0 < message.delayed <= at or message.fate_at(at) for message in flying):
+    in_flight = [message for message in links if not message.fate_in_row(at)]
+    if not any(0 < message.delayed <= at or message.fate_at(at) for message in in_flight):
         if any(message.late and message.fate_at(at) for message in row.letters):
             yield LabelPart("some arrive later", "why", "")  # others on the same links hide them
         return
-    receivers = {message.to for message in flying}
-    if len(flying) == len(links):
+    receivers = {message.to for message in in_flight}
+    if len(in_flight) == len(links):
         yield LabelPart("in flight", "why")
-    elif len(flying) == sum(message.to in receivers for message in links):
-        yield LabelPart(f"in flight to {_names(message.to for message in flying)}", "why", "")
+    elif len(in_flight) == sum(message.to in receivers for message in links):
+        yield LabelPart(f"in flight to {_names(message.to for message in in_flight)}", "why", "")
     else:
-        yield LabelPart(f"in flight from {_names(message.sender for message in flying)}", "why", "")
+        yield LabelPart(
+            f"in flight from {_names(message.sender for message in in_flight)}", "why", ""
+        )
 
 
 _NOUNS: Final = {

@@ -42,8 +42,8 @@ def describe_change(
     """Describe briefly how two fault plans differ; empty if there is no visible change."""
     parts = []
     if after.get("groups") != before.get("groups"):
-        parted = " | ".join(" ".join(side) for side in sides(after, nodes))
-        parts.append(f"network splits  {parted}" if parted else "network is whole again")
+        sides_text = " | ".join(" ".join(side) for side in sides(after, nodes))
+        parts.append(f"network splits  {sides_text}" if sides_text else "network is whole again")
     if after.get("profile") != before.get("profile"):
         parts.append(f"network is {after.get('profile', 'calm')}")
     cuts = [*map(tuple, after.get("cuts") or ())]

@@ -27,7 +27,7 @@ class ScheduleStep(NamedTuple):
         t: the true time in seconds.
         local: the time on the node's own clock.
         node: the node's name.
-        payload: by kind, the messages, the value, the fault's kind and amount, or the delay.
+        what: by kind, the messages, the value, the fault's kind and amount, or the delay.
     """
 
     kind: str

@@ -160,9 +160,9 @@ class World:
                 self.faults.heal()
                 self._cut_deaf_links()
             case "deafen":
-                happened = self._inject_on_node(fault)
+                injected = self._inject_on_node(fault)
                 self._cut_deaf_links()
-                return happened
+                return injected
             case "cut":
                 self.faults.cut(*fault.nodes)
             case "slow link":

@@ -178,8 +178,8 @@ def _log_text(event: ev.Event) -> str:
             if duplicate_of is not None or event.expired:
                 why = "its session has expired" if event.expired else "it counts as a duplicate"
                 return f"skips {what} in instance {instance}, because {why}"
-            came = f" with result {result!r}" if result is not None else ""
-            return f"applies {what} in instance {instance}{came} (state hash {state})"
+            result_text = f" with result {result!r}" if result is not None else ""
+            return f"applies {what} in instance {instance}{result_text} (state hash {state})"
         case ev.SnapshotMade(kind, applied, state):
             verb = "installs" if kind == "installed" else "takes"
             return f"{verb} a snapshot after instance {applied} (state hash {state})"

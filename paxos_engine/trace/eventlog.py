@@ -48,7 +48,7 @@ _log = logging.getLogger(__name__)
 class Position(Struct, frozen=True, order=True, array_like=True):
     """A byte offset in one of a node's segments."""
 
-    life: int
+    incarnation: int
     segment: int
     offset: int
 
@@ -84,8 +84,10 @@ class EventWriter:
         max_bytes: the oldest segments are deleted to stay below this size, plus one block.
     """
 
-    def __init__(self, directory: Path, life: int, max_bytes: int = DEFAULT_MAX_BYTES) -> None:
-        self._directory, self._life, self._max_bytes = directory, life, max_bytes
+    def __init__(
+        self, directory: Path, incarnation: int, max_bytes: int = DEFAULT_MAX_BYTES
+    ) -> None:
+        self._directory, self._incarnation, self._max_bytes = directory, incarnation, max_bytes
         self._buffer: list[TimedEvent] = []
         self._file: BinaryIO | None = None
         self._size = 0  # of the open segment
@@ -93,7 +95,7 @@ class EventWriter:
         self._count = 0
         self._has_warned = False
         try:
-            if any(other >= life for other, _ in _segments(directory)):
+            if any(other >= incarnation for other, _ in _segments(directory)):
                 self._delete_all()  # the counter was restored from a backup
             self._count = _newest_block(directory)[1]
             self._rotate()
@@ -143,7 +145,7 @@ class EventWriter:
         while paths and (size > self._max_bytes or len(paths) >= MAX_FILES):
             size -= paths[0].stat().st_size
             paths.popleft().unlink()
-        segment = (self._life, self._next_segment)
+        segment = (self._incarnation, self._next_segment)
         self._next_segment += 1
         self._file, self._size = _create(_path(self._directory, segment)), 0
         return self._file
@@ -162,7 +164,7 @@ class EventWriter:
             _path(self._directory, segment).unlink()
 
 
-def record_exit(directory: Path, reason: str, life: int) -> None:
+def record_exit(directory: Path, reason: str, incarnation: int) -> None:
     """Append `crashed` for a process that has ended, which also marks its events as complete.
 
     Args:
@@ -172,14 +174,14 @@ def record_exit(directory: Path, reason: str, life: int) -> None:
     """
     try:
         segments = _segments(directory)
-        if not segments or life < segments[-1][0]:
+        if not segments or incarnation < segments[-1][0]:
             return
         crashed = Crashed.by_exit(reason)
         block = _encode_block(_newest_block(directory)[1], [(time.time(), "", crashed)])
         # A new segment, because the last one may end in a torn block. A process that ended before
         # it had a file has done nothing.
-        number = segments[-1][1] + 1 if life == segments[-1][0] else 0
-        with _create(_path(directory, (life, number))) as file:
+        number = segments[-1][1] + 1 if incarnation == segments[-1][0] else 0
+        with _create(_path(directory, (incarnation, number))) as file:
             file.write(block)
     except OSError as error:
         _log.warning("cannot write events to %s: %s", directory, error.strerror)
@@ -199,13 +201,15 @@ def read_events(directory: Path, position: Position | None, *, newest: bool = Fa
         if not segments:
             return EventChunk(None, expired=position is not None)
         start = position or BEGINNING
-        expired = (start.life, start.segment) not in segments
+        expired = (start.incarnation, start.segment) not in segments
         if expired or newest:
             last = _newest_block(directory, segments)[0] or Position(*segments[-1], 0)
             start = last if expired else max(start, last)
-        later = deque(segment for segment in segments if segment > (start.life, start.segment))
+        later = deque(
+            segment for segment in segments if segment > (start.incarnation, start.segment)
+        )
         while True:
-            with _path(directory, (start.life, start.segment)).open("rb") as file:
+            with _path(directory, (start.incarnation, start.segment)).open("rb") as file:
                 file.seek(max(0, start.offset))
                 data = file.read(MAX_CHUNK_BYTES)
             if data or not later:
@@ -229,9 +233,9 @@ class EventParser:
         self._node = node
         self._partial = bytearray()
         self._count = 0
-        self._life = 0
+        self._incarnation = 0
         self._has_exited = True
-        self._doubt = ""  # why events may be missing although their count is right
+        self._loss_reason = ""  # why events may be missing although their count is right
 
     def parse(self, chunk: EventChunk) -> list[TimedEvent]:
         """Return the events of the blocks that `chunk` completes."""
@@ -240,11 +244,13 @@ class EventParser:
             return []
         if start != self.position:
             self._partial.clear()  # a torn block had no effects: they come after the write
-        if start.life != self._life:
-            if start.life != self._life + 1 or not self._has_exited:
-                self._doubt = f"the last events of {self._node} before its restart may be lost"
-            self._life, self._has_exited = start.life, False
-        self.position = Position(start.life, start.segment, start.offset + len(chunk.data))
+        if start.incarnation != self._incarnation:
+            if start.incarnation != self._incarnation + 1 or not self._has_exited:
+                self._loss_reason = (
+                    f"the last events of {self._node} before its restart may be lost"
+                )
+            self._incarnation, self._has_exited = start.incarnation, False
+        self.position = Position(start.incarnation, start.segment, start.offset + len(chunk.data))
         self._partial += chunk.data
         events: list[TimedEvent] = []
         while len(self._partial) >= _HEADER.size:
@@ -262,7 +268,7 @@ class EventParser:
         except TraceFormatError:
             events = []
         if not events:
-            self._doubt = f"an event file of {self._node} is damaged"
+            self._loss_reason = f"an event file of {self._node} is damaged"
             return []
         t, node, first = events[0]
         self._has_exited = not node
@@ -271,10 +277,10 @@ class EventParser:
         missing, self._count = before - self._count, before + len(events)
         if missing > 0:
             events.insert(0, (t, "trace", Skipped(missing)))
-        elif missing or self._doubt:
-            reason = self._doubt or f"the event files of {self._node} were replaced"
+        elif missing or self._loss_reason:
+            reason = self._loss_reason or f"the event files of {self._node} were replaced"
             events.insert(0, (t, "trace", Skipped(1, reason)))
-        self._doubt = ""
+        self._loss_reason = ""
         return events
 
 

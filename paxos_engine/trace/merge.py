@@ -163,11 +163,11 @@ class CausalMerge:
         stream.awaited_since = None
         if type(event) is ev.Sent:
             stream.last_send, stream.after_hole = stream.queued_sends.popleft(), False
-        elif type(event) in _STATE_REPORTS and not self._is_news(stream, event):
+        elif type(event) in _STATE_REPORTS and not self._changes_state(stream, event):
             return
         (self._decisions.publish if node in self._acceptors else self._append)(node, event)
 
-    def _is_news(self, stream: _Stream, event: ev.Event) -> bool:
+    def _changes_state(self, stream: _Stream, event: ev.Event) -> bool:
         """Track a state that is reported more than once; return whether `event` changes it."""
         is_news = True
         match event:

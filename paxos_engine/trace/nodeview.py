@@ -116,6 +116,6 @@ class NodeView:
     @property
     def backlog(self) -> int:
         """Messages sent to this node that have neither arrived nor been lost."""
-        owed = self.counters["addressed"] + self.counters["duplicated"]
+        expected = self.counters["addressed"] + self.counters["duplicated"]
         settled = self.counters["received"] + self.counters["lost"] + self.counters["refused"]
-        return max(0, owed - settled)
+        return max(0, expected - settled)

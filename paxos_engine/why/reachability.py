@@ -73,10 +73,12 @@ class Reachability:
     def _learners(self, leader: str, up: Iterable[str]) -> set[str]:
         """Return the leaders that learn `leader`'s decisions, from votes or by catch-up."""
         votes = required_quorum(self._view, self._view.nodes[leader])
-        know = {leader, *(name for name in up if self._votes_received(name, leader) >= votes)}
-        while more := {n for n in up if n not in know and any(self.connected(n, k) for k in know)}:
-            know |= more
-        return know
+        informed = {leader, *(name for name in up if self._votes_received(name, leader) >= votes)}
+        while more := {
+            n for n in up if n not in informed and any(self.connected(n, k) for k in informed)
+        }:
+            informed |= more
+        return informed
 
     def _votes_received(self, name: str, leader: str) -> int:
         """Return how many votes for `leader`'s proposals can reach the leader `name`."""

@@ -20,7 +20,7 @@ def noting_missing_events(explain: Callable[P, Explanation]) -> Callable[P, Expl
     """Make a function of `evidence` end its explanation with how many events are missing."""
 
     @wraps(explain)
-    def noting(*args: P.args, **kwargs: P.kwargs) -> Explanation:
+    def wrapper(*args: P.args, **kwargs: P.kwargs) -> Explanation:
         found = explain(*args, **kwargs)
         evidence = args[0] if args else kwargs["evidence"]
         assert isinstance(evidence, Evidence)
@@ -32,7 +32,7 @@ def noting_missing_events(explain: Callable[P, Explanation]) -> Callable[P, Expl
             events = "some events were"
         return found._replace(reasons=(*found.reasons, because("events missing", events=events)))
 
-    return noting
+    return wrapper
 
 
 def unseen_instance(evidence: Evidence, instance: int) -> Reason:

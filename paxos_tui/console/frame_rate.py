@@ -75,8 +75,8 @@ class FrameRateLimiter:
 
     def record_paint(self) -> None:
         """Record that the repaint has reached the terminal, and set the earliest next one."""
-        took = self._clock() - self._paint_started
-        self._not_before = self._paint_started + min(MAX_INTERVAL, took / MAX_PAINT_SHARE)
+        duration = self._clock() - self._paint_started
+        self._not_before = self._paint_started + min(MAX_INTERVAL, duration / MAX_PAINT_SHARE)
 
 
 def view_fingerprint(view: ClusterView) -> object:

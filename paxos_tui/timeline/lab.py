@@ -129,8 +129,8 @@ class LabTimeline(Timeline):
         """Each move in words, placed before its events."""
         rules = f"wrong rule {self.wrong_rule}" if self.wrong_rule else "right rules"
         moves = map(describe_move, self.moves[: self.move_number])
-        told = [(self._move_ends[n], f"Move {n + 1}: {text}") for n, text in enumerate(moves)]
-        return [(-1, f"Branch {self.branch} ({rules})."), *told]
+        narration = [(self._move_ends[n], f"Move {n + 1}: {text}") for n, text in enumerate(moves)]
+        return [(-1, f"Branch {self.branch} ({rules})."), *narration]
 
     def _move_of(self, seq: int) -> int:
         return min(len(self.moves), bisect_left(self._move_ends, seq))

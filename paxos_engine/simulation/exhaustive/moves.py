@@ -326,7 +326,7 @@ class Moves:
         return cached
 
     def _inputs(self, leader_index: int, leaders: int, answers: Iterable[int]) -> list[SearchInput]:
-        me = self.shape.leader_names[leader_index]
+        leader_name = self.shape.leader_names[leader_index]
         inputs: list[SearchInput] = [
             Deliver(name, packet.message)
             for name, sent in zip(self.shape.acceptor_names, answers, strict=True)
@@ -334,8 +334,10 @@ class Moves:
         ]
         for name, node in zip(self.shape.leader_names, self.leaders(leaders), strict=True):
             packets = self.messages.decode(node.sent)
-            inputs += [Deliver(name, packet.message) for packet in packets if packet.to == me]
-        inputs += [request_of(me), LocalEvent.SUSPECT]
+            inputs += [
+                Deliver(name, packet.message) for packet in packets if packet.to == leader_name
+            ]
+        inputs += [request_of(leader_name), LocalEvent.SUSPECT]
         return [*inputs, LocalEvent.CRASH] if self.bounds.crashes else inputs
 
     def _without_subsumed(

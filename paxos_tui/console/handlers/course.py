@@ -17,7 +17,7 @@ from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
 from paxos_tui.text import sentence, visible
 
-LOOKING_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save")
+READ_ONLY_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save")
 """The lab's actions that also work while the student reads."""
 
 
@@ -57,7 +57,7 @@ class CourseHandler(Handler):
     def refuses(self, name: str) -> bool:
         """Return whether a lab action is disabled on this page; if so, show a hint."""
         session = self.session
-        if session is None or session.stage is Stage.TASK or name in LOOKING_ACTIONS:
+        if session is None or session.stage is Stage.TASK or name in READ_ONLY_ACTIONS:
             return False
         self._remind(session)
         return True

@@ -155,9 +155,9 @@ class DisplayHandler(Handler):
     def _save_rows(self, rows: list[Row], name: str) -> None:
         header = self.timeline.header
         notes = attach_notes([*self.timeline.ladder().rungs], self.timeline.transcript)
-        width, signs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
+        width, glyphs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
         opened = self.main.ladder.expanded_rows
-        text = "\n".join(lines(header, rows, width, signs, opened, notes)) + "\n"
+        text = "\n".join(lines(header, rows, width, glyphs, opened, notes)) + "\n"
         stem = _folder() / f"paxos-tui-ladder-{name}"
         try:
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")

@@ -37,8 +37,8 @@ class StatePane(LineTable):
         if number < len(leaders):
             node = leaders[number]
             target = self.view.behind(node)
-            doing = f", {progress(node, target)}" if target or node.fetched is not None else ""
-            text = f"{node.applied_up_to:,} applied{doing}  {node.state_hash or '-'}"
+            activity = f", {progress(node, target)}" if target or node.fetched is not None else ""
+            text = f"{node.applied_up_to:,} applied{activity}  {node.state_hash or '-'}"
             return [column(node.name, 14, "strong"), Part(text, "chosen")]
         ahead = self._ahead()
         assert ahead is not None
