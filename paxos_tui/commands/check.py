@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
-import sys
 import textwrap
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Final
 
 import click
-from rich.console import Console
-from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
 from paxos_engine import LINEARIZABLE, Judgement, SafetyChecker, judge_trace, warn_of
+from paxos_tui.commands.progress import event_progress
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}
@@ -33,7 +30,7 @@ def check_file(path: Path) -> Judgement:
         TraceFormatError: it is no trace.
         OSError: it cannot be read.
     """
-    with _progress() as progress:
+    with event_progress() as progress:
         return judge_trace(path, progress)
 
 
@@ -152,15 +149,3 @@ def as_data(path: Path, judgement: Judgement) -> dict[str, Any]:
         "reported_by_the_trace_only": judgement.reported,
         "proof": [asdict(proof) for proof in judgement.proof],
     }
-
-
-@contextlib.contextmanager
-def _progress() -> Iterator[Callable[[int], None]]:
-    """Show a spinner on a terminal; yield a callback that takes the number of events read."""
-    if not sys.stderr.isatty():
-        yield lambda entries: None
-        return
-    columns = (SpinnerColumn(), TextColumn("{task.completed:,.0f} events"), TimeElapsedColumn())
-    with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
-        task = progress.add_task("checking", total=None)
-        yield lambda entries: progress.update(task, completed=entries)

@@ -24,13 +24,13 @@ from paxos_engine import (
     explain_instance,
     explain_node,
     instance_of,
-    read_trace,
 )
 from paxos_engine.trace.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.glossary import TERMS
 from paxos_engine.why.sentences import unseen
 from paxos_tui.commands.files import trace_argument
+from paxos_tui.commands.progress import read_with_progress
 from paxos_tui.picture.legend import meanings
 from paxos_tui.text import visible
 
@@ -63,6 +63,8 @@ class Question(NamedTuple):
         """Return whether `entry` concerns the instance or command in question."""
         if self.instance is not None:
             return instance_of(entry) == self.instance
+        if self.command is None:
+            return False
         event = entry.event
         client, sequence = getattr(event, "client", ""), getattr(event, "sequence", 0)
         return self.command in ((client, sequence), (node_of(client), sequence))
@@ -157,8 +159,9 @@ def answer_from(file: Path, question: Question) -> Answer:
         TraceFormatError: the file is not a trace.
         OSError: the file cannot be read.
     """
-    view, recording = ClusterView(), read_trace(file)
-    entries, reached = _read_window(view, recording.with_skips(), question)
+    view = ClusterView()
+    with read_with_progress(file) as recording:
+        entries, reached = _read_window(view, recording.with_skips(), question)
     notes = [f"{file} {omission}." for omission in recording.omissions]
     if question.event is not None and (not entries or entries[-1].seq != question.event):
         causes = "".join(f"; the file {omission}" for omission in recording.omissions)
@@ -212,9 +215,9 @@ def _read_window(
 ) -> tuple[list[Entry], int]:
     """Fold a recording up to the moment asked about; return the evidence and the last `seq`."""
     kept: deque[Entry] = deque(maxlen=EVIDENCE_ENTRIES)
-    has_begun, reached = False, 0
+    has_begun, reached, last = False, 0, question.last
     for entry in entries:
-        if question.last is not None and entry.seq > question.last:
+        if last is not None and entry.seq > last:
             break
         view.apply(entry)
         reached = entry.seq
@@ -224,6 +227,6 @@ def _read_window(
                 kept.popleft()
         if not (has_begun and len(kept) == EVIDENCE_ENTRIES):
             kept.append(entry)
-        if entry.seq == question.last:
+        if entry.seq == last:
             break  # damage in the next line does not matter
     return [*kept], reached

@@ -4,21 +4,25 @@ from __future__ import annotations
 
 import shutil
 import sys
+from collections.abc import Iterable
+from contextlib import ExitStack
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import click
 
-from paxos_engine import Header, read_trace
+from paxos_engine import Header, Recording
 from paxos_engine.ladder.rows import Row
-from paxos_engine.scenarios import Performance
 from paxos_tui.commands.explain import INCOMPLETE
+from paxos_tui.commands.progress import read_with_progress
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
 from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
-from paxos_tui.timeline.story import NarratedScenario
+
+if TYPE_CHECKING:
+    from paxos_engine.scenarios import Performance
 
 WIDTH: Final = 120
 """The line width if neither `--width` nor the terminal gives one."""
@@ -48,17 +52,6 @@ def show(
         OSError: it cannot be read.
         click.UsageError: no row is selected.
     """
-    recording = read_trace(file)
-    header, rows = recording.header, rows_of(recording)
-    if instances or events:
-        rows = select_events(rows, events) if events else rows
-        selected = select_instances(rows, instances) if instances else [*rows]
-        if not selected:
-            spans = {"--instance": instances, "--events": events}
-            wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
-            damage = "".join(f"; the file {omission}" for omission in recording.omissions)
-            raise click.UsageError(f"{file}: no rows found for {wanted}{damage}")
-        rows = iter(selected)
     has_hole = False
 
     def note_hole(row: Row) -> Row:
@@ -66,25 +59,49 @@ def show(
         has_hole |= row.what == "missing"
         return row
 
-    rows = map(note_hole, rows)
-    cells = width or shutil.get_terminal_size((WIDTH, 0)).columns
-    glyphs = glyphs_for(plain=plain)
-    if mermaid:
-        text = "\n".join(diagram(header, [*rows])) + "\n"
-        click.echo(text, nl=False)
-        if warning := length_warning(text):
-            click.echo(f"paxos-tui: {warning}: choose a part with --instance or --events", err=True)
-    else:
-        for line in lines(header, rows, cells, glyphs):
-            click.echo(line)
+    with ExitStack() as progress:
+        recording = progress.enter_context(read_with_progress(file))
+        rows = map(note_hole, _selected_rows(file, recording, instances, events))
+        if mermaid:
+            text = "\n".join(diagram(recording.header, [*rows])) + "\n"
+            progress.close()
+            click.echo(text, nl=False)
+            if warning := length_warning(text):
+                advice = "choose a part with --instance or --events"
+                click.echo(f"paxos-tui: {warning}: {advice}", err=True)
+        else:
+            cells = width or shutil.get_terminal_size((WIDTH, 0)).columns
+            to_file = sys.stdout is not None and sys.stdout.seekable() and not sys.stdout.isatty()
+            for line in lines(recording.header, rows, cells, glyphs_for(plain=plain)):
+                if not to_file:
+                    progress.close()  # the rows or a pager need the terminal now
+                click.echo(line)
     for omission in recording.omissions:
         click.echo(f"paxos-tui: {file} {omission}", err=True)
     if recording.damage or has_hole:
         sys.exit(INCOMPLETE)
 
 
+def _selected_rows(
+    file: Path, recording: Recording, instances: Span | None, events: Span | None
+) -> Iterable[Row]:
+    rows = rows_of(recording)
+    if not (instances or events):
+        return rows
+    rows = select_events(rows, events) if events else rows
+    selected = select_instances(rows, instances) if instances else [*rows]
+    if not selected:
+        spans = {"--instance": instances, "--events": events}
+        wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
+        damage = "".join(f"; the file {omission}" for omission in recording.omissions)
+        raise click.UsageError(f"{file}: no rows found for {wanted}{damage}")
+    return selected
+
+
 def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:
     """Print the ladder rows of a scenario with its narration; return the exit code."""
+    from paxos_tui.timeline.story import NarratedScenario  # noqa: PLC0415 - loads the simulator
+
     header = performance.entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
     rows = [*rows_of(performance.entries)]

@@ -30,6 +30,7 @@ WITH_A_CLUSTER = {
     "test_levels.py": "runs that tell less",
     "test_output.py": "pipes and exit codes",
     "test_pages.py": "a page in a pager",
+    "test_progress.py": "progress on a terminal",
     "test_replay_cli.py": "a replay on a terminal",
     "test_report.py": "what a run comes to",
     "test_repeats.py": "runs with repeated options",

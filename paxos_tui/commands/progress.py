@@ -1,0 +1,45 @@
+"""Shows on a terminal how much of a recording has been read."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Final
+
+from paxos_engine import Recording
+from paxos_engine.trace.files import file_lines
+
+UPDATE_EVERY: Final = 1_000
+"""Events between two updates."""
+
+
+@contextlib.contextmanager
+def event_progress() -> Iterator[Callable[[int], None]]:
+    """Show a spinner on a terminal; yield a callback that takes the number of events read."""
+    if sys.stderr is None or not sys.stderr.isatty():
+        yield lambda events: None
+        return
+    from rich.console import Console  # noqa: PLC0415 - slow to import
+    from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn  # noqa: PLC0415
+
+    columns = (SpinnerColumn(), TextColumn("{task.completed:,.0f} events"), TimeElapsedColumn())
+    console = Console(stderr=True)
+    with Progress(*columns, console=console, transient=True, redirect_stdout=False) as progress:
+        task = progress.add_task("reading", total=None)
+        yield lambda events: progress.update(task, completed=events)
+
+
+@contextlib.contextmanager
+def read_with_progress(path: Path) -> Iterator[Recording]:
+    """Open a recording like `read_trace`, and show progress until the context exits."""
+    with event_progress() as report:
+
+        def lines() -> Iterator[bytes]:
+            for count, line in enumerate(file_lines(path), 1):
+                if count % UPDATE_EVERY == 0:
+                    report(count)
+                yield line
+
+        yield Recording(lines(), str(path))
