@@ -59,7 +59,9 @@ def visible(value: str | bytes, width: int | None = None, *, full: bool = False)
     text = head.decode("utf-8", "backslashreplace") if isinstance(head, bytes) else head
     if not text.strip(" "):
         text = BLANK * len(text)
-    shown = "".join(map(_visible, text)) + ("…" if cut else "")
+    if not (text.isascii() and text.isprintable()):
+        text = "".join(map(_visible, text))
+    shown = text + ("…" if cut else "")
     if width is not None and cell_len(shown) > width:
         shown = set_cell_size(shown, max(0, width - 1)).rstrip() + "…" if width > 0 else ""
     return Quoted(shown)

@@ -11,8 +11,9 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Hashable, Iterable, Mapping
 from copy import copy
 from itertools import islice
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
+from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.labels import MAX_LISTED, NOT_REPORTED, REPORTED, text_of
 from paxos_engine.ladder.network import cut_off, describe_change
 from paxos_engine.ladder.order import OpenRows
@@ -43,9 +44,6 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import NoOp, ProposalNumber
 from paxos_engine.trace.decisions import VoteCounter
 from paxos_engine.trace.value_text import words
-
-K = TypeVar("K", bound=Hashable)
-V = TypeVar("V")
 
 MAX_ROWS: Final = 4_000
 """The number of rows kept; older rows are rebuilt by seeking back."""
@@ -96,6 +94,8 @@ SLOW_REPLY_SECONDS: Final = 0.2
 SCRIPTED_COMMANDS: Final = ("paxos-tui play ", "paxos-tui lab")
 """The prefix of the header's command line that identifies a scenario."""
 
+NO_VOTES: Final = VoteTally()
+
 TABLES: Final = (
     *("_rounds", "_finished", "_tallies", "_unshown_choices", "_reported", "_broken", "_deferred"),
     *("_reasons", "_submitted_at", "_requested", "_last_heartbeat", "_led"),
@@ -131,17 +131,19 @@ class Ladder:
         self._plan: dict[str, Any] = {}
         self._plan_before: dict[str, Any] = {}  # the plan before the last network row
         self._votes = VoteCounter(1, MAX_CHOSEN_TRACKED)
-        self._rounds: OrderedDict[Hashable, Round] = OrderedDict()  # the latest per topic
+        self._rounds: BoundedDict[Hashable, Round] = BoundedDict(MAX_TOPICS)  # the latest per topic
         self._rows = OpenRows()
         # By message id: the message, and the first entry of the last row that shows it.
         self._in_flight: OrderedDict[str, tuple[RowMessage, int]] = OrderedDict()
-        self._finished: OrderedDict[str, tuple[RowMessage, int]] = OrderedDict()
-        self._tallies: OrderedDict[tuple[int, ProposalNumber], VoteTally] = OrderedDict()
+        self._finished: BoundedDict[str, tuple[RowMessage, int]] = BoundedDict(MAX_ENDED)
+        self._tallies: BoundedDict[tuple[int, ProposalNumber], VoteTally] = BoundedDict(4 * most)
         self._unshown_choices: dict[int, _Choice] = {}  # chosen instances that no row shows yet
-        self._reported: OrderedDict[str, tuple[str, dict[int, AcceptedReport]]] = OrderedDict()
-        self._reasons: OrderedDict[tuple[ProposalNumber, int], tuple[str, bool]] = OrderedDict()
-        self._submitted_at: OrderedDict[tuple[str, int], float] = OrderedDict()
-        self._requested: OrderedDict[tuple[str, str, int], None] = OrderedDict()
+        self._reported: BoundedDict[str, tuple[str, dict[int, AcceptedReport]]] = BoundedDict(
+            MAX_TOPICS
+        )
+        self._reasons: BoundedDict[tuple[ProposalNumber, int], tuple[str, bool]] = BoundedDict(most)
+        self._submitted_at: BoundedDict[tuple[str, int], float] = BoundedDict(4 * most)
+        self._requested: BoundedDict[tuple[str, str, int], None] = BoundedDict(4 * most)
         self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
         self._replies: dict[str, RowMessage] = {}  # client -> its last delivered reply
         self._led: set[str] = set()  # leaders that have led
@@ -267,7 +269,7 @@ class Ladder:
 
     def _on_sent(self, entry: ev.Entry, event: ev.Sent) -> None:
         body = event.body
-        if isinstance(body, HEARTBEAT_TYPES) and not self._show_heartbeats:
+        if type(body) in HEARTBEAT_TYPES and not self._show_heartbeats:
             return
         self.senders[entry.node] = None
         message = RowMessage(entry.seq, entry.t, event.message, entry.node, event.to, body)
@@ -287,12 +289,14 @@ class Ladder:
                 topic = (Redirect, topic)
             row = self._begin_round(message, event.cause, again=again)
             round_ = Round(row.seq)
-        _put_bounded(self._rounds, topic, round_.add(row, message), MAX_TOPICS)
-        _put_bounded(self._in_flight, event.message, (message, row.seq), 4 * MAX_ROWS)
+        self._rounds.put(topic, round_.add(row, message))
+        self._in_flight[event.message] = message, row.seq
+        if len(self._in_flight) > 4 * MAX_ROWS:
+            self._in_flight.popitem(last=False)
         row.active.add(entry.node)
-        if isinstance(body, Promise):
+        if type(body) is Promise:
             self._count_promise(row, message, body)
-        elif isinstance(body, Accepted):
+        elif type(body) is Accepted:
             self._attach_tallies(row, body)
         self.version += 1
 
@@ -320,7 +324,7 @@ class Ladder:
         submitted_at = [(message.sender, *command) for command in requested_keys(message.body)]
         new_row.again = again or any(key in self._requested for key in submitted_at)
         for key in submitted_at:
-            _put_bounded(self._requested, key, None, 4 * self._max_rows)
+            self._requested.put(key, None)
         self._annotate(new_row, message.body)
         row = self._merge_target(new_row)
         fits = row is not None and self._may_send(row, message, cause)
@@ -404,7 +408,7 @@ class Ladder:
             seq = self._add_arrival(entry, message, again=again)
         else:
             return
-        _put_bounded(self._finished, event.message, (message, seq), MAX_ENDED)
+        self._finished.put(event.message, (message, seq))
         self.version += 1
 
     def _is_late(self, seq: int, message: RowMessage, now: float) -> bool:
@@ -443,13 +447,13 @@ class Ladder:
             fits = row is not None and not self._is_late(row.seq, message, entry.t)
             row = self._merge(new_row, row if fits else None)
             round_ = Round(row.seq)
-        _put_bounded(self._rounds, topic, round_.add(row, message), MAX_TOPICS)
+        self._rounds.put(topic, round_.add(row, message))
         self._receive(row, message)
         return row.seq
 
     def _receive(self, row: Row, message: RowMessage) -> None:
         row.active.add(message.to)
-        if isinstance(message.body, Reply | Replies):
+        if type(message.body) in (Reply, Replies):
             self._replies[message.to] = message
 
     def _on_delay_or_duplicate(self, entry: ev.Entry, event: ev.Duplicated | ev.Delayed) -> None:
@@ -465,17 +469,17 @@ class Ladder:
 
     def _tally(self, instance: int, number: ProposalNumber) -> VoteTally:
         """Return the tally of a proposal's votes; promises use the negated first instance."""
-        return self._tallies.get((instance, number)) or VoteTally()
+        return self._tallies.get((instance, number), NO_VOTES)
 
     def _count_promise(self, row: Row, message: RowMessage, body: Promise) -> None:
         tally = self._tally(-body.first, body.number)
         if body.final and message.sender not in tally.heard:
             tally = VoteTally((*tally.votes, message.seq), tally.heard | {message.sender})
-            _put_bounded(self._tallies, (-body.first, body.number), tally, 4 * self._max_rows)
+            self._tallies.put((-body.first, body.number), tally)
         row.tallies = (tally,)
         if body.reported:
             reports = {report.instance: report for report in body.reported}
-            _put_bounded(self._reported, message.ident, (message.sender, reports), MAX_TOPICS)
+            self._reported.put(message.ident, (message.sender, reports))
 
     def _attach_tallies(self, row: Row, body: Accepted) -> None:
         spans = row.instances
@@ -489,10 +493,11 @@ class Ladder:
 
     def _count_votes(self, entry: ev.Entry, event: ev.Event) -> None:
         for vote in self._votes.observe(entry.node, event):
-            tally = self._tally(vote.instance, vote.number)
+            proposal = vote.instance, vote.number
+            tally = self._tallies.get(proposal, NO_VOTES)
             if len(vote.voters) > len(tally.votes):  # false if a proposal number was reused
                 tally = VoteTally((*tally.votes, entry.seq))
-                _put_bounded(self._tallies, (vote.instance, vote.number), tally, 4 * self._max_rows)
+                self._tallies.put(proposal, tally)
             if vote.chooses:
                 self._unshown_choices[vote.instance] = _Choice(entry, vote.number, vote.conflicts)
             self.version += 1
@@ -526,19 +531,15 @@ class Ladder:
             why = REPORTED
             if wrong:
                 why = f"WRONG: {acceptor} had reported {text_of(words(report.value))}"
-        elif isinstance(event.value, NoOp):
+        elif type(event.value) is NoOp:
             why = NOT_REPORTED
         if why:
-            _put_bounded(
-                self._reasons, (event.number, event.instance), (why, wrong), self._max_rows
-            )
+            self._reasons.put((event.number, event.instance), (why, wrong))
 
     # --- clients -------------------------------------------------------------------------
 
     def _on_submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
-        _put_bounded(
-            self._submitted_at, (event.client, event.sequence), entry.t, 4 * self._max_rows
-        )
+        self._submitted_at.put((event.client, event.sequence), entry.t)
 
     def _on_answered(self, entry: ev.Entry, event: ev.Answered | ev.SessionOpened) -> None:
         if isinstance(event, ev.Answered) and event.outcome != "chosen":
@@ -685,10 +686,3 @@ class Ladder:
         self._last_heartbeat.clear()
         self._led.update(self.header.leaders if self.header else ())
         self._add_event_row(entry, "missing", count=event.count, why=event.reason)
-
-
-def _put_bounded(table: OrderedDict[K, V], key: K, value: V, max_size: int) -> None:
-    """Insert an item, evicting the oldest if the table exceeds `max_size`."""
-    table[key] = value
-    if len(table) > max_size:
-        table.popitem(last=False)

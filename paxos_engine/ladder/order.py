@@ -41,6 +41,7 @@ class OpenRows(dict[int, Row]):
         """Return whether drawing `message` in `row` would disorder a column of `nodes`."""
         if row.seq not in self:
             return True
+        scope = None
         for later in self.below(row):
             if nodes.isdisjoint(later.active):
                 continue
@@ -52,7 +53,8 @@ class OpenRows(dict[int, Row]):
             if later.what in LEADERSHIP and now > later.t + MAX_MESSAGE_GAP:
                 return True
             at_sender = message.sender in nodes and message.sender in later.active
-            if _concerns(later, message.body) and (
+            scope = scope or _scope(message.body)
+            if _concerns(later, scope) and (
                 at_sender or not _is_harmless(row, message, later, now)
             ):
                 return True
@@ -80,7 +82,7 @@ class OpenRows(dict[int, Row]):
                 message.to in later.active
                 or later.goes_down
                 or later.what in ("network", "is back", "prepare")
-                or (message.sender == later.node and _concerns(later, message.body))
+                or (message.sender == later.node and _concerns(later, _scope(message.body)))
             ):
                 return True
         return False
@@ -112,17 +114,17 @@ def _reports_more(row: Row, message: RowMessage) -> bool:
     return any(report[:2] not in known for report in message.body.reported)
 
 
-def _concerns(row: Row, body: Message) -> bool:
-    """Return whether a row and a message have an instance in common."""
+def _concerns(row: Row, scope: Spans) -> bool:
+    """Return whether a row is about one of the instances in `scope`."""
     if not row.letters:
-        return row.what == "misses" and _overlap(row.instances, _scope(body))
+        return row.what == "misses" and _overlap(row.instances, scope)
     first = row.letters[0].body
-    spans = _scope(first) if isinstance(first, Prepare | Promise) else row.instances
-    return _overlap(spans, _scope(body))
+    spans = _scope(first) if type(first) in (Prepare, Promise) else row.instances
+    return _overlap(spans, scope)
 
 
 def _scope(body: Message) -> Spans:
-    if isinstance(body, Prepare | Promise) and body.last is None:
+    if (type(body) is Prepare or type(body) is Promise) and body.last is None:
         return ((body.first, LAST_INSTANCE),)
     return instances_of(body)
 

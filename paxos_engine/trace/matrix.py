@@ -7,10 +7,12 @@ later chosen, a promise for a range of instances) are computed on lookup.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
+
+from msgspec import Struct
 
 from paxos_engine.roles.attributes import copy_attributes
 from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised, Proposed
@@ -82,7 +84,7 @@ class _RangePromises:
         return self.numbers[position] if position >= 0 else None
 
 
-class _UnsyncedWrite(NamedTuple):
+class _UnsyncedWrite(Struct, frozen=True, gc=False):
     """An unsynced write, with the previous cell to restore after a power cut."""
 
     mark: int
@@ -117,7 +119,7 @@ class Matrix:
         self._unsynced_ranges: dict[str, list[Promised]] = {}
         self._votes: dict[tuple[int, ProposalNumber, Value], set[str]] = {}
         self._unsynced: dict[str, deque[_UnsyncedWrite]] = {}
-        self._dirty: dict[str, Counter[int]] = {}
+        self._dirty: dict[str, dict[int, int]] = {}  # node -> instance -> unsynced writes
         self._oldest = 0
         self._kept = MIN_INSTANCES_KEPT if kept is None else kept
 
@@ -319,21 +321,21 @@ class Matrix:
         self._ranges[node] = _RangePromises()
         self._unsynced_ranges[node] = []
         self._unsynced[node] = deque()
-        self._dirty[node] = Counter()
+        self._dirty[node] = {}
 
     def _write(
         self, node: str, instance: int, cell: Cell, mark: int, vote: AcceptedValue | None
     ) -> None:
         before = self._cells[node].get(instance)
         self._unsynced[node].append(_UnsyncedWrite(mark, instance, before, vote))
-        self._dirty[node][instance] += 1
+        dirty = self._dirty[node]
+        dirty[instance] = dirty.get(instance, 0) + 1
         self._put(node, instance, cell)
 
     def _clean(self, node: str, instance: int) -> None:
-        left = self._dirty[node]
-        left[instance] -= 1
-        if left[instance] <= 0:
-            del left[instance]
+        writes = self._dirty[node].pop(instance, 0)
+        if writes > 1:
+            self._dirty[node][instance] = writes - 1
 
     def _count(self, node: str, vote: AcceptedValue) -> None:
         before = self.chosen.get(vote.instance)
@@ -352,7 +354,8 @@ class Matrix:
 
     def _put(self, node: str, instance: int, cell: Cell) -> None:
         self._cells[node].put(instance, cell)
-        self.highest = max(self.highest, instance)
+        if instance > self.highest:
+            self.highest = instance
         self.version += 1
         if self.highest - self._oldest > 2 * self._kept:
             self._evict_before(self.highest - self._kept)
@@ -376,4 +379,4 @@ def decided_cell(number: ProposalNumber | None, value: Value) -> Cell:
 
 
 def _decided(value: Value) -> CellState:
-    return CellState.NOOP if isinstance(value, NoOp) else CellState.CHOSEN
+    return CellState.NOOP if type(value) is NoOp else CellState.CHOSEN

@@ -53,7 +53,9 @@ class PagedMap(Mapping[int, T]):
 
     def put(self, instance: int, value: T) -> None:
         """Set the value for `instance`."""
-        self._writable(instance >> PAGE_BITS)[instance] = value
+        index = instance >> PAGE_BITS
+        page = self._pages[index] if index in self._unshared else self._writable(index)
+        page[instance] = value
 
     def drop(self, instance: int) -> None:
         """Remove `instance`, if present."""

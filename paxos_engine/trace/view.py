@@ -166,7 +166,8 @@ class ClusterView(HistoryView):
 
     def apply(self, entry: ev.Entry) -> None:
         """Update the view with one trace entry."""
-        self.now = max(self.now, entry.t)
+        if entry.t > self.now:
+            self.now = entry.t
         self.version += 1
         if self.version == 2:
             self._note_late_start(entry)
@@ -278,12 +279,12 @@ class ClusterView(HistoryView):
         sender, receiver = self.nodes.get(entry.node), self.nodes.get(event.to)
         if receiver is not None:
             receiver.counters["addressed"] += 1
-            if isinstance(event.body, SnapshotChunk):
+            if type(event.body) is SnapshotChunk:
                 chunk = event.body
                 receiver.fetched = (chunk.offset + len(chunk.data)) / max(1, chunk.size)
         if sender is not None:
             sender.counters["sent"] += 1
-            if isinstance(event.body, Heartbeat) and self._is_first_acceptor(event.to):
+            if type(event.body) is Heartbeat and self._is_first_acceptor(event.to):
                 sender.beat(entry.t, entry.node)
         self.messages.sent(entry.seq, entry.t, entry.node, event)
 
@@ -317,9 +318,11 @@ class ClusterView(HistoryView):
 
     def _accepted(self, entry: ev.Entry, event: ev.AcceptedValue) -> None:
         node = self.nodes[entry.node]
-        node.number = max(node.number or event.number, event.number)
+        if node.number is None or event.number > node.number:
+            node.number = event.number
         node.counters["accepted"] += 1
-        node.written = max(node.written, event.mark)
+        if event.mark > node.written:
+            node.written = event.mark
         self.matrix.accepted(entry.node, event)
 
     def _synced(self, entry: ev.Entry, event: ev.Synced) -> None:
@@ -337,7 +340,8 @@ class ClusterView(HistoryView):
     def _learned(self, entry: ev.Entry, event: ev.Learned) -> None:
         self._count(entry, event)
         node = self.nodes[entry.node]
-        node.written = max(node.written, event.mark)
+        if event.mark > node.written:
+            node.written = event.mark
         self.matrix.learned(entry.node, event)
         if not node.is_primary:  # a primary emits `GapFilled` instead
             self._gaps.close(entry.node, event.instance, "learned", event.value)

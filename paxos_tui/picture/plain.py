@@ -26,7 +26,7 @@ def rows_of(entries: Iterable[Entry]) -> Iterator[Row]:
     checker: SafetyChecker | None = None
     for entry in entries.with_skips() if isinstance(entries, Recording) else entries:
         ladder.apply(entry)
-        if isinstance(entry.event, Header):
+        if type(entry.event) is Header:
             checker = SafetyChecker.of(entry.event)
         if checker is not None and (found := checker.observe(entry)) is not None:
             ladder.mark(entry, found)

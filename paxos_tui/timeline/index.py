@@ -107,7 +107,8 @@ class TraceIndex:
     def apply(self, position: Place) -> None:
         """Apply the next entry to the view and the ladder, and index it."""
         self.place = line, entry = position
-        self._t = max(self._t, entry.t)
+        if entry.t > self._t:
+            self._t = entry.t
         chosen = self.view.chosen_count
         for each in self.entries_at(position):
             self.view.apply(each)
@@ -177,7 +178,7 @@ class RecordedIndex(TraceIndex):
         if (found := self._checker.observe(entry)) is not None:
             self.ladder.mark(entry, found)
             self._record_violations()
-        elif isinstance(entry.event, Violation):
+        elif type(entry.event) is Violation:
             self._record_reported(entry.event)
         self._record_unchecked()
 
