@@ -97,8 +97,8 @@ def memory(deploy: Deploy, early: int, late: int) -> dict[str, Sample]:
 
 
 def _memory_table(scale: Scale, progress: Progress) -> Table:
-    # Except in a quick run, our logs have been compacted twice before the first reading.
-    early, late = 3 * scale.commands, 10 * scale.commands
+    # Our acceptors and clients grow by 15 MB or so before they level off, by 90,000 commands.
+    early, late = 9 * scale.commands, 18 * scale.commands
     table = Table(MEMORY, notes=[f"early: after {early:,} commands; late: after {late:,}"])
     table.notes.append("our one process and PySyncObj's leader also hold the benchmark itself")
     for name, deploy in _systems(OUTSTANDING).items():
