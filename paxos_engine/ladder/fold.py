@@ -147,11 +147,11 @@ class Ladder:
         self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
         self._replies: dict[str, RowMessage] = {}  # client -> its last delivered reply
         self._led: set[str] = set()  # leaders that have led
-        self._violations: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by entry; copies read it
+        self._violations: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by `seq`; shared
         self._owns_found = True
         self._broken: set[str] = set()  # the invariants that were marked so far
         self._deferred: deque[tuple[ev.Entry, ev.Violation]] = deque()  # waiting for their rows
-        self._times: deque[float] = deque(maxlen=BURST_ROWS)  # of the last rows
+        self._times: deque[float] = deque(maxlen=BURST_ROWS)  # start times of the last rows
         self._handlers: Mapping[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
             ev.Header: self._on_header,
             ev.Sent: self._on_sent,
@@ -331,7 +331,7 @@ class Ladder:
         return self._merge(new_row, row if fits else None)
 
     def _merge(self, new_row: Row, row: Row | None) -> Row:
-        """Merge a new round into `row`, or else append it; return the row that has it."""
+        """Merge a new round of messages into `row`, or else append it; return its row."""
         if row is None:
             self._times.append(new_row.t)
             return self._add(new_row)
@@ -372,7 +372,7 @@ class Ladder:
         return None
 
     def _annotate(self, row: Row, body: Message) -> None:
-        """Add what a message does not say: why it was sent, and how long a client waited."""
+        """Annotate a row with the reason for its message, and the client's latency."""
         match body:
             case Accept(number=number, instance=instance) | Accepts(number=number, first=instance):
                 row.why, row.wrong = self._reasons.get((number, instance), ("", False))
@@ -422,7 +422,7 @@ class Ladder:
         )
 
     def _add_arrival(self, entry: ev.Entry, sent: RowMessage, *, again: bool) -> int:
-        """Show that a message of an earlier row arrives; return the first entry of its new row."""
+        """Add a late message's arrival to an arrival row; return that row's `seq`."""
         message = RowMessage(entry.seq, sent.t, sent.ident, sent.sender, sent.to, sent.body)
         message.end, message.ended, message.fate = entry.seq, entry.t, "delivered"
         message.why = sent.why if sent.fate == "delivered" else ""

@@ -22,7 +22,7 @@ LEADERSHIP: Final = frozenset({"tries to lead", "leads", "gives way"})
 
 
 class OpenRows(dict[int, Row]):
-    """The rows that can still take messages, oldest first, by the number of their first entry."""
+    """The rows to which messages can still be added, oldest first, keyed by `seq`."""
 
     def add(self, row: Row) -> None:
         """Append a row, and close the oldest if there are too many."""
@@ -48,7 +48,7 @@ class OpenRows(dict[int, Row]):
             if later.goes_down or later.what == "is back":
                 return True
             if later.what == "violation" and isinstance(message.body, Accepted | Promise):
-                return True  # the leader may have acted on too few
+                return True  # the leader may have acted without a quorum
             # The answers beyond a quorum follow at once, and are not worth a row of their own.
             if later.what in LEADERSHIP and now > later.t + MAX_MESSAGE_GAP:
                 return True
@@ -89,7 +89,7 @@ class OpenRows(dict[int, Row]):
 
 
 def _is_harmless(row: Row, message: RowMessage, later: Row, now: float) -> bool:
-    """Return whether `later` overtakes a punctual message in a race that healthy rounds have too.
+    """Return whether `later` overtakes an undelayed message in a race that is normal.
 
     Votes and promises beyond the quorum trail the leader's reaction to it, and a backup's copy of
     an accept may trail the votes for it. Neither changes the outcome.

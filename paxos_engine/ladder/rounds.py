@@ -92,8 +92,8 @@ class Round(NamedTuple):
 
     Args:
         row: the first entry of that row.
-        links: who has spoken to whom.
-        last: when the last of them left.
+        links: the (sender, receiver) pairs of its messages.
+        last: the time at which its last message was sent.
     """
 
     row: int

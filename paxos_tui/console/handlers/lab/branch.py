@@ -29,7 +29,7 @@ class BranchHandler(LabHandler):
     """Handles the "branch" actions."""
 
     def rules(self) -> None:
-        """Ask for rules, and make the same moves under them."""
+        """Prompt for a wrong rule or the right rules, and replay the moves under them."""
         offered = RIGHT if self.timeline.wrong_rule else FIRST_RULE
         self._choose("make the same moves under these rules", WRONG_RULES, offered, self._switch)
 

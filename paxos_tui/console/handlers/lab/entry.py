@@ -20,7 +20,7 @@ NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxo
 
 
 class EntryHandler(JobHandler):
-    """Handles the "enter" actions."""
+    """Handles the actions that enter and leave the lab ("enter.*")."""
 
     _last_lab: LabTimeline | None = None
 
@@ -55,7 +55,7 @@ class EntryHandler(JobHandler):
         )
 
     def _cut_seq(self) -> int | None:
-        """Return where to cut: on a row that one node sends, before any of it has arrived."""
+        """Return the `seq` at which the lab starts: for a broadcast, before any delivery."""
         timeline, row = self.timeline, self._row()
         if timeline.is_now:
             return None
@@ -75,7 +75,7 @@ class EntryHandler(JobHandler):
         return self.timeline.story is not None and self.timeline.story.performance.wrong
 
     def what_if(self) -> None:
-        """Run on with and without the messages at the cursor, and open both as branches."""
+        """Continue the run with and without the selected messages, as two lab branches."""
         timeline, row, table = self.timeline, self._row(), self.main.table()
         source = timeline.lab.fork() if isinstance(timeline, LabTimeline) else timeline.origin
         is_choosing = isinstance(timeline, LabTimeline) and timeline.follows
