@@ -12,6 +12,7 @@ from paxos_engine.lab.narration import describe_move
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.comparison import Comparison, compare_with_right_rules
 from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.scenarios.model import Prediction
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.text import visible
@@ -103,7 +104,7 @@ class LessonSession:
         if page is None or page.prediction is None or not page.asks:
             return []
         choices = page.prediction.choices
-        return random.Random(page.text).sample(choices, len(choices))
+        return random.Random(" ".join(choices)).sample(choices, len(choices))
 
     @property
     def next_lesson(self) -> Lesson | None:
@@ -198,9 +199,12 @@ class LessonSession:
         elif lesson.is_out_of_reach(lab):
             text = "The goal is out of reach from here. Go back with Backspace."
             self._advice = Paragraph(text, "fault")
+        elif aside := lesson.aside(lab):
+            self._advice = Paragraph(aside)
+        elif lab.violations and self._hint is None:
+            self._advice = Paragraph("The checker has noticed the wrong rule. Now finish the task.")
         else:
-            aside = lesson.aside(lab)
-            self._advice = Paragraph(aside) if aside else self._hint
+            self._advice = self._hint
 
     # --- text ----------------------------------------------------------------------------
 
@@ -211,7 +215,10 @@ class LessonSession:
             yield from self._introduction()
         elif self.stage is Stage.TASK:
             yield Paragraph(f"Task: {self.lesson.puzzle.task}", "strong")
-            yield from filter(None, [self._advice])
+            if self._advice is not None:
+                yield self._advice
+            elif rule := self.lesson.wrong_rule:
+                yield Paragraph(f"Wrong rule: {WRONG_RULES[rule].wrong}.")
         elif self.stage is Stage.SOLVED:
             yield Paragraph("Solved!", "chosen")
             if not self.is_finished:
@@ -261,7 +268,7 @@ class LessonSession:
             moves = self._attempt.moves
             where = f"move {divergence.move} of {len(moves)}"
             yield Paragraph(f"The right rule stops you at {where}.", "strong")
-            yield Paragraph(describe_move(moves[divergence.move - 1]))
+            yield Paragraph(f"Your move:  {describe_move(moves[divergence.move - 1])}")
             yield Paragraph(f"Wrong rule: {divergence.wrong}.", "lost")
             yield Paragraph(f"Right rule: {divergence.right}.", "chosen")
 

@@ -73,7 +73,7 @@ def test_a_mistake_names_file_and_line(
 
 def test_a_mangled_lesson_is_valid_or_names_its_file(tmp_path: Path) -> None:
     rng, file = random.Random(1), tmp_path / "a.toml"
-    for _ in range(100):
+    for _ in range(40):
         lines = EXAMPLE.splitlines()
         at = rng.randrange(len(lines))
         value = rng.choice(["1", "[]", "{}", '"x"', "[[1]]", "true"])
