@@ -262,10 +262,18 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
     elif pane.cleared_seq:
         legend, hint = "cleared", "escape shows all"
     else:
-        for parts in ((legend, hint), (legend, "enter explains"), (legend,), (hint,), ()):
-            right = "  ".join(
-                (*parts, "tab: branches" if pane.in_lab else "tab: gap filling, heartbeats")
-            )
+        panes = ["branches"] if pane.in_lab else []
+        if pane.shows_elections:  # the textbook case has neither gaps nor heartbeats
+            panes += ["gap filling", "heartbeats"]
+        for parts in (
+            (legend, hint),
+            (legend, "enter explains"),
+            (legend,),
+            (hint,),
+            ("enter explains",),
+            (),
+        ):
+            right = "  ".join((*parts, f"tab: {', '.join(panes)}"))
             if cell_len(title + right) + 9 <= columns.width:
                 break
         return heading_rule(title, columns, right)
