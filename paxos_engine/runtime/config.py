@@ -14,7 +14,7 @@ from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.roles.values import MAX_BATCH
 from paxos_engine.trace.level import TraceLevel
-from paxos_engine.wire.codec import COALESCE_BYTES, MAX_COALESCE_BYTES
+from paxos_engine.wire.codec import MAX_COALESCE_BYTES
 
 MAX_NODES: Final = 99
 """Each node is a socket, and may be a thread; beyond this, one process is the wrong tool."""
@@ -93,7 +93,7 @@ class ClusterConfig:
     thrifty: bool = False
     distinguished: bool = False
     threads: str = "auto"
-    coalesce_bytes: int = COALESCE_BYTES
+    coalesce_bytes: int = MAX_COALESCE_BYTES
     record: Path | None = None
     trace_level: TraceLevel = TraceLevel.EVERYTHING
     command: str = ""

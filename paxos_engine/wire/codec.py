@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import hmac
 from collections import OrderedDict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from hashlib import blake2b, sha256
 from typing import Any, Final, NamedTuple
@@ -130,12 +130,25 @@ class Codec:
         Raises:
             TypeError: msgpack cannot encode a field, which is a bug.
         """
+        return [*self.iter_encode(sender, first, receivers, messages)]
+
+    def iter_encode(
+        self, sender: str, first: int, receivers: Sequence[str], messages: Sequence[Message]
+    ) -> Iterator[tuple[bytes, int]]:
+        """Encode lazily, so that each datagram can be sent while it is in the CPU's cache."""
         head = _encode_head(self._secret.cluster_id, sender, tuple(receivers))
-        datagrams: list[tuple[bytes, int]] = []
-        for packed in self._packed(messages):
-            datagrams.append((self._seal(first, head, packed), len(packed)))
-            first += len(packed) * len(receivers)
-        return datagrams
+        packed: list[bytes] = []
+        size = 0
+        for message in messages:
+            item = self._packer.pack(to_plain(message))
+            size += len(item)
+            if packed and (size > self._coalesce_bytes or len(packed) >= MAX_ITEMS):
+                yield self._seal(first, head, packed), len(packed)
+                first += len(packed) * len(receivers)
+                packed, size = [], len(item)
+            packed.append(item)
+        if packed:
+            yield self._seal(first, head, packed), len(packed)
 
     def decode(self, data: bytes, to: str) -> list[Envelope]:
         """Verify and decode a datagram that node `to` received.
@@ -144,22 +157,6 @@ class Codec:
             WireError: the datagram is malformed, forged, or for another cluster or node.
         """
         return _envelopes_for(_decode_cached(self._secret, data), to)
-
-    def _packed(self, messages: Sequence[Message]) -> list[list[bytes]]:
-        """Encode each message, and group the results by datagram."""
-        pack = self._packer.pack
-        if len(messages) == 1:
-            return [[pack(to_plain(messages[0]))]]
-        datagrams: list[list[bytes]] = []
-        size = 0
-        for message in messages:
-            item = pack(to_plain(message))
-            size += len(item)
-            if not datagrams or size > self._coalesce_bytes or len(datagrams[-1]) >= MAX_ITEMS:
-                datagrams.append([])
-                size = len(item)
-            datagrams[-1].append(item)
-        return datagrams
 
     def _seal(self, first: int, head: bytes, packed: Sequence[bytes]) -> bytes:
         head = first.to_bytes(_FIRST_ID.stop - _FIRST_ID.start) + head
@@ -230,7 +227,8 @@ def _decode_cached(secret: _Secret, data: bytes) -> _Decoded:
     if cached is not None and cached.data == data and cached.secret == secret:
         return cached.decoded
     decoded = _verify_and_decode(secret, data)
-    _decode_cache[mac] = _Verified(secret, data, decoded)
+    if len(decoded.head.receivers) > 1:
+        _decode_cache[mac] = _Verified(secret, data, decoded)
     if len(_decode_cache) > _DECODE_CACHE_SIZE:
         _decode_cache.popitem(last=False)
     return decoded

@@ -40,7 +40,7 @@ class Sender:
         for receivers, messages in _group_receivers(batches):
             self.counts["sent"] += len(messages) * len(receivers)
             done = 0
-            for data, count in self._codec.encode(name, self.next_id, receivers, messages):
+            for data, count in self._codec.iter_encode(name, self.next_id, receivers, messages):
                 for to in receivers:
                     first = self.next_id
                     for each in batches[to][done : done + count]:

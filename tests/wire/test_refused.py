@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from paxos_engine.roles.messages import (
     KINDS,
+    Heartbeat,
     Message,
 )
 from paxos_engine.roles.values import (
@@ -26,6 +27,7 @@ from tests.wire.strategies import (
     CODEC,
     HEAD,
     KEY,
+    NUMBER,
     batch,
     datagram_with,
     for_any,
@@ -206,7 +208,7 @@ def test_a_flipped_bit_never_gets_past_version_and_mac(message: Message, bit: in
 
 
 def test_reusing_the_mac_of_a_cached_datagram_is_refused() -> None:
-    data = heartbeat()
+    [(data, _)] = CODEC.encode("L1", 1, ["A1", "A2"], [Heartbeat(NUMBER, 7)])
     CODEC.decode(data, "A1")
     for at in range(len(data)):
         flipped = data[:at] + bytes([data[at] ^ 1]) + data[at + 1 :]
