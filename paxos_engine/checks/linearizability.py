@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
-from dataclasses import replace
 from typing import Final
+
+from msgspec.structs import replace
 
 from paxos_engine.checks.applied import AppliedCommands, key_of, result_matches
 from paxos_engine.checks.base import Invariant

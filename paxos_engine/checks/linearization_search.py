@@ -8,8 +8,9 @@ only a heuristic: an incorrect history is searched exhaustively.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
+
+from msgspec import Struct
 
 from paxos_engine.roles.log import clipped
 from paxos_engine.roles.machine import ABSENT, INTEGER_PATTERN, KeyValueStore
@@ -28,8 +29,7 @@ class NotDecided(Exception):
     """The search ran out of steps, or the history is incomplete; see the message."""
 
 
-@dataclass(frozen=True, slots=True)
-class Operation:
+class Operation(Struct, frozen=True, gc=False):
     """One command on one key, as its client observed it.
 
     Args:

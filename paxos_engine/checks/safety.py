@@ -90,7 +90,7 @@ class SafetyChecker:
     def observe(self, entry: Entry) -> Violation | None:
         """Check one entry, and return the first violation that it reveals, if any."""
         event = entry.event
-        kind: type[Any] = type(event.body) if isinstance(event, Sent) else type(event)
+        kind: type[Any] = type(event.body) if type(event) is Sent else type(event)
         self.events += 1
         first: Violation | None = None
         for observe in self._observers[kind]:
@@ -98,7 +98,7 @@ class SafetyChecker:
             if violation is not None:
                 recorded = self._record(violation, entry)
                 first = first or recorded
-        if isinstance(event, Skipped):
+        if type(event) is Skipped:
             self._check_agreement_only()
         return first
 

@@ -7,6 +7,7 @@ sizes.
 
 from __future__ import annotations
 
+import gc
 import itertools
 import threading
 from collections.abc import Callable, Iterator
@@ -178,6 +179,7 @@ def play_seeds(seeds: range, rules: Rules = RIGHT, quorums: Quorums | None = Non
             tally.broke(seed, error)
         else:
             tally.take(outcome)
+        gc.collect(0)  # a run is cyclic garbage, which is cheapest to free while it is in the cache
     return tally
 
 

@@ -95,13 +95,14 @@ class CoverageCollector:
         return self._coverage
 
     def _count_queued(self) -> None:
-        coverage, tracker, patterns = self._coverage, self._tracker, self._patterns
+        coverage, tracker, detectors = self._coverage, self._tracker, self._patterns.handlers
         coverage.events.update([entry.event.name for entry in self._queued])
         for entry in self._queued:
             tracker.observe(entry)
-            for pattern in patterns.observe(entry):
-                coverage.patterns[pattern] += 1
             event: Any = entry.event
+            if detect := detectors.get(type(event)):
+                for pattern in detect(entry.node, event):
+                    coverage.patterns[pattern] += 1
             if type(event) in _FATE_EVENTS:
                 kind = kind_of(tracker, event.message)
                 coverage.messages[event.name, SINGULAR_KINDS.get(kind, kind)] += 1

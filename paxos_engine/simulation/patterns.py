@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.events import Entry
 from paxos_engine.roles.messages import (
     KINDS,
     Accept,
@@ -70,6 +69,8 @@ DUEL_PREPARES: Final = 3
 class PatternDetector:
     """Detects the `PATTERNS` in one run.
 
+    `handlers` maps an event type to a function: (node, event) -> the patterns that it completes.
+
     Args:
         tracker: the run's phase tracker, which must observe each entry first.
     """
@@ -85,7 +86,7 @@ class PatternDetector:
         self._partition_side: tuple[str, ...] = ()
         self._slow = False
         self._lost_quorum = False
-        self._handlers: dict[type[ev.Event], Callable[[str, Any], Iterable[str]]] = {
+        self.handlers: dict[type[ev.Event], Callable[[str, Any], Iterable[str]]] = {
             ev.Sent: self._sent,
             ev.Lost: self._lost,
             ev.Duplicated: self._duplicated,
@@ -110,11 +111,6 @@ class PatternDetector:
             ev.Resumed: self._resumed,
             ev.FaultsChanged: self._faults,
         }
-
-    def observe(self, entry: Entry) -> Iterable[str]:
-        """Return the patterns that an entry completes."""
-        handler = self._handlers.get(type(entry.event))
-        return handler(entry.node, entry.event) if handler is not None else ()
 
     def on_fault(self, kind: str, nodes: tuple[str, ...]) -> None:
         """Record an injected fault that no trace event reveals."""

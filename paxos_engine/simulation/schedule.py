@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from operator import eq
-from typing import Any, NamedTuple
+from typing import Any
 
-from msgspec.structs import astuple
+from msgspec import Struct, structs
 
 from paxos_engine.inputs import Input
 from paxos_engine.roles.events import Delivered, Entry, Event, Suspected
@@ -19,7 +19,7 @@ from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 
 
-class ScheduleStep(NamedTuple):
+class ScheduleStep(Struct, frozen=True, gc=False):
     """One step of a schedule.
 
     Args:
@@ -98,7 +98,7 @@ class ScheduleReplayer:
             case _:
                 found = [self._best_match(step.node, envelope) for envelope in step.what]
                 envelopes = [envelope for envelope in found if envelope is not None]
-                step = step._replace(what=tuple(envelopes))
+                step = structs.replace(step, what=tuple(envelopes))
                 if self.cluster.nodes[step.node].status != "paused":
                     self.cluster.turn(step.node, envelopes, [], step.local)
         return step
@@ -137,4 +137,4 @@ def _suspicion(step: ScheduleStep) -> ScheduleStep:
 
 def _similarity(one: Message, other: Message) -> int:
     """Count the equal fields of two messages of the same type."""
-    return sum(map(eq, astuple(one), astuple(other)))
+    return sum(map(eq, structs.astuple(one), structs.astuple(other)))

@@ -8,17 +8,33 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from typing import Final
 
 from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.inputs import Input
 from paxos_engine.roles.client import PaxosClient
-from paxos_engine.roles.events import Entry, Header, Violation
+from paxos_engine.roles.events import (
+    Answered,
+    Applied,
+    Crashed,
+    Entry,
+    Header,
+    Restarted,
+    Submitted,
+    Violation,
+)
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.simulation.coverage import Coverage, CoverageCollector
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
 from paxos_engine.simulation.world import Sink, World
+
+CLIENT_HISTORY_EVENTS: Final = frozenset({Submitted, Answered, Applied, Crashed, Restarted})
+"""All that `ClientHistory` needs of a complete trace whose nodes begin with empty disks.
+
+`Crashed` tells it that the restart which follows brings no state from before the trace.
+"""
 
 
 @dataclass(slots=True)
@@ -108,7 +124,8 @@ class RunChecker:
             assert isinstance(entry.event, Header), "a trace begins with its header"
             self._checker = SafetyChecker.of(entry.event)
         if self.violation is None:
-            self._clients.observe(entry)
+            if type(entry.event) in CLIENT_HISTORY_EVENTS:
+                self._clients.observe(entry)
             self.violation = self._checker.observe(entry)
 
     def finish(self) -> None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import combinations
 from typing import Any
 
-from msgspec import Struct
+from msgspec import Struct, structs
 from msgspec.structs import asdict
 
 from paxos_engine.roles.config import ProtocolConfig
@@ -55,7 +55,7 @@ def _without(
             payload = [
                 w for w in step.what if not (isinstance(w, Envelope) and w.sender in removed)
             ]
-            remaining.append(step._replace(what=tuple(payload)))
+            remaining.append(structs.replace(step, what=tuple(payload)))
     return rename_nodes(
         remaining, dict(zip((n for n in group if n not in removed), group, strict=False))
     )
@@ -64,7 +64,8 @@ def _without(
 def rename_nodes(steps: Sequence[ScheduleStep], names: Mapping[str, str]) -> list[ScheduleStep]:
     """Return the steps with node names replaced according to `names`."""
     return [
-        step._replace(
+        structs.replace(
+            step,
             node=names.get(step.node, step.node),
             what=tuple(rename_in_message(payload, names) for payload in step.what),
         )

@@ -11,6 +11,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from msgspec import structs
+
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.messages import (
     Accept,
@@ -65,7 +67,7 @@ def _by_another_client(
                 payload = list(step.what)
                 payload[item_index] = Envelope(item.id, other, item.to, opening)
                 ask = ScheduleStep("ask", step.t, step.t, other, ("value",))
-                asked = [ask, step._replace(what=tuple(payload))]
+                asked = [ask, structs.replace(step, what=tuple(payload))]
                 yield larger, [*steps[:index], *asked, *steps[index + 1 :]]
 
 
@@ -91,7 +93,12 @@ def _with_extra_request(
     ask = ScheduleStep("ask", step.t, step.t, other, ("value",))
     yield (
         larger,
-        [*steps[:index], ask, step._replace(what=(*step.what, opening)), *steps[index + 1 :]],
+        [
+            *steps[:index],
+            ask,
+            structs.replace(step, what=(*step.what, opening)),
+            *steps[index + 1 :],
+        ],
     )
 
 
@@ -112,7 +119,7 @@ def _without_number_hints(
 ) -> list[ScheduleStep]:
     """Remove the messages that reveal other leaders' proposal numbers to a leader."""
     return [
-        step._replace(what=tuple(item for item in step.what if not _is_number_hint(item)))
+        structs.replace(step, what=tuple(item for item in step.what if not _is_number_hint(item)))
         if step.node in config.leader_names
         else step
         for step in steps
@@ -157,7 +164,9 @@ def _by_another_leader(other: str, index: int, steps: Sequence[ScheduleStep]) ->
 
     start = ScheduleStep("turn", steps[index].t, steps[index].t, other)
     later = [
-        step._replace(node=names.get(step.node, step.node), what=tuple(map(reassign, step.what)))
+        structs.replace(
+            step, node=names.get(step.node, step.node), what=tuple(map(reassign, step.what))
+        )
         for step in steps[index:]
     ]
     return [*steps[:index], start, *later]

@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from msgspec import structs
+
 from paxos_engine.faults.profiles import PERFECT
 from paxos_engine.inputs import Input
 from paxos_engine.roles.config import ProtocolConfig
@@ -222,7 +224,9 @@ class _Shrinker:
                 step = self.best.steps[position]
                 if index < len(step.what):
                     payload = (*step.what[:index], *step.what[index + 1 :])
-                    self._try_candidate(self._with_step(position, step._replace(what=payload)))
+                    self._try_candidate(
+                        self._with_step(position, structs.replace(step, what=payload))
+                    )
                 index -= 1
             position += 1
 
@@ -239,7 +243,7 @@ class _Shrinker:
         one, other = self.best.steps[first], self.best.steps[second]
         if one.kind != "turn" or other.kind != "turn":
             return False
-        both = other._replace(what=(*one.what, *other.what))
+        both = structs.replace(other, what=(*one.what, *other.what))
         steps = self._with_step(second, both)
         return self._try_candidate([*steps[:first], *steps[first + 1 :]])
 
