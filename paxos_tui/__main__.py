@@ -8,6 +8,8 @@ import os
 import sys
 import traceback
 
+from paxos_tui.startup import importing
+
 EXIT_INTERNAL_ERROR = 70
 """The exit code for an uncaught exception. Python's default, 1, means a violation here."""
 
@@ -18,8 +20,9 @@ def main() -> None:
         print("paxos-tui runs on Linux and macOS; on Windows, use WSL", file=sys.stderr)
         sys.exit(2)
     try:
-        from paxos_tui import cli  # noqa: PLC0415 - takes long enough to be interrupted
-        from paxos_tui.output import checked_output  # noqa: PLC0415 - as above
+        with importing():
+            from paxos_tui import cli  # noqa: PLC0415 - takes long enough to be interrupted
+            from paxos_tui.output import checked_output  # noqa: PLC0415 - as above
 
         with checked_output():
             cli.main()

@@ -12,16 +12,15 @@ import shlex
 import signal
 import sys
 from collections.abc import Iterator
+from importlib import import_module
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import click
 
 from paxos_engine import (
-    Cluster,
     ClusterConfig,
     ConfigError,
-    PortInUse,
     RecorderError,
     StorageError,
     TraceFile,
@@ -29,12 +28,8 @@ from paxos_engine import (
     TraceLevel,
     relax_collector,
 )
-from paxos_tui.commands.bench import bench
 from paxos_tui.commands.cluster_dir import directory_argument, finite_seconds, one_line_errors
-from paxos_tui.commands.explain import explain
 from paxos_tui.commands.files import record_option, trace_argument
-from paxos_tui.commands.help import show_help
-from paxos_tui.commands.init import init
 from paxos_tui.commands.options import (
     EXHAUSTIVE_OPTIONS,
     SHARED_OPTIONS,
@@ -46,20 +41,39 @@ from paxos_tui.commands.options import (
     node_names,
 )
 from paxos_tui.commands.repeats import check_repeats
-from paxos_tui.commands.status import status
-from paxos_tui.commands.submit import submit
-from paxos_tui.commands.up import up
 from paxos_tui.commands.usage_errors import simplify_message, with_flag_name
 from paxos_tui.commands.workloads import WORKLOADS
 from paxos_tui.picture.selection import Span, parse_span
 from paxos_tui.signals import handle_signals
+from paxos_tui.startup import importing
+
+if TYPE_CHECKING:
+    from paxos_engine import Cluster
 
 PAST_BYTES: Final = 256 << 20
 """Size limit of the console's temporary journal: about twenty million events."""
 
+LAZY_COMMANDS: Final = {
+    **{name: name for name in ("bench", "explain", "init", "status", "submit", "up")},
+    "help": "show_help",
+}
+"""The commands that are imported on first use: module in `commands/` -> function."""
+
 
 class CommandGroup(click.Group):
     """A click group that suggests the right command when given a file name instead."""
+
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        """Return the names of all commands, including those that are not imported yet."""
+        return sorted({*self.commands, *LAZY_COMMANDS})
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        """Return a command. An unknown name imports them all, so that click can suggest one."""
+        if cmd_name not in self.commands:
+            for name in [cmd_name] if cmd_name in LAZY_COMMANDS else LAZY_COMMANDS:
+                module = import_module(f"paxos_tui.commands.{name}")
+                self.add_command(getattr(module, LAZY_COMMANDS[name]))
+        return super().get_command(ctx, cmd_name)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the options of the console."""
@@ -113,7 +127,8 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
         )
     require_terminal("paxos-tui run")
     _refuse_recording_to_screen(options["record"])
-    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - Textual, only when it is needed
+    with importing():
+        from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - slow to import
 
     appearance = appearance_options(theme, plain)
     if options["threads"] == "auto":
@@ -572,15 +587,6 @@ def explore(
     sys.exit(explore_command(**options, quorums=quorums if acceptors else None))
 
 
-cli.add_command(bench)
-cli.add_command(explain)
-cli.add_command(init)
-cli.add_command(up)
-cli.add_command(submit)
-cli.add_command(status)
-cli.add_command(show_help)
-
-
 def _refuse_inapplicable(exhaustive: bool) -> None:
     """Exit with an error if an option does not apply to the selected kind of search."""
     context = click.get_current_context()
@@ -606,6 +612,8 @@ def make_config(**options: Any) -> ClusterConfig:
 
 def make_cluster(config: ClusterConfig) -> Cluster:
     """Create the cluster, or exit with a one-line error."""
+    from paxos_engine import Cluster, PortInUse  # noqa: PLC0415 - as above
+
     try:
         return Cluster(config)
     except (PortInUse, RecorderError, StorageError) as error:

@@ -18,18 +18,7 @@ from textual.widgets import Input
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
-from paxos_tui.console.handlers.course import CourseHandler
-from paxos_tui.console.handlers.display import DisplayHandler
-from paxos_tui.console.handlers.explain import ExplainHandler
-from paxos_tui.console.handlers.lab.branch import BranchHandler
-from paxos_tui.console.handlers.lab.entry import EntryHandler
-from paxos_tui.console.handlers.lab.faults import FaultHandler
-from paxos_tui.console.handlers.lab.moves import MoveHandler
-from paxos_tui.console.handlers.network import NetworkHandler
-from paxos_tui.console.handlers.nodes import NodeHandler
-from paxos_tui.console.handlers.processes import ProcessHandler
-from paxos_tui.console.handlers.seek import SeekHandler
-from paxos_tui.console.handlers.submit import SubmitHandler
+from paxos_tui.console.handlers.registry import Handlers
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
@@ -49,7 +38,6 @@ from paxos_tui.errorlog import deferred_log
 from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
-from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
@@ -114,34 +102,12 @@ class PaxosApp(PaintingApp):
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch)
         self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
+        self.main.set_run_classes(found, update=False)
         self.keyboard = Keyboard(self, self._dispatch_input)
         self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw)
         self.shutdown = Shutdown(self, self.stop_cluster, lambda: self.main.ready)
-        ui = self.viewer, self.main, self.dialogs
-        self.time = SeekHandler(*ui)
-        self.display_handler = DisplayHandler(*ui, self.theme_names)
-        explain = ExplainHandler(*ui, self.time)
-        self.lab_moves = MoveHandler(*ui, self.time, self.display_handler, explain)
-        self.lab_handlers: dict[str, object] = {
-            "lab": self.lab_moves,
-            "branch": BranchHandler(*ui),
-            **dict.fromkeys(("submit", "nodes", "network"), FaultHandler(*ui)),
-        }
-        self.course = CourseHandler(*ui)
-        self.handlers: dict[str, object] = {
-            **dict.fromkeys(("course", "lesson"), self.course),
-            "time": self.time,
-            "look": self.display_handler,
-            "why": explain,
-            "enter": EntryHandler(*ui),
-        }
-        self.submit: SubmitHandler | None = None
-        if cluster is not None:
-            self.submit = SubmitHandler(*ui, cluster)
-            self.handlers["submit"] = self.submit
-            nodes = ProcessHandler if isinstance(found, AttachedTimeline) else NodeHandler
-            self.handlers["nodes"] = nodes(*ui, cluster)
-            self.handlers["network"] = NetworkHandler(*ui, cluster)
+        self.handlers = Handlers(self.viewer, self.main, self.dialogs, cluster, self.theme_names)
+        self.time, self.submit = self.handlers.time, self.handlers.submit
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
         self._fps = fps
         self._notice = notice
@@ -153,6 +119,13 @@ class PaxosApp(PaintingApp):
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Return defaults for the console's own colour variables."""
         return DEFAULT_VARIABLES
+
+    def refresh_css(self, animate: bool = True) -> None:
+        """Apply the theme. Before the first screen, Textual would parse the styles in vain."""
+        if self.screen_stack:
+            super().refresh_css(animate)
+        else:
+            self.stylesheet.set_variables(self.get_css_variables())
 
     def get_default_screen(self) -> Screen[None]:
         """Return the main screen."""
@@ -251,13 +224,12 @@ class PaxosApp(PaintingApp):
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
         handler_name, _, method = name.partition(".")
-        if self._in_lab and handler_name in self.lab_handlers:
+        if self._in_lab and handler_name in self.handlers.in_lab:
             is_busy = isinstance(self.screen, WorkScreen)  # a click may arrive during a long move
-            if not (is_busy or self.course.refuses(name)):
-                getattr(self.lab_handlers[handler_name], method)(*args)
+            if not (is_busy or self.handlers.course.refuses(name)):
+                getattr(self.handlers.in_lab[handler_name](), method)(*args)
             return
-        handler = self.handlers.get(handler_name)
-        if handler is None:
+        if handler_name not in self.handlers.usual:
             self.dialogs.show_status(
                 "A recording cannot be changed. This needs a running cluster.", warning=True
             )
@@ -270,7 +242,7 @@ class PaxosApp(PaintingApp):
         else:
             if handler_name in ("nodes", "network") and not self.timeline.is_now:
                 self.time.now()  # jump to the present, where the effect is visible
-            getattr(handler, method)(*args)
+            getattr(self.handlers.usual[handler_name](), method)(*args)
 
     @on(Do)
     def _do(self, event: Do) -> None:
@@ -285,9 +257,9 @@ class PaxosApp(PaintingApp):
         if parameters[:1] == ("look.screenshot",):
             return True  # users want screenshots of dialogs too, especially of a violation
         name = str(parameters[0]) if parameters else ""
-        if name.startswith(("lab.", "branch.")) and not self._in_lab:
+        if name.startswith(("lab.", "branch.", "lesson.")) and not self._in_lab:
             return False  # the key has its usual meaning
-        is_idle_lesson_key = name.startswith("lesson.") and not self.course.applies(name)
+        is_idle_lesson_key = name.startswith("lesson.") and not self.handlers.course.applies(name)
         if is_idle_lesson_key or (name == "lab.line" and not self.main.is_ladder_active):
             return False
         quits = parameters[:1] == ("look.quit",)
@@ -299,16 +271,16 @@ class PaxosApp(PaintingApp):
 
     def action_command_palette(self) -> None:
         """Open the command palette; Textual's own binding also calls this."""
-        self.display_handler.palette()
+        self.handlers.display.palette()
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """Offer every action in the command palette, every scenario and every theme by name."""
         nodes = [*self.timeline.view.nodes]
-        actions, handlers = [*ACTIONS, *PALETTE_ACTIONS], {*self.handlers}
+        actions, handlers = [*ACTIONS, *PALETTE_ACTIONS], {*self.handlers.usual}
         if self._in_lab:
             replaced = {action.key_label for action in LAB_ACTIONS}
             actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
-            handlers.update(self.lab_handlers)
+            handlers.update(self.handlers.in_lab)
         for action in actions:
             exists = action.name != "nodes.toggle" or action.args[0] in nodes
             if action.name.partition(".")[0] in handlers and exists:
@@ -372,7 +344,7 @@ class PaxosApp(PaintingApp):
         self._index_new_events()
         self.time.tick(elapsed)
         if self._in_lab:
-            self.lab_moves.tick(elapsed)
+            self.handlers.lab_moves.tick(elapsed)
         self._watch_violation()
         self._catch_up()
         return True

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
+from typing import TYPE_CHECKING
 
-from paxos_engine.lab import Choice, Pending
+if TYPE_CHECKING:
+    from paxos_engine.lab import Choice, Pending
 
 
 class ChoiceList:

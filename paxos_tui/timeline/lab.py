@@ -5,12 +5,10 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
-from paxos_engine.lab.narration import describe_move
 from paxos_engine.ladder.rows import Row
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
@@ -18,6 +16,9 @@ from paxos_tui.timeline.lab_index import IndexSnapshot, LabIndex, LabSource
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.timeline import CHUNK, Timeline
 from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict
+
+if TYPE_CHECKING:
+    from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
 
 WELCOME: Final = (
     "L1 proposes X, and you are the network: deliver or lose each message."
@@ -128,6 +129,8 @@ class LabTimeline(Timeline):
     def transcript(self) -> list[tuple[int, str]]:
         """Each move in words, placed before its events."""
         rules = f"wrong rule {self.wrong_rule}" if self.wrong_rule else "right rules"
+        from paxos_engine.lab.narration import describe_move  # noqa: PLC0415 - slow to import
+
         moves = map(describe_move, self.moves[: self.move_number])
         narration = [(self._move_ends[n], f"Move {n + 1}: {text}") for n, text in enumerate(moves)]
         return [(-1, f"Branch {self.branch} ({rules})."), *narration]

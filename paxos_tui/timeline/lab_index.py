@@ -5,12 +5,14 @@ from __future__ import annotations
 from array import array
 from collections.abc import Iterator, Sequence
 from itertools import islice
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from paxos_engine import ClusterView, Entry, Header, Place, Violation
-from paxos_engine.lab import Lab
 from paxos_tui.timeline.index import CHECKPOINT_SPACING, INSTANCES_KEPT, TraceIndex, ViewCheckpoint
 from paxos_tui.timeline.sources import SourceReader, SparseReader
+
+if TYPE_CHECKING:
+    from paxos_engine.lab import Lab
 
 
 class LabSource:

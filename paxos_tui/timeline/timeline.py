@@ -9,18 +9,20 @@ import time
 from bisect import bisect_right
 from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
 from paxos_engine.ladder.rows import Row
-from paxos_engine.scenarios import Scenario
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.sources import MemorySource, Source
-from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.verdict import SafetyVerdict
+
+if TYPE_CHECKING:
+    from paxos_engine.scenarios import Scenario
+    from paxos_tui.timeline.story import NarratedScenario
 
 CHUNK: Final = 200
 """Entries processed between two checks of the clock."""

@@ -35,6 +35,7 @@ WITH_A_CLUSTER = {
     "test_report.py": "what a run comes to",
     "test_repeats.py": "runs with repeated options",
     "test_run.py": "what a run comes to",
+    "test_startup.py": "what a new process imports",
     "test_terminal.py": "the console on a terminal",
     "test_timeline.py": "what a running cluster remembers",
     "test_typing.py": "keys that come fast",

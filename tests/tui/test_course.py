@@ -78,7 +78,7 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
     async with open_lab(lesson("replace"), fps=0) as console:
         await console.keys(". enter enter 9")
         assert "Answer with a number from 1 to 3" in console.status()
-        choices = console.app.course.session.choices
+        choices = console.app.handlers.course.session.choices
         right = next(n for n, choice in enumerate(choices, 1) if choice.startswith("X"))
         await console.keys(f"{right % 3 + 1}")
         assert "Not quite. The answer: X" in text(console)

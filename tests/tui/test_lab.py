@@ -124,10 +124,10 @@ async def test_every_fault_key_is_a_move_without_a_question() -> None:
         console.press_at_once("".join(keys for keys, _ in expected) + "w")
         await console.wait_for_status("Time stands still in the lab")
         assert [*console.lab.moves] == [move for _, move in expected]
-        handlers = console.app.handlers | console.app.lab_handlers
+        handlers = console.app.handlers.usual | console.app.handlers.in_lab
         for action in (*ACTIONS, *LAB_ACTIONS):
             handler, _, method = action.name.partition(".")
-            assert callable(getattr(handlers[handler], method))
+            assert callable(getattr(handlers[handler](), method))
         assert {"break it", "power cut"} <= console.palette()
 
 

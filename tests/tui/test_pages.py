@@ -66,7 +66,8 @@ def test_no_word_of_a_page_is_cut_off_on_a_narrow_terminal(
 
 
 def test_every_page_that_a_help_text_names_is_there() -> None:
-    commands = [cli, *cli.commands.values()]
+    context = cli.make_context("paxos-tui", [])
+    commands = [cli, *(cli.get_command(context, name) for name in cli.list_commands(context))]
     texts = [command.get_help(click.Context(command)) for command in commands]
     named = {name for text in texts for name in re.findall(r"paxos-tui\s+help\s+([a-z-]+)", text)}
     assert {"console", "scenarios", "trace-format"} <= named <= set(PAGES)

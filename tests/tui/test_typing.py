@@ -14,7 +14,7 @@ from tests.tui.driving import open_console, open_run
 async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_open() -> None:
     async with open_console() as console:
         opened: list[str] = []  # by the enter behind the one that answered
-        console.app.handlers["why"].here = lambda: opened.append("the row under the cursor")
+        console.app.handlers.explain.here = lambda: opened.append("the row under the cursor")
         console.press_at_once("b57\r")  # the numbers are for the prompt, and fail no acceptor
         await console.wait_for_answers(57)
         console.press_at_once("s1 quick pad\rsone\rstwo\rs")
@@ -84,7 +84,7 @@ async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was
             await console.wait_for_question(reason)
             assert console.app.screen.query_one(Input).value == wrong
             await console.close()
-        console.app.handlers["why"].here = lambda: None  # what every second enter asks for
+        console.app.handlers.explain.here = lambda: None  # what every second enter asks for
         console.press_at_once("s\r\rsfirst\r\rssecond\r\rb\r\r")
         await console.wait_for_answers(
             2 + 100
@@ -145,7 +145,7 @@ async def test_an_answer_that_comes_late_takes_away_no_screen_that_covers_its_pr
         await console.press("number_sign")
         await console.until(lambda: isinstance(console.app.screen, PromptScreen))
         prompt = console.app.screen
-        console.app.display_handler.help()
+        console.app.handlers.display.help()
         await console.until(lambda: isinstance(console.app.screen, HelpScreen))
         assert isinstance(prompt, PromptScreen)
         prompt.dismiss("event 10")

@@ -10,7 +10,6 @@ from typing import Final
 from paxos_engine import Entry
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import Handler
-from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.instances import InstanceTable
@@ -199,6 +198,8 @@ class SeekHandler(Handler):
     def show_violation(self) -> None:
         """Open the violation screen."""
         self._violation_pending = False
+        from paxos_tui.console.screens.help import ViolationScreen  # noqa: PLC0415 - slow to import
+
         self.dialogs.open(ViolationScreen(self.timeline.explanation))
 
     def _take_control(self) -> None:

@@ -8,7 +8,6 @@ from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
 from paxos_tui.console.restrictions import refusal
-from paxos_tui.course.session import LessonTimeline
 from paxos_tui.picture.status import failed_primary
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
@@ -28,9 +27,6 @@ USUAL_KEYS_RANK: Final = 10
 
 def footer_actions(timeline: Timeline) -> list[Action]:
     """Return the footer's actions, most important first."""
-    if isinstance(timeline, LessonTimeline) and timeline.is_reading:
-        names = ("course.lessons", "look.help", "look.quit")
-        return [PROCEED, BACK, *(action for action in ACTIONS if action.name in names)]
     if isinstance(timeline, LabTimeline):
         return _lab_actions(timeline)
     is_live, hidden = timeline.is_live, CONDITIONAL_ACTIONS - applicable_actions(timeline)
@@ -41,6 +37,11 @@ def footer_actions(timeline: Timeline) -> list[Action]:
 
 
 def _lab_actions(lab: LabTimeline) -> list[Action]:
+    from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
+
+    if isinstance(lab, LessonTimeline) and lab.is_reading:
+        names = ("course.lessons", "look.help", "look.quit")
+        return [PROCEED, BACK, *(action for action in ACTIONS if action.name in names)]
     named = {action.name: _relabel(action, lab) for action in ACTIONS}
     first = ["look.help", *lab.extra_actions, *(["time.violation"] if lab.violation else [])]
     usual = ["look.quit"] if lab.is_single else ["submit.one", "nodes.toggle_primary", "look.quit"]

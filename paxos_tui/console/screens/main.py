@@ -37,7 +37,6 @@ from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
-from paxos_tui.course.session import LessonTimeline
 from paxos_tui.picture.columns import DEFAULT_LABEL_WIDTH, Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
@@ -229,15 +228,22 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
         self._update_titles(view)
-        self.set_class(not timeline.is_live and lab is None, "-recorded")
-        self.set_class(timeline.story is not None, "-told")
-        self.set_class(is_untouched(timeline), "-untouched")
-        self.set_class(bool(partition_sides(view)), "-split")
+        self.set_run_classes(timeline)
         if self.has_class("-recorded"):
             self._progress.show(timeline)
             self._narration.show(timeline)
         self._status.show(timeline, notes, self.status_message())
         self.footer.show(footer_actions(timeline))
+
+    def set_run_classes(self, timeline: Timeline, *, update: bool = True) -> None:
+        """Choose the layout for `timeline`. Before mounting, that saves restyling each widget."""
+        classes = {
+            "-recorded": not (timeline.is_live or isinstance(timeline, LabTimeline)),
+            "-told": timeline.story is not None,
+            "-untouched": is_untouched(timeline),
+            "-split": bool(partition_sides(timeline.view)),
+        }
+        self.update_classes(classes, update=update)
 
     def _show_lab(self, lab: LabTimeline | None, columns: Columns) -> None:
         if lab is not self.branches.timeline:
@@ -250,12 +256,15 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self._tabs.set_names(LAB_SIDE if lab else SIDE)
             self._bring_to_front("branches" if lab else "node")
             self.call_after_refresh(self.redraw)
+        lesson = None
         if lab is not None:
+            from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
+
             picked = self._instances.instance_at_cursor if self._active == "instances" else None
             self.acceptors.show(lab, columns, picked)
             self.choices.show(lab, columns)
             self.remark.show(lab.remark)
-        lesson = lab if isinstance(lab, LessonTimeline) else None
+            lesson = lab if isinstance(lab, LessonTimeline) else None
         self.set_class(lesson is not None, "-lesson")
         if self.has_class("-reading") != (lesson is not None and lesson.is_reading):
             self.toggle_class("-reading")
@@ -308,12 +317,15 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def on_resize(self, event: events.Resize) -> None:
         """Choose the layout for the new size, or show that the terminal is too small."""
         width, height = event.size
-        too_small = width < MIN_SIZE[0] or height < MIN_SIZE[1]
-        self.set_class(too_small, "-too-small")
-        self.set_class(width >= WIDE, "-wide")
-        self.set_class(height < 20, "-lowest")
-        self.set_class(height < 30, "-low")
-        self.set_class(height >= 45, "-high")
+        self.update_classes(
+            {
+                "-too-small": width < MIN_SIZE[0] or height < MIN_SIZE[1],
+                "-wide": width >= WIDE,
+                "-lowest": height < 20,
+                "-low": height < 30,
+                "-high": height >= 45,
+            }
+        )
         text = f"The terminal is {width}x{height}.\npaxos-tui needs {MIN_SIZE[0]}x{MIN_SIZE[1]}."
         self.query_one("#too-small", Static).update(text)
         self.call_after_refresh(self._restore_focus)

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from rich.cells import cell_len
 from textual import events
 
-from paxos_engine.lab import Choice, Pending
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.ladder import heading_rule
@@ -17,6 +16,9 @@ from paxos_tui.picture.parts import Part, width_of
 from paxos_tui.text import fit, visible
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.lab import LabTimeline
+
+if TYPE_CHECKING:
+    from paxos_engine.lab import Choice, Pending
 
 ARROW: Final = "─▶"
 

@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from textual import events
 
 from paxos_engine import ClusterView
-from paxos_engine.lab import Branch
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.trace.wording import counted
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.picture.acceptors import acceptor_lines
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import Quoted, visible
 from paxos_tui.timeline.lab import LabTimeline
+
+if TYPE_CHECKING:
+    from paxos_engine.lab import Branch
 
 MAX_REMARK_LINES: Final = 4
 
@@ -37,6 +38,8 @@ class AcceptorPane(_Lines):
 
     def show(self, timeline: LabTimeline, columns: Columns, instance: int | None) -> None:
         """Show `instance`, or else the instance that the selected message or row is about."""
+        from paxos_tui.picture.acceptors import acceptor_lines  # noqa: PLC0415 - slow to import
+
         instance = instance or _instance_of(timeline)
         self._lines = acceptor_lines(timeline.view, instance, timeline.acceptors(instance), columns)
         self.refresh_changed()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from rich.cells import cell_len
 from rich.text import Text
@@ -11,9 +11,11 @@ from textual import events
 
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
-from paxos_tui.course.session import LessonSession, Paragraph
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import Quoted, visible
+
+if TYPE_CHECKING:
+    from paxos_tui.course.session import LessonSession, Paragraph
 
 MAX_TEXT_WIDTH: Final = 100
 """Longer lines are hard to read."""
@@ -61,9 +63,10 @@ class LessonPane(Drawn):
         self.styles.height = 1 + min(self._max_lines, len(self._lines))
         self.refresh_changed()
 
-    def _line_at(self, y: int) -> Paragraph:
+    def _line_at(self, y: int) -> tuple[str, str, int]:
+        """Return the text, paint and answer number of a line."""
         index = self._top + y - 1
-        return self._lines[index] if y > 0 and index < len(self._lines) else Paragraph("")
+        return self._lines[index] if y > 0 and index < len(self._lines) else ("", "plain", 0)
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return one line."""
@@ -73,7 +76,8 @@ class LessonPane(Drawn):
 
     def on_click(self, event: events.Click) -> None:
         """Give the answer under the mouse; a click on the heading continues."""
-        if answer := self._line_at(event.y).answer:
+        _, _, answer = self._line_at(event.y)
+        if answer:
             self.post_message(Do("lesson.answer", answer))
         elif event.y == 0:
             self.post_message(Do("lesson.proceed"))

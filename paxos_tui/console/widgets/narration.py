@@ -7,7 +7,6 @@ from typing import Final
 
 from rich.cells import cell_len
 
-from paxos_engine.scenarios.shipped import next_scenario_id
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import Quoted, fit, visible
@@ -42,6 +41,8 @@ class NarrationPane(Drawn):
             return
         at, text = story.narration_at(timeline.seq)
         count = f"  {at} of {len(story.narration.lines)}"
+        from paxos_engine.scenarios.shipped import next_scenario_id  # noqa: PLC0415 - slow to import
+
         if timeline.is_at_end and (following := next_scenario_id(story.scenario)):
             count += f"  J plays the next: {following}"
         width, is_over = max(MIN_WIDTH, self.size.width - 2), timeline.is_at_end

@@ -1,0 +1,126 @@
+"""The console's handlers. Most are imported on first use, so that the console starts sooner."""
+
+# ruff: noqa: PLC0415
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.seek import SeekHandler
+from paxos_tui.console.handlers.submit import SubmitHandler
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.viewer import Viewer
+from paxos_tui.live_cluster import LiveCluster
+from paxos_tui.timeline.attached import AttachedTimeline
+from paxos_tui.timeline.lab import LabTimeline
+
+if TYPE_CHECKING:
+    from paxos_tui.console.handlers.course import CourseHandler
+    from paxos_tui.console.handlers.display import DisplayHandler
+    from paxos_tui.console.handlers.explain import ExplainHandler
+    from paxos_tui.console.handlers.lab.moves import MoveHandler
+
+
+class Handlers:
+    """Finds the handler for the first part of an action's name.
+
+    Attributes:
+        usual: by that part, a function that returns the handler.
+        in_lab: the same for the handlers that take precedence in the lab.
+    """
+
+    def __init__(
+        self,
+        viewer: Viewer,
+        main: MainScreen,
+        dialogs: Dialogs,
+        cluster: LiveCluster | None,
+        theme_names: Sequence[str],
+    ) -> None:
+        self._ui = viewer, main, dialogs
+        self._cluster, self._theme_names = cluster, theme_names
+        self._is_attached = isinstance(viewer.home, AttachedTimeline)
+        self.time = SeekHandler(*self._ui)
+        self.submit = None if cluster is None else SubmitHandler(*self._ui, cluster)
+        self.usual: dict[str, Callable[[], object]] = {
+            **dict.fromkeys(("course", "lesson"), lambda: self.course),
+            "time": lambda: self.time,
+            "look": lambda: self.display,
+            "why": lambda: self.explain,
+            "enter": lambda: self._lab_entry,
+        }
+        if cluster is not None:
+            self.usual["submit"] = lambda: self.submit
+            self.usual["nodes"] = lambda: self._nodes
+            self.usual["network"] = lambda: self._network
+        self.in_lab: dict[str, Callable[[], object]] = {
+            "lab": lambda: self.lab_moves,
+            "branch": lambda: self._lab_branches,
+            **dict.fromkeys(("submit", "nodes", "network"), lambda: self._lab_faults),
+        }
+        if isinstance(viewer.home, LabTimeline):
+            _ = self.course  # it has to see the lesson with which the console starts
+
+    @cached_property
+    def display(self) -> DisplayHandler:
+        """The handler of the "look" actions."""
+        from paxos_tui.console.handlers.display import DisplayHandler
+
+        return DisplayHandler(*self._ui, self._theme_names)
+
+    @cached_property
+    def explain(self) -> ExplainHandler:
+        """The handler of the "why" actions."""
+        from paxos_tui.console.handlers.explain import ExplainHandler
+
+        return ExplainHandler(*self._ui, self.time)
+
+    @cached_property
+    def course(self) -> CourseHandler:
+        """The handler of the "course" and "lesson" actions."""
+        from paxos_tui.console.handlers.course import CourseHandler
+
+        return CourseHandler(*self._ui)
+
+    @cached_property
+    def lab_moves(self) -> MoveHandler:
+        """The handler of the "lab" actions."""
+        from paxos_tui.console.handlers.lab.moves import MoveHandler
+
+        return MoveHandler(*self._ui, self.time, self.display, self.explain)
+
+    @cached_property
+    def _lab_entry(self) -> object:
+        from paxos_tui.console.handlers.lab.entry import EntryHandler
+
+        return EntryHandler(*self._ui)
+
+    @cached_property
+    def _lab_branches(self) -> object:
+        from paxos_tui.console.handlers.lab.branch import BranchHandler
+
+        return BranchHandler(*self._ui)
+
+    @cached_property
+    def _lab_faults(self) -> object:
+        from paxos_tui.console.handlers.lab.faults import FaultHandler
+
+        return FaultHandler(*self._ui)
+
+    @cached_property
+    def _nodes(self) -> object:
+        from paxos_tui.console.handlers.nodes import NodeHandler
+        from paxos_tui.console.handlers.processes import ProcessHandler
+
+        assert self._cluster is not None
+        return (ProcessHandler if self._is_attached else NodeHandler)(*self._ui, self._cluster)
+
+    @cached_property
+    def _network(self) -> object:
+        from paxos_tui.console.handlers.network import NetworkHandler
+
+        assert self._cluster is not None
+        return NetworkHandler(*self._ui, self._cluster)
