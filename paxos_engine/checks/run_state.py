@@ -47,7 +47,7 @@ class NetworkState:
         ]
 
     def observe_all(self, entries: Iterable[Entry]) -> None:
-        """Apply trace entries. Every entry of a live cluster passes here, hence no `match`."""
+        """Apply trace entries. This is a hot path, so it avoids the slower `match` statement."""
         sent, copies = self._sent, self._extra_copies
         for entry in entries:
             event: Any = entry.event

@@ -32,7 +32,7 @@ PROBE_SECONDS: Final = 2.0
 
 
 class Predecessor(ABC):
-    """A cluster that gets a successor. `spec` is its cluster file, if it has one."""
+    """A stopped cluster whose log seeds a new one. `spec` is its cluster file, if any."""
 
     spec: ClusterSpec | None = None
 

@@ -308,7 +308,7 @@ class Past:
 
 
 def starting_at(entries: Iterable[Entry], first: int) -> Iterator[Entry]:
-    """Yield the entries from number `first` on, with the rest of a `Skipped` that covers it."""
+    """Yield the entries from `seq` `first` on; a `Skipped` range that spans `first` is trimmed."""
     for entry in entries:
         if entry.seq >= first:
             yield entry

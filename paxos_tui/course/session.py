@@ -59,7 +59,7 @@ class LessonTimeline(LabTimeline):
 
     @property
     def is_reading(self) -> bool:
-        """Whether the learner reads a page, and cannot make moves."""
+        """Whether the student reads a page, and cannot make moves."""
         return self.session.stage is not Stage.TASK
 
     @property
@@ -126,7 +126,7 @@ class LessonSession:
         divergence = self._comparison.divergence
         return self._comparison.moves[: divergence.played if divergence else None]
 
-    # --- what the learner does -----------------------------------------------------------
+    # --- what the student does -----------------------------------------------------------
 
     def proceed(self) -> None:
         """Go to the next page. A question must have a marked answer."""
@@ -147,7 +147,7 @@ class LessonSession:
             self._go_to(self._comparison.moves)
 
     def go_back(self) -> None:
-        """Go to the previous page; from a success, take back the last move."""
+        """Go to the previous page; if the task was just solved, undo the last move."""
         if self.stage is Stage.CONCLUSION:
             self.stage = Stage.REPLAY
             self._go_to(self._moves_to_divergence)
@@ -232,7 +232,7 @@ class LessonSession:
 
     @property
     def prompt(self) -> str:
-        """What to press next."""
+        """The hint that names the next key to press."""
         if self.choices:
             return f"answer with 1 to {len(self.choices)}"
         if self.stage is Stage.TASK:

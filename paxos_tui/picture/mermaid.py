@@ -114,7 +114,7 @@ def _sentence(pieces: Sequence[LabelPart]) -> str:
 
 
 def _one_per_link(row: Row, header: Header) -> list[RowMessage]:
-    """Return one message for each link, without the copies to other leaders: they hide the rest."""
+    """Return one message per link; copies to other leaders would clutter the diagram."""
     links = row.links()
     if row.kind in ("prepare", "accept"):
         return [message for message in links if message.to not in header.leaders]

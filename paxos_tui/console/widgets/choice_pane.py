@@ -1,4 +1,4 @@
-"""The lab's list of what can happen next."""
+"""The pane that lists the lab's possible next moves."""
 
 from __future__ import annotations
 
@@ -125,7 +125,7 @@ def _round_line(row: int, choice: Choice, selected: int | None, columns: Columns
 
 
 def _route(messages: Sequence[Pending]) -> tuple[str, list[str], str]:
-    """Return a name for each message, between the sender or the receiver that all share."""
+    """Return (prefix, a label per message, suffix); a common sender or receiver appears once."""
     ends = [(m.envelope.sender, m.envelope.to, "*" if m.is_copy else "") for m in messages]
     if len({sender for sender, _, _ in ends}) == 1:
         return f" {ends[0][0]} {ARROW}", [to + copy for _, to, copy in ends], ""
