@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import time
 from collections.abc import Iterable, Sequence
@@ -42,10 +43,10 @@ from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
-"""Time slice for indexing new events. Keys are handled between slices."""
+"""Time slice for indexing new events. A key ends it early."""
 
-INDEX_SECONDS_TYPING: Final = 0.0025
-"""A shorter slice while the user types, because a key waits for several slices to be painted."""
+GC_THRESHOLDS: Final = (10_000, 100, 20)
+"""Like `relax_collector`, but with a smaller young generation: a key waits for each collection."""
 
 MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
@@ -115,6 +116,8 @@ class PaxosApp(PaintingApp):
         self._last_frame = time.monotonic()
         self._violation_shown = False
         self._catching_up = False
+        self._key_waits = False  # a key has been read, and its effect is not painted yet
+        self._frame_waits = False
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Return defaults for the console's own colour variables."""
@@ -147,7 +150,7 @@ class PaxosApp(PaintingApp):
             self.dialogs.show_status(self._notice, warning=True)
         self.call_after_refresh(self.frame)
         if self._fps:
-            self.set_interval(1 / self._fps, self.tick)
+            self.set_interval(1 / self._fps, self._on_frame_timer)
 
     def on_unmount(self) -> None:
         """Stop the cluster."""
@@ -164,6 +167,7 @@ class PaxosApp(PaintingApp):
         Return the exit code. A recording error is printed to standard error, because the screen is
         gone by then, and makes the exit code 1.
         """
+        gc.set_threshold(*GC_THRESHOLDS)
         with deferred_log():
             return self.shutdown.run(mouse=mouse, exit_message=self._exit_message)
 
@@ -205,7 +209,7 @@ class PaxosApp(PaintingApp):
         """Queue keyboard input in order, and give it priority over background repaints."""
         if isinstance(event, events.Key):
             self._frame_rate.record_key()
-            self.call_after_refresh(self._release_ui_priority)
+            self.call_after_refresh(self._on_key_painted)
         if not await self.keyboard.enqueue(event):
             await super().on_event(event)
 
@@ -302,6 +306,22 @@ class PaxosApp(PaintingApp):
         if self._advance_frame():
             self.main.show(self.timeline, self._notes())
 
+    def _on_frame_timer(self) -> None:
+        """Run a frame. It waits for a key to be painted, but only until the next is due."""
+        if self._key_waits and not self._frame_waits:
+            self._frame_waits = True
+        else:
+            self._key_waits = self._frame_waits = False
+            self.tick()
+
+    def _on_key_painted(self) -> None:
+        self._key_waits = False
+        self._release_ui_priority()
+        if self._frame_waits:
+            self._on_frame_timer()
+        else:
+            self._catch_up()
+
     def tick(self) -> None:
         """Do the work of one frame, and repaint if the frame rate limiter allows it."""
         if not self._advance_frame():
@@ -315,7 +335,7 @@ class PaxosApp(PaintingApp):
             self.dialogs.status_message,
         )
         if self._frame_rate.is_due(state, covered=self.screen is not self.main):
-            self.acquire_ui_priority()
+            self._pause_nodes()
             self.main.show(self.timeline, notes)
             self.call_after_refresh(self._end_painting)
 
@@ -324,12 +344,16 @@ class PaxosApp(PaintingApp):
         self._release_ui_priority()
 
     def acquire_ui_priority(self) -> None:
-        """Pause the node threads until the next repaint is complete."""
+        """Hold back nodes, frames and indexing until the key that was just read is painted."""
+        self._key_waits = True
+        self._pause_nodes()
+
+    def _pause_nodes(self) -> None:
         if self.cluster is not None:
             self.cluster.right_of_way.take()
 
     def _release_ui_priority(self) -> None:
-        if self.cluster is not None:
+        if self.cluster is not None and not self._key_waits:
             self.cluster.right_of_way.leave()
 
     def _advance_frame(self) -> bool:
@@ -351,14 +375,14 @@ class PaxosApp(PaintingApp):
 
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
-        if self.viewer.home.is_live:
-            seconds = INDEX_SECONDS_TYPING if self._frame_rate.is_typing else INDEX_SECONDS
-            self.viewer.home.index_for(seconds)
+        if isinstance(home := self.viewer.home, LiveTimeline):
+            home.index.postpones_checkpoints = self._key_waits or self._frame_rate.expects_key
+            home.index_for(INDEX_SECONDS, interrupted=lambda: self._key_waits)
 
     def _catch_up(self) -> None:
         """Schedule another indexing slice while the index lags; keys run in between."""
         is_behind = self.viewer.home.is_live and not self.viewer.home.is_indexed
-        if is_behind and not self._catching_up:
+        if is_behind and not (self._catching_up or self._key_waits):
             self._catching_up = True
             self.call_later(self._catch_up_more)
 

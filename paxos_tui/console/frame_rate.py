@@ -23,8 +23,14 @@ Also the interval while a dialog is open, because the whole background must be t
 TYPING_SECONDS: Final = 0.3
 """Seconds after a key press during which the user counts as typing."""
 
+AFTER_KEY_SECONDS: Final = 0.025
+"""Seconds after a key press in which slow work may start: it ends before the next key comes."""
+
 TYPING_INTERVAL: Final = 2.0
-"""Seconds between background repaints while the user types into a dialog."""
+"""Seconds between background repaints while the user types into a dialog.
+
+A repaint waits up to as long again for a frame right after a key.
+"""
 
 Clock = Callable[[], float]
 
@@ -51,6 +57,11 @@ class FrameRateLimiter:
         """Whether a key was pressed in the last `TYPING_SECONDS`."""
         return self._clock() - self._typed_at < TYPING_SECONDS
 
+    @property
+    def expects_key(self) -> bool:
+        """Whether the user is typing, and the next key may come at any moment."""
+        return AFTER_KEY_SECONDS < self._clock() - self._typed_at < TYPING_SECONDS
+
     def record_key(self) -> None:
         """Record the time of a key press."""
         self._typed_at = self._clock()
@@ -65,7 +76,8 @@ class FrameRateLimiter:
         now = self._clock()
         not_before = self._not_before
         if covered:
-            not_before = self._paint_started + (TYPING_INTERVAL if self.is_typing else MAX_INTERVAL)
+            interval = TYPING_INTERVAL if self.is_typing else MAX_INTERVAL
+            not_before = self._paint_started + (2 * interval if self.expects_key else interval)
         if now < not_before or (
             fingerprint == self._fingerprint and now - self._paint_started < IDLE_INTERVAL
         ):

@@ -40,6 +40,9 @@ CHECKPOINT_SPACING: Final = 2_048
 CHECKPOINT_TIME_RATIO: Final = 50
 """A live console spends at most 1/N of its time on checkpoints."""
 
+MAX_POSTPONED: Final = 30_000
+"""Entries by which a checkpoint may be postponed while the user types."""
+
 MAX_BACKLOG: Final = 400_000
 """Entries buffered for the console. If it lags further, it skips entries and shows the count."""
 
@@ -214,6 +217,7 @@ class LiveIndex(TraceIndex):
         (header,) = self._reader.drain(1)
         self.source = LiveSource(header, cluster.past)
         self.lag = 0.0  # seconds by which the view lags the cluster
+        self.postpones_checkpoints = False  # a checkpoint would delay a key
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
         super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT))
 
@@ -234,7 +238,8 @@ class LiveIndex(TraceIndex):
             self.source.extend(entries)
         for entry in entries:
             self.apply(Place(entry.seq + 1, entry))
-        if entries and self.place.line >= self._checkpoint_due and self._throttle.may:
+        due = self._checkpoint_due + (MAX_POSTPONED if self.postpones_checkpoints else 0)
+        if entries and self.place.line >= due and self._throttle.may:
             self._throttle.begin()
             self.save_checkpoint()  # before the view's clock advances past this entry
             self._throttle.end()

@@ -27,6 +27,9 @@ if TYPE_CHECKING:
 CHUNK: Final = 200
 """Entries processed between two checks of the clock."""
 
+LIVE_CHUNK: Final = 100
+"""New events that are indexed between two checks for a key."""
+
 
 class Timeline:
     """A run with a cursor and playback controls.
@@ -344,12 +347,12 @@ class Timeline:
             return False
         return not self.cursor.is_indexed
 
-    def index_for(self, seconds: float) -> None:
-        """Index new events until none is left or `seconds` have passed."""
+    def index_for(self, seconds: float, interrupted: Callable[[], bool] = bool) -> None:
+        """Index new events until none is left, `seconds` have passed or `interrupted` says so."""
         index, end = self.cursor.index, time.monotonic() + seconds
-        index.advance(CHUNK)
-        while not index.at_end and time.monotonic() < end:
-            index.advance(CHUNK)
+        index.advance(LIVE_CHUNK)
+        while not (index.at_end or interrupted()) and time.monotonic() < end:
+            index.advance(LIVE_CHUNK)
 
     def work_once(self) -> bool:
         """Seek or index one chunk; return whether work may remain."""

@@ -113,3 +113,15 @@ def test_a_heartbeat_is_no_news_and_everything_else_is() -> None:
     asked = next(entry for entry in entries if entry.event.name == "submitted")
     view.apply(asked)
     assert view_fingerprint(view) != before
+
+
+def test_while_the_user_types_the_background_is_painted_right_after_a_key() -> None:
+    now = 0.0
+    limiter = FrameRateLimiter(lambda: now)
+    assert limiter.is_due(1, covered=True)
+    now = TYPING_INTERVAL
+    limiter.record_key()
+    now += 0.1
+    assert not limiter.is_due(2, covered=True)
+    limiter.record_key()
+    assert limiter.is_due(2, covered=True)

@@ -70,6 +70,19 @@ async def test_nodes_rest_until_what_a_key_did_is_painted_and_while_anything_is(
         await console.until(lambda: way.remaining == 0)
 
 
+async def test_a_frame_waits_for_a_key_but_only_until_the_next_frame() -> None:
+    async with open_console() as console:
+        app, frames = console.app, []
+        app.tick = lambda: frames.append("frame")  # type: ignore[method-assign]
+        for then in (app._on_key_painted, app._on_frame_timer):
+            frames.clear()
+            app.acquire_ui_priority()  # as the terminal does once it has read a key
+            app._on_frame_timer()
+            assert not frames
+            then()
+            assert len(frames) == 1
+
+
 async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was_said() -> None:
     async with open_console() as console:
         for key, wrong, reason in (
