@@ -102,8 +102,10 @@ class DurabilityTracker(Generic[T]):
         pending = self._pending.get(node)
         if not pending:
             return []
-        self._pending[node] = [item for item in pending if item[0] > mark]
-        return [item for item_mark, item in pending if item_mark <= mark]
+        durable = [item for item_mark, item in pending if item_mark <= mark]
+        is_all = len(durable) == len(pending)
+        self._pending[node] = [] if is_all else [item for item in pending if item[0] > mark]
+        return durable
 
 
 class IntSet:

@@ -91,13 +91,13 @@ class WriteAheadCheck(InvariantCheck):
 
     def _check_promise(self, entry: Entry, event: Sent, body: Promise) -> Violation | None:
         state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
-        subject = f"promise of {body.number} for {format_instance_range(body.first, body.last)}"
         record = state.promise(body.number, body.first, body.last)
+        if state.may_have_promised if record is None else record.mark <= event.after:
+            return None
+        subject = f"promise of {body.number} for {format_instance_range(body.first, body.last)}"
         if record is None:
-            return None if state.may_have_promised else _unrecorded(entry, subject)
-        if record.mark > event.after:
-            return _mark_too_low(entry, event, subject, record.mark, record.seq)
-        return None
+            return _unrecorded(entry, subject)
+        return _mark_too_low(entry, event, subject, record.mark, record.seq)
 
 
 def _unrecorded(entry: Entry, subject: str) -> Violation:

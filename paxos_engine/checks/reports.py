@@ -8,7 +8,9 @@ optional, because they reveal nothing about values chosen under lower numbers.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import ClassVar, Final, NamedTuple
+from typing import ClassVar, Final
+
+from msgspec import Struct
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker, TrackedAcceptor
 from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes, digest
@@ -20,7 +22,7 @@ from paxos_engine.trace.value_text import brief
 TRUE_REPORT: Final = "a promise reports what was accepted"
 
 
-class _ReportPage(NamedTuple):
+class _ReportPage(Struct, frozen=True, gc=False):
     """The votes that a promise reports for `first`..`last` (None: open-ended)."""
 
     number: ProposalNumber

@@ -190,6 +190,8 @@ class Learner:
         for low, high in votes.intervals:
             # Clipped to what can be open: an interval of 2^48 instances costs no more than that.
             known = self.log.chosen_up_to
+            if high <= known:
+                continue
             for instance in range(max(low, known + 1), min(high, known + MAX_INSTANCE_JUMP) + 1):
                 if not self.log.knows(instance):
                     yield self.record(instance).proposal(votes.number)

@@ -74,7 +74,7 @@ class Cluster:
         self.nodes = [*self.leaders, *self.acceptors]
         self.quorums = protocol.quorums
         self._failures = Failures(protocol, self._fail_waiters)
-        trace_clock = self._failures.guard_clock(self._clock)
+        trace_clock = self._failures.guard_clock(clock, began)
         self.faults = FaultPlan(self.config.seed)
         self.faults.set_profile(self.config.profile)
         allow_open_files(files_needed(self.config))
@@ -536,7 +536,7 @@ class Cluster:
     def _publish_client(self, node: str, *events: Event) -> None:
         self.trace.publish(node, *events)
         for event in events:
-            if isinstance(event, Answered):
+            if type(event) is Answered:
                 self._submissions.on_answered(event)
 
     def _admits(self) -> bool:

@@ -100,8 +100,8 @@ class Failures:
                 del self._history_needed[name]
                 self._refusals.pop(name, None)
 
-    def guard_clock(self, clock: Callable[[], float]) -> Callable[[], float]:
-        """Return a clock for the trace, which stands still while `clock` raises.
+    def guard_clock(self, clock: Callable[[], float], began: float) -> Callable[[], float]:
+        """Return the trace's clock: it counts from `began` and stands still while `clock` raises.
 
         An event without a time would leave a hole in the trace, and its readers would wait there.
         """
@@ -110,7 +110,7 @@ class Failures:
         def guarded() -> float:
             nonlocal last
             try:
-                last = clock()
+                last = clock() - began
             except Exception as error:
                 self.report("the clock failed", error)
             return last

@@ -50,7 +50,7 @@ class TurnLock:
 
     def acquire(self) -> bool:
         """Acquire the lock; return False, without it, if its holder has exceeded the timeout."""
-        while not self._lock.acquire(blocking=False):
+        while not self._lock.acquire(False):
             turn = self._turn
             if turn == self._blocked:
                 return False
@@ -181,7 +181,8 @@ class NodeLoop:
             if node.posted:
                 return 0.0
         first = earliest(due.values())
-        return MAX_SLEEP if first is None else min(max(0.0, first - self._clock()), MAX_SLEEP)
+        # A selector does not block if the timeout is negative.
+        return MAX_SLEEP if first is None else min(first - self._clock(), MAX_SLEEP)
 
     def _run_turn(self, node: RunningNode, selector: selectors.BaseSelector) -> None:
         listened = node.listens

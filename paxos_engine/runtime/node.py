@@ -97,7 +97,7 @@ class RunningNode:
         self.node = Node(make_role, disk, pump, publish, sync_after, allow_empty, traces_messages)
         self._deadline: float | None = None  # of the node, after its last turn
         self._note = note
-        self._pump = pump
+        self.pump = pump
         self._clock = clock
         self._admits = admits
         self._after_turn = after_turn
@@ -167,7 +167,7 @@ class RunningNode:
     @property
     def transport_state(self) -> tuple[int, list[Envelope]]:
         """The state that a checkpoint needs besides `node`: the next message id and the inbox."""
-        return self._pump.next_id, [*self._inbox]
+        return self.pump.next_id, [*self._inbox]
 
     # --- called by the loop --------------------------------------------------------------
 
@@ -181,12 +181,7 @@ class RunningNode:
 
     def fileno(self) -> int:
         """Return its socket's descriptor, for a selector."""
-        return self._pump.fileno()
-
-    @property
-    def bytes_sent(self) -> int:
-        """How many bytes it has sent so far."""
-        return self._pump.bytes_sent
+        return self.pump.fileno()
 
     @property
     def listens(self) -> bool:
@@ -218,11 +213,11 @@ class RunningNode:
         if self._status_changes or self._inbox or (self._actions and up and self._admits()):
             return now
         poll_at = now + ADMISSION_POLL_INTERVAL if self._actions and up else None
-        return earliest((self._pump.deadline, self._deadline if up else None, poll_at))
+        return earliest((self.pump.deadline, self._deadline if up else None, poll_at))
 
     def close(self) -> None:
         """Close its socket and its disk; after the last turn."""
-        self._pump.close()
+        self.pump.close()
         self.disk.close()
 
     # --- inside --------------------------------------------------------------------------
@@ -242,12 +237,12 @@ class RunningNode:
                 self.after_each(self)
             return
         now = self._clock()
-        self._inbox += self._pump.receive_all(MAX_PER_TURN - len(self._inbox))
+        self._inbox += self.pump.receive_all(MAX_PER_TURN - len(self._inbox))
         end = now + MAX_TURN_SECONDS
         self._deadline = self.node.turn(self._due_messages(end), self._due_actions(end), now)
         if self.node.status == "up":
             self._after_turn()
-        self._pump.tick(now)
+        self.pump.tick(now)
         if self.after_each is not None:
             self.after_each(self)
 

@@ -43,7 +43,7 @@ class TurnScheduler:
         once to give the caller the GIL for its next command. The deferred nodes then run one at a
         time, so that the next command waits for at most one turn.
         """
-        sent = sum([node.bytes_sent for node in self.nodes])
+        sent = sum([node.pump.bytes_sent for node in self.nodes])
         critical = self.critical_nodes()
         urgent = [node for node in runnable if node in critical or not self._defer(node, now, sent)]
         if not urgent and not self._is_quiet:

@@ -160,8 +160,8 @@ class Codec:
 
     def _seal(self, first: int, head: bytes, packed: Sequence[bytes]) -> bytes:
         head = first.to_bytes(_FIRST_ID.stop - _FIRST_ID.start) + head
-        content = (self._packer.pack_array_header(len(packed)), *packed)
-        return b"".join((_VERSION_BYTE, mac_of(self._secret.key, head, *content), head, *content))
+        content = b"".join([self._packer.pack_array_header(len(packed)), *packed])
+        return b"".join((_VERSION_BYTE, mac_of(self._secret.key, head, content), head, content))
 
 
 def payload_of(datagram: bytes) -> bytes:
@@ -267,22 +267,18 @@ def _parse_body(body: bytes | memoryview) -> tuple[Message, ...]:
 _parse_short_body: Final = lru_cache(64)(_parse_body)
 
 
-def mac_of(key: bytes, head: bytes, *content: bytes | memoryview) -> bytes:
-    """Return the MAC of a datagram's version, first id, header and messages.
-
-    `content` may be in several pieces. Long content is hashed without joining them, to save a copy.
-    """
+def mac_of(key: bytes, head: bytes, content: bytes | memoryview) -> bytes:
+    """Return the MAC of a datagram's version, first id, header and messages."""
     # Domain separation: otherwise short content could pose as the digest of long content. Both
     # variants cover the header length, so no byte can move between header and content.
-    if sum(map(len, content)) < _PREHASH_BYTES:
+    if len(content) < _PREHASH_BYTES:
         mac = _keyed(key, b"whole").copy()
-        mac.update(b"".join((head, *content)))
+        mac.update(head + content)
     else:
         # SHA-256 is hardware-accelerated, and takes half the time of BLAKE2.
         mac = _keyed(key, b"digest").copy()
         digest = _EMPTY_SHA256.copy()
-        for piece in content:
-            digest.update(piece)
+        digest.update(content)
         mac.update(head + digest.digest())
     return mac.digest()
 

@@ -255,7 +255,8 @@ class MessagePump(FaultInjectingSender):
             except OSError:
                 continue  # ignore an ICMP error of an earlier send, or a closed socket
             try:
-                datagram = self._reassemble(data, address)
+                is_fragment = data.startswith(FRAGMENT_MARKER)
+                datagram = self._reassemble(data, address) if is_fragment else data
                 if datagram is None:
                     continue
                 envelopes += self._decode(datagram)
@@ -288,9 +289,7 @@ class MessagePump(FaultInjectingSender):
         self._sock.close()
 
     def _reassemble(self, data: bytes, sender: Address) -> bytes | None:
-        """Return the datagram that `data` is or completes; None if fragments are missing."""
-        if not data.startswith(FRAGMENT_MARKER):
-            return data
+        """Return the datagram that the fragment `data` completes; None if others are missing."""
         if sender not in self._peers.values():
             raise WireError("a part of a datagram from no member of the cluster")
         return self._reassembler.add(data, sender)
