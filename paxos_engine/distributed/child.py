@@ -56,7 +56,7 @@ class Child:
         self._accept_damaged_tail = accept_damaged_tail
         self._process: subprocess.Popen[bytes] | None = None
         self._report = NodeStatus(self.name, "starting")
-        self._seen = store.remember_peers(())
+        self._seen = store.remember_disks({})
         self._incarnation = 0
         self._started_at = self._reported_at = 0.0
         self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
@@ -137,10 +137,10 @@ class Child:
             self._close_channel()
             return
         self._reported_at = time.monotonic()
-        if new_peers := {*self._report.seen} - {*self._seen}:
-            self._seen += tuple(new_peers)
+        if self._report.seen.keys() - self._seen.keys():
+            self._seen = self._report.seen | self._seen
             try:
-                self._store.remember_peers(self._seen)
+                self._store.remember_disks(self._seen)
             except StorageError as error:
                 _log.warning("%s", error)
 
@@ -186,6 +186,7 @@ class Child:
             self._incarnation,
             self._accept_damaged_tail,
             self._faults,
+            self._seen,
         )
         self.channel.send_bytes(msgspec.msgpack.encode(launch))
 

@@ -28,7 +28,7 @@ class NodeStatus(Struct, frozen=True):
         applied: the last instance that a leader has applied.
         log_full: whether a leader refuses commands until other leaders take snapshots.
         unreachable: the peers to which it cannot send.
-        seen: the peers that it has ever heard from.
+        seen: the id of each disk that it has ever heard of, by node.
         refusal: what it last refused from a peer, and why.
         blocked: the nodes from which its fault plan cuts it off.
     """
@@ -42,7 +42,7 @@ class NodeStatus(Struct, frozen=True):
     applied: int | None = None
     log_full: bool = False
     unreachable: tuple[str, ...] = ()
-    seen: tuple[str, ...] = ()
+    seen: dict[str, bytes] = {}
     refusal: str = ""
     blocked: tuple[str, ...] = ()
 

@@ -69,6 +69,7 @@ class Launch(msgspec.Struct):
     incarnation: int
     accept_damaged_tail: bool
     faults: SetFaults | None
+    seen: dict[str, bytes]
 
 
 class _EventsFirstDevice(SystemDevice):
@@ -115,7 +116,9 @@ class NodeProcess:
             accept_damaged_tail=launch.accept_damaged_tail, device=_EventsFirstDevice(events.flush)
         )
         listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
-        self._pump = ZmqPump(name, spec, launch.key, listeners, events.publish, events.flush)
+        self._pump = ZmqPump(
+            name, spec, launch.key, listeners, events.publish, events.flush, known_disks=launch.seen
+        )
         self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
         self._running = running = RunningNode(
             partial(protocol.make, name, launch.incarnation, spec.options.written_off),
@@ -167,6 +170,11 @@ class NodeProcess:
                 service.server.serve(service.handle)
             running.turn()
             self._events.flush()
+            if peer := self._pump.disks.disputed_by:
+                raise StorageError(
+                    f"{peer} knows {self._name} with another disk, whose promises this one lacks:"
+                    f" put that disk back, or run paxos-tui init NEW --from {self._spec.directory}"
+                )
             if service is not None:
                 service.send_replies()
             if self._clock() >= report_at and running.node.error is None:
@@ -216,7 +224,7 @@ class NodeProcess:
         role = self._running.role
         log = role.log if isinstance(role, PaxosLeader) else None
         self._unreachable = self._pump.unreachable()
-        refusal = self._pump.refusal and f"a message ({self._pump.refusal}): compare cluster.toml"
+        refusal = self._pump.refusal and f"a message: {self._pump.refusal}"
         if log is not None and log.restore_error is not None:
             refusal = f"a snapshot from a peer: {_describe(log.restore_error)}"
         status = NodeStatus(
@@ -226,7 +234,7 @@ class NodeProcess:
             applied=None if log is None else log.applied_up_to,
             log_full=log is not None and log.kept > self._spec.options.retain,
             unreachable=self._unreachable,
-            seen=tuple(self._pump.seen),
+            seen=self._pump.disks.known,
             refusal=refusal,
             blocked=self._blocked,
         )

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Iterator, Sequence
+import secrets
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
 import msgspec
 
+from paxos_engine.distributed.disk_ids import DISK_ID_BYTES
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, describe_difference
 from paxos_engine.roles.effects import Record
 from paxos_engine.storage.device import (
@@ -31,12 +33,13 @@ class NodeState(msgspec.Struct):
     Args:
         identity: `ClusterSpec.identity` when the disk was created.
         incarnation: how often the node has been started.
-        seen: the peers that it has ever heard from. They must not get a new, empty disk.
+        seen: the ids of its own disk and of all that it has heard of, by node. These nodes must not
+            get a new, empty disk.
     """
 
     identity: dict[str, str]
     incarnation: int = 0
-    seen: tuple[str, ...] = ()
+    seen: dict[str, bytes] = {}
 
 
 @contextlib.contextmanager
@@ -106,7 +109,9 @@ class NodeStore:
 
     def create(self, records: Sequence[Record] = ()) -> None:
         """Create the WAL with `records` in it, and then the state. Clients have no WAL."""
+        state = NodeState(self._spec.identity)
         if self.name not in self._spec.clients:
+            state.seen[self.name] = secrets.token_bytes(DISK_ID_BYTES)
             self._make_private(self._data_dir)
             with storage_errors(self._data_dir):
                 disk = DurableDisk(self._data_dir, self._spec.id, self.name, create=True)
@@ -118,7 +123,7 @@ class NodeStore:
                 if not disk.mark:
                     disk.append(records)
                     disk.sync()
-        self._write_state(NodeState(self._spec.identity))
+        self._write_state(state)
 
     def next_incarnation(self) -> int:
         """Count a start of the node durably, so that its message ids do not repeat."""
@@ -128,10 +133,10 @@ class NodeStore:
         self._write_state(state)
         return state.incarnation
 
-    def remember_peers(self, peers: Iterable[str]) -> tuple[str, ...]:
-        """Add `peers` to `NodeState.seen`, and return all that it holds."""
+    def remember_disks(self, disks: Mapping[str, bytes]) -> dict[str, bytes]:
+        """Add `disks` to `NodeState.seen`, and return all that it holds."""
         state = self.read_state() or NodeState(self._spec.identity)
-        seen = tuple(sorted({*state.seen, *peers}))
+        seen = {**disks, **state.seen}
         if seen != state.seen:
             self._write_state(msgspec.structs.replace(state, seen=seen))
         return seen

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -97,9 +97,20 @@ class _Processes(Predecessor):
         mark = _high_water_mark(state_dir, [node], node)
         records = read_wal(self.spec.data_dir(node), self.id, node, mark)
         # The state proves that the quorums in the cluster file are those that the node used.
-        if NodeStore(self.spec, node).read_state() is None:
+        if (state := NodeStore(self.spec, node).read_state()) is None:
             raise StorageError(f"{state_dir} is missing or incomplete")
+        if self._disk_ids(node) - {state.seen.get(node)}:
+            raise StorageError(f"other nodes know {node} with another disk")
         return records
+
+    def _disk_ids(self, node: str) -> set[bytes]:
+        """Return every id under which some node knows the disk of `node`."""
+        ids = set()
+        for peer in self.nodes:
+            with suppress(StorageError):  # reported when that peer is read
+                if (state := NodeStore(self.spec, peer).read_state()) and node in state.seen:
+                    ids.add(state.seen[node])
+        return ids
 
 
 class _DataDirectory(Predecessor):

@@ -7,6 +7,7 @@ from typing import Final
 
 import zmq
 
+from paxos_engine.distributed.disk_ids import MAX_HEADER_BYTES, DiskIds, split_header
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import Dialer, Listeners, drain
@@ -18,8 +19,8 @@ from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.pump import FaultInjectingSender
 from paxos_engine.wire.sender import PublishEvent
 
-MAX_PEER_MESSAGE_BYTES: Final = MAX_DATAGRAM + 64
-"""A datagram and the overhead of CURVE."""
+MAX_PEER_MESSAGE_BYTES: Final = MAX_HEADER_BYTES + MAX_DATAGRAM + 64
+"""The disk ids, a datagram and the overhead of CURVE."""
 
 
 class ZmqPump(FaultInjectingSender):
@@ -32,6 +33,7 @@ class ZmqPump(FaultInjectingSender):
         listeners: creates the listening socket.
         publish: publishes message events.
         flush_events: called before datagrams leave, so that a kill cannot lose their `Sent`.
+        known_disks: see `NodeState.seen`.
     """
 
     def __init__(
@@ -42,11 +44,13 @@ class ZmqPump(FaultInjectingSender):
         listeners: Listeners,
         publish: PublishEvent,
         flush_events: Callable[[], None],
+        *,
+        known_disks: Mapping[str, bytes],
     ) -> None:
         # CURVE authenticates the sender, so the datagram's own MAC needs no secret.
         super().__init__(name, Codec(spec.fingerprint, key.public), publish)
         self.bytes_sent = 0
-        self.seen: set[str] = set()  # the peers that have sent something
+        self.disks = DiskIds(name, spec.leaders + spec.acceptors, known_disks)
         self.refusal = ""  # why the last datagram was refused, if any was
         self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
         self._flush_events = flush_events
@@ -96,12 +100,16 @@ class ZmqPump(FaultInjectingSender):
         for peer in self._peers.values():
             peer.socket.close()
 
-    def _decode(self, data: bytes) -> list[Envelope]:
-        envelopes = self._codec.decode(data, self.name)
+    def _decode(self, frame: bytes) -> list[Envelope]:
+        header, data = split_header(frame)
+        try:
+            envelopes = self._codec.decode(data, self.name)
+        except WireError as error:
+            raise WireError(f"{error}; compare cluster.toml") from error
         if envelopes:
             if (sender := envelopes[0].sender) not in self._peers:
                 raise WireError(f"{sender!r} is not a peer of {self.name}")
-            self.seen.add(sender)
+            self.disks.check(sender, header)
         return envelopes
 
     def _transmit(self, to: str, data: bytes, ids: range) -> None:
@@ -110,7 +118,7 @@ class ZmqPump(FaultInjectingSender):
     def _flush_outbox(self) -> None:
         self._flush_events()
         for to, data, ids in self._outbox:
-            if to in self._peers and self._peers[to].send(data):
+            if to in self._peers and self._peers[to].send(self.disks.header + data):
                 self.bytes_sent += len(data)
             else:
                 self._lose(to, ids, "unreachable")

@@ -36,7 +36,7 @@ def used(spec: ClusterSpec) -> ClusterSpec:
         with NodeStore(spec, name) as store:
             store.create()
             store.next_incarnation()
-            store.remember_peers(spec.nodes)
+            store.remember_disks(dict.fromkeys(spec.nodes, b"some id."))
     return spec
 
 
