@@ -67,13 +67,14 @@ class Child:
     def status(self) -> NodeStatus:
         """The node's last status report, updated with the state of its process."""
         report = self._report
-        silence = time.monotonic() - self._reported_at
+        now = time.monotonic()
+        silence = now - self._reported_at
         if report.status == "up" and silence > UNRESPONSIVE_SECONDS:
             report = NodeStatus(self.name, "unresponsive", f"silent for {silence:.0f} s")
         if silence > node_process.REPORT_SECONDS + self._spec.options.election_timeout:
             report = replace(report, leading=False)
         pid = None if self._process is None else self._process.pid
-        return replace(report, pid=pid, incarnation=self._incarnation, seen=self._seen)
+        return replace(report, pid=pid, incarnation=self._incarnation, seen=self._seen, clock=now)
 
     @property
     def will_restart(self) -> bool:

@@ -31,6 +31,9 @@ class NodeStatus(Struct, frozen=True):
         seen: the id of each disk that it has ever heard of, by node.
         refusal: what it last refused from a peer, and why.
         blocked: the nodes from which its fault plan cuts it off.
+        clock: the monotonic clock of its machine when the supervisor replied.
+        heard_at: when a leader last heard from each peer, or a client from each leader's
+            supervisor. Both are times on that leader's `clock`.
     """
 
     name: str
@@ -45,6 +48,8 @@ class NodeStatus(Struct, frozen=True):
     seen: dict[str, bytes] = {}
     refusal: str = ""
     blocked: tuple[str, ...] = ()
+    clock: float = 0.0
+    heard_at: dict[str, float] = {}
 
 
 class GetStatus(Struct, tag=True):

@@ -178,9 +178,9 @@ class NodeProcess:
             if service is not None:
                 service.send_replies()
             if self._clock() >= report_at and running.node.error is None:
-                self._report()
                 if isinstance(service, SubmitService):
                     service.renewal.tick(self._clock())
+                self._report()
                 report_at = self._clock() + REPORT_SECONDS
         if running.node.error is not None:
             raise running.node.error
@@ -227,6 +227,7 @@ class NodeProcess:
         refusal = self._pump.refusal and f"a message: {self._pump.refusal}"
         if log is not None and log.restore_error is not None:
             refusal = f"a snapshot from a peer: {_describe(log.restore_error)}"
+        contacts = self._service.renewal if isinstance(self._service, SubmitService) else self._pump
         status = NodeStatus(
             self._name,
             self._running.node.status,
@@ -237,6 +238,7 @@ class NodeProcess:
             seen=self._pump.disks.known,
             refusal=refusal,
             blocked=self._blocked,
+            heard_at=contacts.heard_at,
         )
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))

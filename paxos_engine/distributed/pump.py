@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
@@ -51,6 +52,7 @@ class ZmqPump(FaultInjectingSender):
         super().__init__(name, Codec(spec.fingerprint, key.public), publish)
         self.bytes_sent = 0
         self.disks = DiskIds(name, spec.leaders + spec.acceptors, known_disks)
+        self.heard_at: dict[str, float] = {}  # by peer
         self.refusal = ""  # why the last datagram was refused, if any was
         self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
         self._flush_events = flush_events
@@ -110,6 +112,7 @@ class ZmqPump(FaultInjectingSender):
             if (sender := envelopes[0].sender) not in self._peers:
                 raise WireError(f"{sender!r} is not a peer of {self.name}")
             self.disks.check(sender, header)
+            self.heard_at[sender] = time.monotonic()
         return envelopes
 
     def _transmit(self, to: str, data: bytes, ids: range) -> None:

@@ -35,18 +35,20 @@ class SessionRenewal:
 
     def __init__(self, client: RenewingClient, leaders: Sequence[RpcClient]) -> None:
         self.last_used = 0  # the instance of the client's latest reply
+        self.heard_at: dict[str, float] = {}  # the `clock` in each leader's latest status
         self._client, self._leaders = client, leaders
         self._poll_at = 0.0
 
     def tick(self, now: float) -> None:
-        """When the poll is due, read the leaders' status replies and send new requests."""
-        if now < self._poll_at:
-            return
-        self._poll_at = now + POLL_SECONDS
+        """Read the leaders' status replies, and send new requests when they are due."""
         for leader in self._leaders:
             with contextlib.suppress(RpcError):  # `status` reports a differing cluster file
                 while (response := leader.receive()) is not None:
-                    applied = response.result(NodeStatus).applied or 0
-                    if applied - self.last_used > MAX_IDLE_INSTANCES:
+                    status = response.result(NodeStatus)
+                    self.heard_at[leader.node] = status.clock
+                    if (status.applied or 0) - self.last_used > MAX_IDLE_INSTANCES:
                         self._client.leave_session()
-            leader.send(GetStatus())
+        if now >= self._poll_at:
+            self._poll_at = now + POLL_SECONDS
+            for leader in self._leaders:
+                leader.send(GetStatus())

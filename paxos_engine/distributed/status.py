@@ -1,6 +1,7 @@
 """Asks every node for its status, and decides whether the cluster can choose a value.
 
-No test command is submitted: it would end up in the user's history and state machine.
+No test command is submitted: it would end up in the user's history and state machine. Instead,
+the primary must be in contact with a quorum and a client node after it was first asked.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 import zmq
@@ -22,6 +23,9 @@ ROUND_SECONDS: Final = 1.0
 """Seconds for which one status poll waits for replies."""
 
 RETRY_SECONDS: Final = 0.1
+
+CONFIRM_SECONDS: Final = 1.5
+"""How long new contacts may take to show in the reports, beyond one heartbeat interval."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,18 +100,47 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
 
 
 def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> ClusterStatus:
-    """Return the status as soon as the cluster can choose, or else after `timeout` seconds."""
-    deadline = time.monotonic() + timeout
+    """Return the status as soon as the cluster can choose, or else after `timeout` seconds.
+
+    A cluster that looks healthy gets the time to confirm it, even if `timeout` is shorter.
+    """
+    started = time.monotonic()
+    confirm_by = started + spec.options.heartbeat_every + CONFIRM_SECONDS
+    first_asked: dict[str, float] = {}  # on each node's own clock
     with StatusPoller(spec, key, spec.nodes) as poller:
         while True:
             began = time.monotonic()
             nodes = poller.poll(min(timeout, ROUND_SECONDS))
+            first_asked = {node.name: node.clock for node in nodes if node.clock} | first_asked
             status = assess(spec, nodes, poller.warning)
             now = time.monotonic()
-            out_of_time = now + RETRY_SECONDS + (now - began) > deadline  # no time for another poll
+            out_of_time = now + RETRY_SECONDS + (now - began) > started + timeout  # for a poll
+            if status.can_choose and status.primary:
+                reason = _missing_contact(spec, nodes, status.primary, first_asked[status.primary])
+                status = replace(status, reason=reason)
+                out_of_time = out_of_time and began > confirm_by
             if status.can_choose or out_of_time or all(n.status == "refused" for n in nodes):
                 return status
             time.sleep(RETRY_SECONDS)
+
+
+def _missing_contact(
+    spec: ClusterSpec, nodes: Sequence[NodeStatus], primary: str, since: float
+) -> str:
+    """Say which contact the primary has lacked after the time `since`; empty if it lacks none."""
+    up = {node.name: node for node in nodes if node.status == "up"}
+    leader, needed = up[primary], spec.protocol.quorums.phase2
+    heard = sum(leader.heard_at.get(name, since) > since for name in spec.acceptors)
+    if heard < needed:
+        return f"{primary} needs answers from {needed} of the acceptors, and gets {heard}"
+    clients = [up[name] for name in spec.clients if name in up and _connected(up[name], leader)]
+    if not any(client.heard_at.get(primary, since) > since for client in clients):
+        return f"no client node hears from the primary, {primary}"
+    return ""
+
+
+def _connected(one: NodeStatus, other: NodeStatus) -> bool:
+    return _reaches(one, other) and _reaches(other, one)
 
 
 def _reaches(sender: NodeStatus, to: NodeStatus) -> bool:
@@ -138,6 +171,6 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
         reason = f"the log of {primary.name} is full; start the other leaders, or set written_off"
     elif not clients:
         reason = "no client node is up to take commands"
-    elif not any(_reaches(client, primary) and _reaches(primary, client) for client in clients):
+    elif not any(_connected(client, primary) for client in clients):
         reason = f"no client node is connected to the primary, {primary.name}"
     return ClusterStatus(nodes, primary.name if primary else None, reason, warning)

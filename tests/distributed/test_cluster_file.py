@@ -18,7 +18,7 @@ from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.preflight import prepare_disks
 from paxos_engine.distributed.spec import ClusterSpec, load_spec, parse_spec
-from paxos_engine.distributed.status import assess
+from paxos_engine.distributed.status import StatusPoller, assess, cluster_status
 from paxos_engine.roles.effects import CompactedRecord
 from tests.distributed.commands import mistake, run
 
@@ -180,7 +180,8 @@ def test_an_interrupted_creation_can_be_repeated(spec: ClusterSpec) -> None:
         second.create()
         (spec.state_dir("A2") / "node.json").unlink()
         prepare_disks(spec, [first, second], set(), new=True)
-        assert second.read_state() == first.read_state()
+        state = second.read_state()
+        assert (state.identity, state.incarnation, [*state.seen]) == (spec.identity, 0, ["A2"])
 
 
 @pytest.mark.parametrize("lost", ["data", "state", "data state"])
@@ -199,6 +200,29 @@ def test_an_older_copy_of_a_disk_is_refused(used: ClusterSpec) -> None:
         path.write_bytes(data)
     with NodeStore(used, "A1") as store, pytest.raises(StorageError, match="older copy"):
         store.open_disk()
+
+
+@pytest.mark.parametrize(
+    ("acceptor", "client", "reason"),
+    [
+        (11, 11, ""),
+        (9, 11, "L2 needs answers from 2 of the acceptors, and gets 1"),
+        (11, 9, "no client node hears from the primary, L2"),
+    ],
+)
+def test_status_counts_only_contacts_after_it_asked(
+    spec: ClusterSpec, monkeypatch: pytest.MonkeyPatch, acceptor: int, client: int, reason: str
+) -> None:
+    def report(clock: int, **heard_at: float) -> list[NodeStatus]:
+        return [
+            NodeStatus(name, "up", leading=name == "L2", clock=clock, heard_at=heard_at)
+            for name in spec.nodes
+        ]
+
+    first = iter([report(10, A1=9, A2=9, L2=9)])
+    later = report(12, A1=11, A2=acceptor, L2=client)
+    monkeypatch.setattr(StatusPoller, "poll", lambda *_: next(first, later))
+    assert cluster_status(spec, load_key(spec.directory), timeout=0).reason == reason
 
 
 def test_a_cluster_that_is_not_running(spec: ClusterSpec) -> None:

@@ -69,6 +69,7 @@ def test_a_cluster_from_its_first_start_to_sigterm(
         check_a_lost_client_node_gives_outcome_unknown(cluster)
         check_a_frozen_client_node_gives_outcome_unknown(cluster)
         check_a_fault_plan_applies_and_expires(cluster)
+        check_status_notices_silence_at_once(cluster)
         nodes = psutil.Process(cluster.process.pid).children(recursive=True)
         assert cluster.stop() == 0
         assert not any(map(is_alive, nodes))
@@ -290,6 +291,17 @@ def check_a_fault_plan_applies_and_expires(cluster: LocalCluster) -> None:
     for name in cluster.spec.acceptors:
         cluster.request(name, SetFaults(plan.to_dict(), lease=0.01))
     cluster.wait_until_ready()
+
+
+def check_status_notices_silence_at_once(cluster: LocalCluster) -> None:
+    """Frozen processes are like cut links: their connections stay open for a while."""
+    for names in (cluster.spec.clients, cluster.spec.leaders):
+        cluster.wait_until_ready()
+        with ExitStack() as stack:
+            for process in [psutil.Process(cluster.status(name).pid) for name in names]:
+                stack.callback(process.resume)
+                process.suspend()
+            assert run("status", cluster.directory, "--timeout", 0.5).exit_code == 1, names
 
 
 def check_a_large_snapshot_reaches_a_subscriber(cluster: LocalCluster, pages: list[str]) -> None:
