@@ -20,6 +20,7 @@ from typing import Any, Final
 import msgspec
 
 from paxos_engine.distributed.create import plan_cluster, refuse_existing, write_key
+from paxos_engine.distributed.keys import KEY_FILE
 from paxos_engine.distributed.node_store import NodeStore, storage_errors
 from paxos_engine.distributed.predecessor import Predecessor, find_predecessor
 from paxos_engine.distributed.salvage import History, recover_history
@@ -63,6 +64,8 @@ def create_successor(directory: Path, source: Path, **options: Any) -> Successor
             SystemDevice().sync_directory(directory)
             return Successor(load_spec(directory))
         spec = _resume(_plan(directory, old, options))
+        if _same_key(directory, old.directory):
+            raise ConfigError(f"{directory / KEY_FILE} is the old key: remove it to get a new one")
         old.lock(locks)
         if old.retirement and spec.id not in old.retirement:
             raise StorageError(
@@ -117,6 +120,13 @@ def _resume(spec: ClusterSpec) -> ClusterSpec:
             return replace(spec, id=attempt.id)
     refuse_existing(spec.directory)
     return spec
+
+
+def _same_key(*directories: Path) -> bool:
+    try:
+        return len({read_small_file(each / KEY_FILE).strip() for each in directories}) == 1
+    except ConfigError:
+        return False
 
 
 def _recover(old: Predecessor) -> History:
