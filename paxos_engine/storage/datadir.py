@@ -77,6 +77,11 @@ class DataDir:
         self._lock = -1
         self._high_water: HighWaterMarks | None = None
         try:
+            if (path / "cluster.toml").exists() and not (path / NAME).exists():
+                raise StorageError(
+                    f"{path} holds a cluster of processes: use paxos-tui up and attach for it, or"
+                    " give another --data-dir"
+                )
             make_directory(path, self._device)
             self._lock = lock_directory(path, "the cluster")
             manifest = self._read_manifest()

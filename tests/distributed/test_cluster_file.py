@@ -225,6 +225,13 @@ def test_status_counts_only_contacts_after_it_asked(
     assert cluster_status(spec, load_key(spec.directory), timeout=0).reason == reason
 
 
+def test_the_directory_is_no_data_dir(spec: ClusterSpec) -> None:
+    before = {*spec.directory.iterdir()}
+    result = run("run", "--data-dir", spec.directory)
+    assert (result.exit_code, "cluster of processes" in result.output) == (2, True)
+    assert {*spec.directory.iterdir()} == before
+
+
 def test_a_cluster_that_is_not_running(spec: ClusterSpec) -> None:
     status = run("status", spec.directory, "--timeout", "0.1")
     assert (status.exit_code, status.output.count("unreachable")) == (1, len(spec.nodes))
