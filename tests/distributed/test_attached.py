@@ -82,10 +82,12 @@ def test_a_silent_machine_is_unreachable_not_crashed_and_comes_back(tmp_path: Pa
         cluster = stack.push(AttachedCluster(here.directory))
         view = follow(cluster)
         wait_for(lambda: view().primaries)
+        check_a_paused_acceptor_holds_up_a_command(cluster, view)
+        answered = view().answered
         stack.callback(there.process.send_signal, signal.SIGCONT)
         there.process.send_signal(signal.SIGSTOP)  # only the supervisor: A1 keeps voting
         assert cluster.submit("incr x").result(TIMEOUT).result == "1"
-        wait_for(lambda: view().answered and cluster.checked)
+        wait_for(lambda: view().answered > answered and cluster.checked)
         assert cluster.checked == "contact with A1 was lost"
         assert cluster.problems == ["A1 is unreachable"]
         assert not view().nodes["A1"].status_seen
@@ -99,6 +101,19 @@ def test_a_silent_machine_is_unreachable_not_crashed_and_comes_back(tmp_path: Pa
         with pytest.raises(ConfigError, match="runs with a different cluster"):
             AttachedCluster(there.directory)
     assert (cluster.violation, cluster.failures) == (None, ())
+
+
+def check_a_paused_acceptor_holds_up_a_command(
+    cluster: AttachedCluster, view: Callable[[], ClusterView]
+) -> None:
+    cluster.pause("A1")
+    wait_for(lambda: view().nodes["A1"].status == "paused")
+    future = cluster.submit("incr paused")
+    with pytest.raises(TimeoutError):
+        future.result(0.3)
+    cluster.recover("A1")
+    assert future.result(TIMEOUT).result == "1"
+    wait_for(lambda: view().nodes["A1"].status == "up" and view().answered)
 
 
 def test_without_a_cluster_an_old_recording_is_kept(
