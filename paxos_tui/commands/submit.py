@@ -31,6 +31,8 @@ def submit(directory: Path, words: tuple[str, ...], timeout: float, as_json: boo
 
     For example: paxos-tui submit DIR "set colour blue"
 
+    Put -- before a value that starts with a minus sign.
+
     The exit code is 0 if the command was applied, whatever its result. It is 1 if the outcome is
     unknown, so that the command may still take effect, and 2 if it was not sent.
     """
