@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.runtime.config import ClusterConfig
-from paxos_engine.storage.datadir import DataDir
 from paxos_engine.storage.disk import Disk, StorageError
 from paxos_engine.storage.memory import MemoryDisk
+
+if TYPE_CHECKING:
+    from paxos_engine.storage.datadir import DataDir
 
 
 class Disks:
@@ -26,6 +30,8 @@ class Disks:
         self._disks: dict[str, Disk] = {name: MemoryDisk() for name in nodes}
         self._data: DataDir | None = None
         if config.data_dir is not None:
+            from paxos_engine.storage.datadir import DataDir  # noqa: PLC0415 - slow to import
+
             self._data = DataDir(
                 config.data_dir,
                 leaders,

@@ -103,7 +103,7 @@ class PaxosApp(PaintingApp):
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch)
         self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
-        self.main.set_run_classes(found, update=False)
+        self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
         self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw)
         self.shutdown = Shutdown(self, self.stop_cluster, lambda: self.main.ready)
@@ -377,6 +377,7 @@ class PaxosApp(PaintingApp):
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
             home.index.postpones_checkpoints = self._key_waits or self._frame_rate.expects_key
+        if home.is_live:
             home.index_for(INDEX_SECONDS, interrupted=lambda: self._key_waits)
 
     def _catch_up(self) -> None:

@@ -7,6 +7,8 @@ program.
 from __future__ import annotations
 
 import tomllib
+from collections.abc import Sequence
+from functools import cache
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
@@ -45,7 +47,8 @@ class ThemeError(ValueError):
     """An invalid theme file. The one-line message names file, key, problem and fix."""
 
 
-def load_shipped() -> list[Theme]:
+@cache
+def load_shipped() -> Sequence[Theme]:
     """Return the built-in themes, sorted by file name."""
     files = [file for file in _data().iterdir() if file.name.endswith(".toml")]
     return [

@@ -228,15 +228,20 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
         self._update_titles(view)
-        self.set_run_classes(timeline)
+        self._set_run_classes(timeline)
         if self.has_class("-recorded"):
             self._progress.show(timeline)
             self._narration.show(timeline)
         self._status.show(timeline, notes, self.status_message())
         self.footer.show(footer_actions(timeline))
 
-    def set_run_classes(self, timeline: Timeline, *, update: bool = True) -> None:
-        """Choose the layout for `timeline`. Before mounting, that saves restyling each widget."""
+    def start_with(self, timeline: Timeline) -> None:
+        """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
+        self._set_run_classes(timeline, update=False)
+        if timeline.is_live:  # a recording has to find its first position in a frame
+            self._timeline = timeline
+
+    def _set_run_classes(self, timeline: Timeline, *, update: bool = True) -> None:
         classes = {
             "-recorded": not (timeline.is_live or isinstance(timeline, LabTimeline)),
             "-told": timeline.story is not None,
@@ -328,6 +333,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         )
         text = f"The terminal is {width}x{height}.\npaxos-tui needs {MIN_SIZE[0]}x{MIN_SIZE[1]}."
         self.query_one("#too-small", Static).update(text)
+        if self._columns is None:  # nothing is drawn yet
+            self.call_next(self.redraw)
         self.call_after_refresh(self._restore_focus)
 
     def _restore_focus(self) -> None:
