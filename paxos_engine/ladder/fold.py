@@ -11,7 +11,9 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Hashable, Iterable, Mapping
 from copy import copy
 from itertools import islice
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
+
+from msgspec import Struct
 
 from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.labels import MAX_LISTED, NOT_REPORTED, REPORTED, text_of
@@ -103,7 +105,7 @@ TABLES: Final = (
 """The tables whose values never change, so that a shallow copy is independent."""
 
 
-class _Choice(NamedTuple):
+class _Choice(Struct, frozen=True, gc=False):
     """The vote that chose a value, its proposal number, and whether it is a second value."""
 
     vote: ev.Entry
@@ -507,9 +509,9 @@ class Ladder:
         for low, high in row.instances:
             for instance in [at for at in self._unshown_choices if low <= at <= high]:
                 if self._unshown_choices[instance].number == row.number:
-                    vote, _, second = self._unshown_choices.pop(instance)
-                    row.tell_chosen(vote.seq, instance)
-                    row.second = row.second or second
+                    choice = self._unshown_choices.pop(instance)
+                    row.tell_chosen(choice.vote.seq, instance)
+                    row.second = row.second or choice.second
 
     def _add_unannounced_choices(self, entry: ev.Entry) -> None:
         """Add rows for values chosen by votes that a node could not send before going down."""
@@ -521,6 +523,8 @@ class Ladder:
 
     def _on_proposed(self, entry: ev.Entry, event: ev.Proposed) -> None:
         """Record the reason for a proposed value, if the phase 1 reports determined it."""
+        if self._reported.keys().isdisjoint(event.promises) and type(event.value) is not NoOp:
+            return
         # Only the promises of its quorum bind a leader: others may be lost, or still in flight.
         promises = [self._reported[ident] for ident in event.promises if ident in self._reported]
         found = [(name, had[event.instance]) for name, had in promises if event.instance in had]

@@ -75,6 +75,8 @@ class OpenRows(dict[int, Row]):
         """
         if self.overtaken(row, {message.to}, message, now):
             return True
+        if not held and type(message.body) is not Promise:
+            return False
         for later in self.below(row):
             if later.what == "leads" and later.node == message.to and _reports_more(row, message):
                 return True

@@ -240,7 +240,8 @@ def merged(spans: Iterable[tuple[int, int]]) -> Spans:
     merged: list[tuple[int, int]] = []
     for low, high in sorted(spans):
         if merged and low <= merged[-1][1] + 1:
-            merged[-1] = (merged[-1][0], max(high, merged[-1][1]))
+            if high > merged[-1][1]:
+                merged[-1] = (merged[-1][0], high)
         else:
             merged.append((low, high))
     return tuple(merged)

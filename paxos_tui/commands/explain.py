@@ -29,16 +29,13 @@ from paxos_engine.trace.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.glossary import TERMS
 from paxos_engine.why.sentences import unseen
-from paxos_tui.commands.files import trace_argument
+from paxos_tui.commands.files import INCOMPLETE, trace_argument
 from paxos_tui.commands.progress import read_with_progress
 from paxos_tui.picture.legend import meanings
 from paxos_tui.text import visible
 
 EVIDENCE_ENTRIES: Final = 50_000
 """Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
-
-INCOMPLETE: Final = 3
-"""The exit code if the answer needs events that were not seen; `check` uses the same."""
 
 _COMMAND: Final = re.compile(
     r"(?P<client>C\d+(?:-\w+)?)[#. ]+(?P<sequence>\d{1,20})", re.IGNORECASE

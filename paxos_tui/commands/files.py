@@ -6,9 +6,12 @@ import contextlib
 import sys
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, Final, TypeVar
 
 import click
+
+INCOMPLETE: Final = 3
+"""The exit code if the answer needs events that were not seen; `check` uses the same."""
 
 F = TypeVar("F", bound=Callable[..., Any])
 

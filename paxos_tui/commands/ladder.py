@@ -13,7 +13,7 @@ import click
 
 from paxos_engine import Header, Recording
 from paxos_engine.ladder.rows import Row
-from paxos_tui.commands.explain import INCOMPLETE
+from paxos_tui.commands.files import INCOMPLETE
 from paxos_tui.commands.progress import read_with_progress
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
