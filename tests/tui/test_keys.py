@@ -25,10 +25,10 @@ LEFT = {"A": "4 of 5 acceptors are up, 3 needed.", "L": "1 of 2 leaders are up."
 
 def test_each_action_has_a_handler_that_accepts_its_arguments() -> None:
     with Cluster(ClusterConfig()) as cluster:
-        parts = PaxosApp(cluster).handlers
+        parts = PaxosApp(cluster).handlers.usual
     for action in ACTIONS:
         part, _, method = action.name.partition(".")
-        signature(getattr(parts[part], method)).bind(*action.args)
+        signature(getattr(parts[part](), method)).bind(*action.args)
 
 
 async def test_a_submitted_value_is_chosen_reported_and_shown() -> None:
