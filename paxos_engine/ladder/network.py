@@ -65,10 +65,15 @@ def describe_change(
     return ", ".join(parts)
 
 
+def count_links(cuts: Sequence[Sequence[str]]) -> int:
+    """Count the links among (sender, receiver) pairs; both directions are one link."""
+    return len({frozenset(pair) for pair in cuts})
+
+
 def _links(links: Sequence[tuple[str, ...]], state: str, one_way: str) -> list[str]:
     """Describe links that are now in `state`; `one_way` is the template for one direction."""
     if len(links) >= SUMMARIZE_LINKS_FROM:
-        return [f"{len(links)} links are {state}"]
+        return [f"{count_links(links)} links are {state}"]
     if len(links) == 2 and links[0] == links[1][::-1]:
         return [f"the link {'-'.join(links[0])} is {state}"]
     return [one_way.format(*link) for link in links]

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine import ClusterView, why_kept, why_pending
+from paxos_engine.ladder.network import count_links
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted, visible
@@ -51,7 +52,7 @@ def active_faults(view: ClusterView) -> Iterator[str]:
         together = len(acceptors.intersection(sides[0]))
         yield f"SPLIT: {together} of {len(acceptors)} connected"
     if cuts := view.faults.get("cuts"):
-        yield f"{counted(len(cuts), 'link')} cut".upper()
+        yield f"{counted(count_links(cuts), 'link')} cut".upper()
     slow = view.faults.get("disk_delays") or {}
     if view.faults.get("disk_delay"):
         yield "DISKS SLOW"
