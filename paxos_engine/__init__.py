@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from paxos_engine.journal.past import Past
     from paxos_engine.journal.recorded import read_past
     from paxos_engine.journal.replay import Hole
+    from paxos_engine.lab import Lab, LabError
     from paxos_engine.ladder.fold import Ladder
     from paxos_engine.roles.client import check_value
     from paxos_engine.roles.config import RIGHT, Rules
@@ -92,6 +93,7 @@ else:
             "journal.past": ["Past"],
             "journal.recorded": ["read_past"],
             "journal.replay": ["Hole"],
+            "lab": ["Lab", "LabError"],
             "ladder.fold": ["Ladder"],
             "roles.client": ["check_value"],
             "roles.config": ["RIGHT", "Rules"],
@@ -160,6 +162,8 @@ __all__ = [
     "Invariant",
     "JournalError",
     "Judgement",
+    "Lab",
+    "LabError",
     "Ladder",
     "Letter",
     "LogLine",

@@ -26,9 +26,9 @@ from paxos_engine.roles.events import Duplicated, Entry, Proposed, Sent, ValueCh
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
-from paxos_engine.scenarios.actions import NodeAction, PassTime, SwitchRules
+from paxos_engine.scenarios.actions import Action, NodeAction, PassTime, SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations, value_text
-from paxos_engine.scenarios.lab_world import LabWorld
+from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, LabWorld
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
 from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, read_scenario
@@ -333,6 +333,24 @@ class Lab:
             )
         return states
 
+    def acceptor_changes(self, move: int, instance: int) -> dict[int, list[AcceptorState]]:
+        """Return `acceptors(instance)` before a move and after each change in it, by `seq`."""
+        if not 1 <= move <= len(self.moves):
+            raise LabError(f"there is no move {move}: the last is {len(self.moves)}")
+        lab: Lab = self.fork()
+        lab.rewind(move - 1)
+        changes = {self.begins + len(lab.entries): lab.acceptors(instance)}
+        names = self.config.acceptor_names
+
+        def sample(entry: Entry) -> None:
+            latest = next(reversed(changes.values()))
+            if entry.node in names and (states := lab.acceptors(instance)) != latest:
+                changes[entry.seq] = states
+
+        lab._world = lab._world.copy([lab.entries.append, sample])
+        lab._advance(self.moves[move - 1])
+        return changes
+
     def pending(self) -> list[Envelope]:
         """Return the messages that can be delivered, oldest first."""
         return self._world.pending()
@@ -347,9 +365,13 @@ class Lab:
 
     # --- moves ---------------------------------------------------------------------------
 
-    def do(self, *actions: str) -> list[Entry]:
-        """Make one move of one or more scenario actions, and return its events."""
-        return self._move("\n".join(actions), by_content=False)
+    def do(self, *actions: str, progress: Progress | None = None) -> list[Entry]:
+        """Make one move of one or more scenario actions, and return its events.
+
+        While time passes, `progress` gets the virtual milliseconds done and their limit. It may
+        raise to cancel the move.
+        """
+        return self._move("\n".join(actions), progress=progress)
 
     def submit(self, *values: str) -> list[Entry]:
         """Submit values, in one move, to the newest primary, or else to the likeliest next one."""
@@ -387,12 +409,16 @@ class Lab:
                 skipped.append(position)
         return skipped
 
-    def _move(self, move: str, *, by_content: bool) -> list[Entry]:
-        self._advance(move, by_content=by_content)
+    def _move(
+        self, move: str, *, by_content: bool = False, progress: Progress | None = None
+    ) -> list[Entry]:
+        self._advance(move, by_content=by_content, progress=progress)
         self._find_branch()
         return self.entries[self.offsets[-2] :]
 
-    def _advance(self, move: str, *, by_content: bool = False) -> None:
+    def _advance(
+        self, move: str, *, by_content: bool = False, progress: Progress | None = None
+    ) -> None:
         lines = actions_of(move)
         if not lines:
             raise LabError("the move is empty")
@@ -400,7 +426,7 @@ class Lab:
         for position, line in enumerate(lines):
             if by_content:
                 lines[position] = match_by_content(line, self._world)
-            if error := self._world.execute(parse_line(lines[position])):
+            if error := self._execute(parse_line(lines[position]), progress):
                 if (
                     position
                     or len(self.entries) > self.offsets[-1]
@@ -416,6 +442,25 @@ class Lab:
             self._snapshots[len(self.moves)] = self._world.copy()
             if len(self._snapshots) > MAX_SNAPSHOTS:
                 del self._snapshots[min(self._snapshots)]
+
+    def _execute(self, action: Action, progress: Progress | None) -> str:
+        world, start = self._world, self.now
+        if progress is None or not isinstance(action, PassTime):
+            return world.execute(action)
+        limit = action.seconds or (MAX_RUN_ON if action.delivers else MAX_WAIT)
+
+        def report() -> bool:
+            progress(round(1000 * (world.now - start)), round(1000 * limit))
+            return False
+
+        interrupt, world.interrupt = world.interrupt, report
+        try:
+            return world.execute(action)
+        except BaseException:
+            self._restore(len(self.moves))
+            raise
+        finally:
+            world.interrupt = interrupt
 
     def _outcome(self, action: PassTime) -> str:
         world = self._world

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.lab import Lab, LabError
+from paxos_engine import Lab, LabError
 from paxos_engine.roles.events import HeartbeatHeard, Lost
 from paxos_engine.scenarios import WRONG_RULES
 from tests.lab.playing import assert_saves_and_repeats, press
@@ -163,3 +163,18 @@ def test_the_examples_in_the_manual_print_what_it_says(tmp_path, monkeypatch, ca
         exec(code, {})
         assert capsys.readouterr().out == output
     assert (tmp_path / "no-op.toml").read_text().split("[start]")[1].startswith('\nfrom = "lab"')
+
+
+def test_progress_can_cancel_a_move_and_does_not_change_its_events():
+    def cancel(done, total):
+        if done > total / 2:
+            raise InterruptedError
+
+    lab, reports = Lab(), []
+    with pytest.raises(InterruptedError):
+        lab.do("fail A1", "run-on 1 s", progress=cancel)
+    assert (lab.moves, lab.entries, lab.status("A1")) == ((), [], "up")
+    entries = lab.do("run-on 1 s", progress=lambda *report: reports.append(report))
+    assert entries == Lab().do("run-on 1 s")
+    assert reports == sorted(reports)
+    assert 500 < reports[-1][0] <= reports[-1][1] == 1000
