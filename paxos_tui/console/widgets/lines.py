@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from typing import Final
 
 from rich.cells import cell_len
+from rich.text import Text
 
 from paxos_engine import Header, words
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -13,6 +15,8 @@ from paxos_tui.picture.status import active_faults, status_sentences
 from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
+
+MAX_MESSAGE_LINES: Final = 4
 
 
 class Line(Drawn):
@@ -75,6 +79,24 @@ class TopLine(Line):
 class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
 
+    _wrapped: Sequence[Part] = ()  # the lines of a message that does not fit in one
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return the status, or one line of a long message."""
+        if y < len(self._wrapped):
+            return DrawnLine(_fitted([Part(" "), self._wrapped[y]], width))
+        return super().line(y, width)
+
+    def _wrap(self, message: Part) -> None:
+        width, lines = self.size.width - 1, []
+        if 0 < width < cell_len(message.text):
+            lines = [line.plain for line in Text(message.text).wrap(self.app.console, width)]
+        if len(lines) > MAX_MESSAGE_LINES:
+            lines[MAX_MESSAGE_LINES - 1 :] = [" ".join(lines[MAX_MESSAGE_LINES - 1 :])]
+        if len(lines) != len(self._wrapped):
+            self.styles.height = len(lines) or 1
+        self._wrapped = [Part(Quoted(line), message.paint) for line in lines]
+
     def show(self, timeline: Timeline, notes: Sequence[str], message: Part) -> None:
         """Update the line.
 
@@ -83,6 +105,7 @@ class StatusLine(Line):
             notes: background activity, such as a workload or a failed recording.
             message: a transient message that replaces everything else, unless it is empty.
         """
+        self._wrap(message)
         if message.text:
             self.set_parts([Part(" "), _quoted(message)])
             return
