@@ -231,7 +231,7 @@ _DISPLAY: Final = (
     Action("look.next_node", "N", "N", "previous node", "Select the previous node", (-1,)),
     Action(
         *("look.export_rows", "y", "y", "save as text"),
-        "Save the rows as text and as a Mermaid diagram, and copy the text",
+        "Export the rows as text and as a Mermaid diagram, and copy the text",
     ),
     Action(
         *("look.save_range", "Y", "Y", "save a range"),
@@ -241,7 +241,7 @@ _DISPLAY: Final = (
         *("look.copy", "ctrl+y", "ctrl+y", "copy"),
         "Copy the open explanation, or the row under the cursor, to the clipboard",
     ),
-    Action("look.screenshot", "P", "P", "screenshot", "Save the screen as an SVG file"),
+    Action("look.screenshot", "P", "P", "screenshot", "Export the screen as SVG, for slides"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
     Action(
         *("look.help", "question_mark,f1", "?", "help"),

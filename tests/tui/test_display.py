@@ -110,6 +110,8 @@ async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
         assert diagram.read_text(encoding="utf-8").startswith("sequenceDiagram\n")
         assert console.app.clipboard == text.read_text(encoding="utf-8")
         await console.press("m", "y")
+        text = text.with_stem(f"{text.stem}_2")
+        await console.wait_for_status(f"Saved {text}")
         await console.until(lambda: " arrived after " in text.read_text(encoding="utf-8"))
         await console.press("P")
         await console.until(lambda: list(tmp_path.glob("*.svg")))

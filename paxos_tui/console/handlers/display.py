@@ -158,7 +158,7 @@ class DisplayHandler(Handler):
         width, glyphs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
         opened = self.main.ladder.expanded_rows
         text = "\n".join(lines(header, rows, width, glyphs, opened, notes)) + "\n"
-        stem = _folder() / f"paxos-tui-ladder-{name}"
+        stem = _unused_stem(f"paxos-tui-ladder-{name}")
         try:
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
             drawn = "\n".join(diagram(header, rows, notes)) + "\n"
@@ -219,6 +219,15 @@ def _select(rows: list[Row], text: str) -> tuple[list[Row], str]:
     if not selected:
         raise ValueError(f"there are no rows for {kind} {span}")
     return selected, f"{kind}-{span}"
+
+
+def _unused_stem(name: str) -> Path:
+    """Return a path for an export that replaces no earlier one, such as that of another branch."""
+    stem, number = _folder() / name, 1
+    while any(os.path.lexists(stem.with_suffix(suffix)) for suffix in (".txt", ".mmd")):
+        number += 1
+        stem = stem.with_name(f"{name}_{number}")
+    return stem
 
 
 def _folder() -> Path:
