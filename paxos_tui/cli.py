@@ -494,14 +494,14 @@ def lab(
     require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
     from paxos_engine.lab import Lab, LabError  # noqa: PLC0415 - as above
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.lab import SINGLE_WELCOME, WELCOME, LabTimeline  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.lab import LabTimeline, welcome  # noqa: PLC0415 - as above
 
     start = Lab.single if single else Lab
     try:
         timeline = LabTimeline(start(rule, acceptors=acceptors, leaders=leaders))
     except LabError as error:
         fail(str(error))
-    timeline.remark = SINGLE_WELCOME if single else WELCOME
+    timeline.remark = welcome(timeline.lab)
     app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
     sys.exit(app.run_on_terminal(mouse=not no_mouse))
 

@@ -303,6 +303,8 @@ class ClusterView(HistoryView):
         node = self.nodes[entry.node]
         node.number = event.number
         node.written = max(node.written, event.mark)
+        if event.reason == "takeover":  # a textbook proposer starts over without stepping down
+            node.is_primary = False
         if not node.is_primary and node.phase != UNSEEN:  # a primary may prepare, too
             node.phase = "preparing"
 

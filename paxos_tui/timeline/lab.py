@@ -27,7 +27,11 @@ WELCOME: Final = (
 
 SINGLE_WELCOME: Final = (
     "L1 wants X, L2 wants Y, and you are the network. Press . to let L1 start,"
-    " > to deliver a row, and T to let the other one propose."
+    " > to deliver a row, and T to let the next one propose."
+)
+
+ONE_PROPOSER_WELCOME: Final = (
+    "L1 wants X, and you are the network. Press . to let L1 start, and > to deliver a row."
 )
 
 FIXED_RULES: Final = "The rules cannot be changed in a lesson."
@@ -89,6 +93,7 @@ class LabTimeline(Timeline):
         self._move_ends = [lab.begins + offset for offset in lab.offsets]
         self._choices_after: dict[int, list[Choice]] = {len(lab.moves): lab.choices()}
         self._earlier: Lab | None = None
+        self._acceptor_changes: dict[tuple[int, int], dict[int, list[AcceptorState]]] = {}
         self._branches, self.remark = None, ""
         for listener in self.listeners:
             listener()
@@ -148,15 +153,27 @@ class LabTimeline(Timeline):
         return self._choices
 
     def acceptors(self, instance: int) -> list[AcceptorState] | None:
-        """Return the acceptors' real state, or None if the cursor is not between two moves.
+        """Return the acceptors' real state, or None if only the events can tell it.
 
         Events do not show all of it: a wrong rule may forget a vote without saying so.
         """
         end = self._move_ends[self.move_number]
         if not self.follows and any(self.seq < row.seq <= end for row in self.ladder().rungs):
-            return None
+            return self._acceptors_within_move(instance)
         lab = self._lab_at_cursor()
         return lab.acceptors(instance) if lab is not None else None
+
+    def _acceptors_within_move(self, instance: int) -> list[AcceptorState] | None:
+        if self.is_busy or self.is_seeking or not self.move_number:
+            return None
+        key = (self.move_number, instance)
+        if key not in self._acceptor_changes:
+            lab = self._lab_at_cursor()
+            if lab is None or not lab.wrong_rule:
+                return None  # the events are complete, which saves replaying the move
+            self._acceptor_changes[key] = lab.acceptor_changes(*key)
+        changes = self._acceptor_changes[key]
+        return next((changes[seq] for seq in reversed(changes) if seq <= self.seq), None)
 
     def _lab_at_cursor(self) -> Lab | None:
         number = self.move_number
@@ -200,6 +217,13 @@ class LabTimeline(Timeline):
     def _moment_of(self, rows: list[Row], at: int) -> int:
         """Return the row's cursor `seq`, within its first move, while its messages are held."""
         return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
+
+
+def welcome(lab: Lab) -> str:
+    """Return the first remark for a lab that begins at a built-in start."""
+    if not lab.is_single:
+        return WELCOME
+    return SINGLE_WELCOME if len(lab.config.leader_names) > 1 else ONE_PROPOSER_WELCOME
 
 
 def index_snapshot(timeline: Timeline) -> IndexSnapshot:

@@ -198,3 +198,65 @@ async def test_a_vote_that_a_wrong_rule_forgets_is_not_shown() -> None:
         assert console.acceptors()[2] == "value - X -"
         await console.go_up_to("accepted #2")
         assert console.acceptors()[2] == "value X X -"
+
+
+async def test_a_forgotten_vote_is_not_shown_in_the_middle_of_a_move() -> None:
+    lab = Lab("forget-votes")
+    lab.do("deliver accept L1->A1,A2", "crash A1", "restart A1", "deliver accept L1->A3", "fail L1")
+    async with open_lab(lab) as console:
+        await console.go_up_to("A1 is back")
+        assert console.acceptors()[2] == "value - X -"
+        await console.go_up_to("accepted #2")
+        assert console.acceptors()[2] == "value X X -"
+
+
+async def test_a_long_run_shows_how_far_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
+    release, report = threading.Event(), work.Job.report
+
+    def stall(job: work.Job[object], done: int, total: int) -> None:
+        report(job, done, total)
+        release.wait(30)
+
+    monkeypatch.setattr(work, "QUICK_SECONDS", 0)
+    monkeypatch.setattr(work.Job, "report", stall)
+    async with open_lab() as console:
+        console.press_at_once(" ")
+        await console.wait_for_question("Running the nodes")
+        await console.until(lambda: "0%" in console.app.screen._bar.text)
+        release.set()
+        await console.until(lambda: console.timeline.moves == ("run-on",))
+
+
+async def test_a_long_refusal_is_wrapped() -> None:
+    async with open_lab() as console:
+        status = console.app.main._status
+        await console.keys("M")
+        await console.type("deliver the first accept to the second acceptor")
+        await console.until(lambda: status.size.height > 1)
+        assert " ".join(lines_of(status)).split() == console.last_message().split()
+        await console.keys(".")
+        await console.until(lambda: status.size.height == 1)
+
+
+async def test_textbook_a_proposer_that_tries_again_is_in_phase_1_and_can_fail_there() -> None:
+    lab = Lab.single()
+    lab.do("claim L1", "deliver prepare *->*", "deliver promise *->*", "claim L1")
+    async with open_lab(lab) as console:
+        assert "ph. 1" in console.screen()
+        await console.moves("p p")
+        assert lab.moves[1:] == ("fail L1", "recover L1")
+        for key, reason in (("g", "only one instance"), ("w", "its own value")):
+            await console.keys(key)
+            assert reason in console.last_message()
+
+
+async def test_exports_of_two_branches_do_not_replace_each_other(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PAXOS_TUI_SCREENSHOTS", str(tmp_path))
+    async with open_lab() as console:
+        await console.keys("1 y backspace 2 y tab")
+        await console.wait_for_text("do not differ")
+    first, second = (path.read_text(encoding="utf-8") for path in sorted(tmp_path.glob("*.mmd")))
+    assert "A1 fails" in first
+    assert "A2 fails" in second

@@ -83,3 +83,18 @@ async def test_an_old_recording_is_refused_in_one_line() -> None:
         await console.keys("end O")
         assert console.app.viewer.is_home
         assert console.last_message().startswith("This file does not have the turns")
+
+
+async def test_an_answer_of_the_live_cluster_is_not_shown_in_the_lab() -> None:
+    async with open_console((80, 24)) as live:
+        console, majority = LabDriver(live.app, live.pilot), ("A1", "A2", "A3")
+        for node in majority:
+            console.cluster.fail(node)
+        await console.submit("set x 1")
+        await console.keys("O")
+        ((_, answer),) = console.app.submit._pending
+        for node in majority:
+            console.cluster.recover(node)
+        await console.until(answer.done)
+        console.app.frame()
+        assert "-> ok" not in console.status()

@@ -90,6 +90,8 @@ class SubmitHandler(ClusterHandler):
 
     def show_replies(self) -> None:
         """Show the outcomes of completed commands that the user entered."""
+        if not self.viewer.is_home:
+            return  # in a lab or a scenario, the answer would seem to come from there
         done = [pair for pair in self._pending if pair[1].done()]
         for value, future in done:
             self._pending.remove((value, future))

@@ -89,6 +89,9 @@ class BranchPane(LineTable):
         if len(branches) == 1:
             hint = Part("  Undo a move and make another to start a second branch.", "dim")
             self._rows.append((branches[0].name, [hint]))
+        elif branches and not branches[0].differences:
+            hint = Part("  The branches do not differ in what is chosen.", "dim")
+            self._rows.append((branches[-1].name, [hint]))
         return self._rows
 
     def row_count(self) -> int:

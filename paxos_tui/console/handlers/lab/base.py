@@ -55,9 +55,9 @@ class LabHandler(JobHandler):
         assert isinstance(timeline, LabTimeline), "these actions are dispatched only in the lab"
         return timeline
 
-    def do(self, *actions: str) -> None:
-        """Make one move at the cursor."""
-        self.change(lambda lab: lab.do(*actions))
+    def do(self, *actions: str, then: Callable[[object], None] | None = None) -> None:
+        """Make one move at the cursor, with a progress bar if it takes long."""
+        self._change(lambda lab, job: lab.do(*actions, progress=job.report), then)
 
     def change(self, work: Callable[[Lab], T], then: Callable[[T], None] | None = None) -> None:
         """Rewind the lab to the cursor, apply `work`, and show the result.
@@ -66,18 +66,21 @@ class LabHandler(JobHandler):
             work: changes the lab, on a worker thread. If it raises `LabError`, nothing changes.
             then: gets the result of `work` before the screen is painted.
         """
+        self._change(lambda lab, _: work(lab), then)
+
+    def _change(self, work: Callable[[Lab, Job[T]], T], then: Callable[[T], None] | None) -> None:
         timeline = self.timeline
         timeline.finish_seek()
         timeline.queued_moves.clear()
         lab, number, branch = timeline.lab, timeline.move_number, timeline.branch
 
-        def apply(_: Job[T]) -> T:
+        def apply(job: Job[T]) -> T:
             try:
                 if number < len(lab.moves):
                     lab.rewind(number)
-                result = work(lab)
+                result = work(lab, job)
                 lab.choices()  # cached by the lab; finding the next timer may take a while
-            except LabError:
+            except (LabError, CancelledError):
                 lab.go_to(timeline.moves)
                 raise
             finally:

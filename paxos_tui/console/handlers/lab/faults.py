@@ -11,6 +11,7 @@ from typing import Final
 
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.roles.typed import parse_value
+from paxos_engine.roles.values import ZERO
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.handlers.network import (
     complete_groups,
@@ -70,7 +71,8 @@ class FaultHandler(LabHandler):
 
     def workload(self) -> None:
         """Refuse, because a workload needs a running clock."""
-        self.refuse("Time stands still in the lab. Press s for one value, or b for several.")
+        if self._has_clients():
+            self.refuse("Time stands still in the lab. Press s for one value, or b for several.")
 
     rate = workload
 
@@ -93,8 +95,21 @@ class FaultHandler(LabHandler):
 
     def toggle_primary(self) -> None:
         """Fail the primary, or recover a primary that was failed earlier."""
+        if self.timeline.is_single:
+            self._toggle_proposer()
+            return
         failed = failed_primary(self.timeline.view)
         self._do_for(lambda lab: f"recover {failed}" if failed else f"fail {_primary(lab)}")
+
+    def _toggle_proposer(self) -> None:
+        """Recover a failed proposer, or else fail the one that has got furthest."""
+        leaders = self.timeline.view.leaders
+        failed = [node for node in leaders if node.status == "failed"]
+        started = [node for node in leaders if node.status == "up" and node.phase != "following"]
+        if nodes := failed or started:
+            self.toggle(max(nodes, key=lambda node: (node.is_primary, node.number or ZERO)).name)
+        else:
+            self.refuse("No leader is proposing. Press T to let one start.")
 
     def recover_all(self) -> None:
         """Recover every node that can come back."""
@@ -172,7 +187,9 @@ class FaultHandler(LabHandler):
 
     def fill_gaps(self) -> None:
         """Make the primary fill its gaps now."""
-        if self.timeline.view.open_gaps:
+        if self.timeline.is_single:
+            self.refuse("There is only one instance here, so there are no gaps.")
+        elif self.timeline.view.open_gaps:
             self.change(lambda lab: lab.do(f"fill-gaps {_primary(lab)}"), self.select_newest)
         else:
             self.refuse("There is no gap. Lose the accepts of one value, and get the next chosen.")

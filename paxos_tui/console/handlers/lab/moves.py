@@ -125,7 +125,7 @@ class MoveHandler(LabHandler):
         if self.timeline.has_fixed_rules and any(x.lower().startswith("rules") for x in lines):
             self.refuse(FIXED_RULES)
         else:
-            self.change(lambda lab: lab.do(*lines), self.select_newest)
+            self.do(*lines, then=self.select_newest)
 
     def undo(self) -> None:
         """Undo the last move before the cursor, and select its message again."""
