@@ -13,6 +13,7 @@ from paxos_engine import Cluster, Entry
 from paxos_engine.roles.events import Crashed
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.dialogs import MESSAGE_SECONDS, WARNING_SECONDS
+from paxos_tui.console.handlers.course import CourseHandler
 from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.explain import ExplainHandler
 from paxos_tui.console.handlers.lab.entry import EntryHandler
@@ -42,6 +43,7 @@ def test_each_action_is_a_method_of_a_part_of_the_console() -> None:
         "nodes": NodeHandler,
         "network": NetworkHandler,
         "time": SeekHandler,
+        "course": CourseHandler,
     }
     parts |= {"look": DisplayHandler, "why": ExplainHandler, "enter": EntryHandler}
     for action in ACTIONS:
