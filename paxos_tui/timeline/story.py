@@ -9,6 +9,7 @@ from itertools import islice, takewhile
 from typing import Final
 
 from paxos_engine.scenarios import WRONG_RULES, Performance, Scenario, perform
+from paxos_engine.scenarios.model import SINGLE_START
 from paxos_tui.timeline.player import SPEEDS, Narration
 from paxos_tui.timeline.verdict import describe_violation
 
@@ -29,6 +30,11 @@ class NarratedScenario:
     def scenario(self) -> Scenario:
         """The scenario that was run."""
         return self.performance.scenario
+
+    @property
+    def is_single(self) -> bool:
+        """Whether the scenario starts from the textbook case."""
+        return self.scenario.start.source == SINGLE_START
 
     @cached_property
     def narration(self) -> Narration:

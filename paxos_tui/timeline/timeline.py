@@ -44,6 +44,7 @@ class Timeline:
     """
 
     is_live = False
+    is_single = False  # the textbook case: one instance, and no clients or elections
     story: NarratedScenario | None = None
     origin: Past | Path | Scenario | None = None  # the run that a lab continues
 
@@ -445,6 +446,7 @@ class ScenarioTimeline(Timeline):
         super().__init__(source, RecordedIndex(source), title, story.narration, story.speed)
         self.story = story
         self.origin = story.scenario
+        self.is_single = story.is_single
 
     @property
     def violation(self) -> Violation | None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import TraceFile
+from paxos_engine import Lab, TraceFile
 from paxos_engine.scenarios import perform, read_scenario
 from paxos_tui.commands.scenarios import run_and_record
 from paxos_tui.console.handlers.lab import entry
@@ -98,3 +98,20 @@ async def test_an_answer_of_the_live_cluster_is_not_shown_in_the_lab() -> None:
         await console.until(answer.done)
         console.app.frame()
         assert "-> ok" not in console.status()
+
+
+async def test_a_saved_textbook_branch_plays_without_clients_and_elections(tmp_path: Path) -> None:
+    lab = Lab.single()
+    lab.do("claim L1", "run-on")
+    (path,) = lab.save(tmp_path / "textbook")
+    async with open_lab(timeline_of(NarratedScenario(perform(read_scenario(path))))) as console:
+        await console.press("end")
+        assert "X is chosen" in console.status()
+        assert not any(word in console.app.main._heads.text for word in ("C1", "★"))
+        assert "L1 leads" not in console.screen()
+
+
+async def test_escape_closes_a_filter_that_was_opened_over_an_explanation() -> None:
+    async with open_lab() as console:
+        await console.keys("enter slash escape")
+        assert not console.app.main.query_one("#filter").display

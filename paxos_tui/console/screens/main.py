@@ -216,6 +216,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         view_changed = (timeline.follows, view) != self._seen
         self._seen = (timeline.follows, view)
         lab = timeline if isinstance(timeline, LabTimeline) else None
+        self.ladder.shows_elections = self._heads.shows_elections = not timeline.is_single
         self._show_lab(lab, columns)
         self._top.show(timeline)
         self._heads.show(view, columns, self.selected_node, self.glyphs)
@@ -244,6 +245,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _set_run_classes(self, timeline: Timeline, *, update: bool = True) -> None:
         classes = {
             "-recorded": not (timeline.is_live or isinstance(timeline, LabTimeline)),
+            "-single": timeline.is_single,
             "-told": timeline.story is not None,
             "-untouched": is_untouched(timeline),
             "-split": bool(partition_sides(timeline.view)),
@@ -254,10 +256,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if lab is not self.branches.timeline:
             self.branches.timeline = lab
             self.set_class(lab is not None, "-lab")
-            self.set_class(lab is not None and lab.is_single, "-single")
             self.ladder.in_lab = lab is not None
-            self.ladder.shows_elections = not self.has_class("-single")
-            self._heads.shows_elections = self.ladder.shows_elections
             self._tabs.set_names(LAB_SIDE if lab else SIDE)
             self._bring_to_front("branches" if lab else "node")
             self.call_after_refresh(self.redraw)
@@ -279,7 +278,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
         nodes = ordered(timeline.header, timeline.senders)
-        if isinstance(timeline, LabTimeline) and timeline.is_single:
+        if timeline.is_single:
             nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
         for_labels = LAB_LABEL_WIDTH if isinstance(timeline, LabTimeline) else DEFAULT_LABEL_WIDTH
@@ -444,6 +443,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def open_filter(self) -> None:
         """Open the filter field; the rows are filtered as the user types."""
         field = self.query_one("#filter", Input)
+        self.remove_class("-why")  # or escape would close it, and leave the field open
         # Focus synchronously, so that the next character typed does not trigger an action.
         field.display = True
         self.set_focus(field)

@@ -16,7 +16,7 @@ from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
-MAX_MESSAGE_LINES: Final = 4
+MAX_MESSAGE_LINES: Final = 5
 
 
 class Line(Drawn):
@@ -118,8 +118,8 @@ class StatusLine(Line):
         first = [Part(f"{note}.", "fault") for note in notes]
         if isinstance(timeline, LabTimeline):
             first += _lab_advice(timeline)
-            if timeline.is_single:
-                redundant, others = [], [_single_status(timeline)]
+        if timeline.is_single:
+            redundant, others = [], [_single_status(timeline)]
         fitting = fit_sentences(first, redundant, others, self.size.width - 1)
         self.set_parts(
             [Part(" "), *(piece for part in fitting for piece in (_quoted(part), Part(" ")))]
@@ -142,8 +142,8 @@ def _lab_advice(lab: LabTimeline) -> list[Part]:
     return []
 
 
-def _single_status(lab: LabTimeline) -> Part:
-    values = [visible(words(value), 20) for _, value in lab.view.chosen_values(lab.focus)]
+def _single_status(timeline: Timeline) -> Part:
+    values = [visible(words(value), 20) for _, value in timeline.view.chosen_values(1)]
     if len(values) > 1:
         return Part(f"{' and '.join(values)} are both chosen.", "fault")
     return Part(f"{values[0]} is chosen.", "chosen") if values else Part("Nothing is chosen yet.")
