@@ -109,7 +109,20 @@ def _syntax_error_text(file: str, text: str, error: tomllib.TOMLDecodeError) -> 
         return f"{file}: not valid TOML: {error}"
     line = found[2] or str(len(text.splitlines()) or 1)
     where = f", column {found[3]}" if found[3] else ""
-    return f"{file}:{line}: not valid TOML: {found[1]}{where}"
+    return f"{file}:{line}: not valid TOML: {found[1]}{where}{_syntax_hint(text, int(line))}"
+
+
+def _syntax_hint(text: str, line: int) -> str:
+    """Name the likely cause of a TOML error in a line, or return ""."""
+    source = "".join(text.split("\n")[line - 1 : line])
+    if table := re.match(r"\s*\[{1,2}(step|aside)\]", source):
+        return f" (begin every {table[1]} with [[{table[1]}]])"
+    unquoted = re.split("[\"'#]", source)[0]
+    if "\N{NO-BREAK SPACE}" in unquoted:
+        return " (replace the no-break space with a plain one)"
+    if re.search("[\u2018-\u201e]", unquoted):
+        return ' (replace the curly quotes with ")'
+    return " (remove the Markdown fence)" if source.startswith("```") else ""
 
 
 def _parse_top(top: TomlTable) -> Scenario:

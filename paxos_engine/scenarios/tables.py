@@ -139,7 +139,8 @@ class TomlTable:
         """Return a nested table, which is empty if the key is absent."""
         value = self._raw.get(key, {})
         if not isinstance(value, dict):
-            raise self.error(key, f"write a table [{key}], not {value!r}")
+            header = ".".join(part for part in (*self._path, key) if isinstance(part, str))
+            raise self.error(key, f"write a table [{header}], not {value!r}")
         return self._child(value, key)
 
     def tables(self, key: str) -> list[TomlTable]:

@@ -57,6 +57,12 @@ def test_a_puzzle_can_be_added_to_an_ordinary_scenario(tmp_path: Path) -> None:
         ("double accepted A1", "double accepted A7", 2, "there is no node 'A7'"),
         ('["No", "Yes"]', '["No"]', 2, "2 to 9 different answers"),
         ("hints =", "hint =", 2, "no such key"),
+        ("goal = {", 'goal = "X wins" # {', 2, "write a table [puzzle.goal]"),
+        ("claim L1", "propose L1", 2, "write claim L1"),
+        ("[[step]]\nask", "[step]\nask", 2, "begin every step with [[step]]"),
+        ("hints = ", "hints =\u00a0", 2, "no-break space"),
+        ('"count"', "\u201ccount\u201d", 2, "curly quotes"),
+        ("id =", "```toml\nid =", 2, "Markdown fence"),
     ],
 )
 def test_a_mistake_names_file_and_line(
