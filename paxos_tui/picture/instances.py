@@ -101,7 +101,7 @@ def _label(view: ClusterView, instance: int, which: int, width: int) -> list[Par
         return _value_with_remark(text, "accepted", remark, "gap", width)
     under = view.chosen_number(instance)
     if not view.known_by(instance) and not view.is_incomplete(instance):
-        remark, paint = "chosen, but no leader knows it", "fault"
+        remark, paint = "chosen, but no leader knows", "fault"
     elif found := _found_by(view, instance):
         remark = f"found by {found}"
     elif isinstance(value, Command) and value in view.done_before(instance):

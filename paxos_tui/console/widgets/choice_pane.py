@@ -38,10 +38,12 @@ class ChoicePane(Drawn):
     """Shows one line per round of messages in flight; the selected message is in brackets."""
 
     _shown: Sequence[_Line] = ()
+    _source: tuple[LabTimeline, Columns] | None = None
     _top = 0
 
     def show(self, timeline: LabTimeline, columns: Columns) -> None:
         """Paint the choices at the cursor, scrolled to the selection."""
+        self._source = (timeline, columns)
         choices, height = timeline.choices, max(1, self.size.height - 1)
         lines = [*_lines(choices, columns)]
         if all(choice.kind == "wait" for choice in choices.rows):
@@ -61,6 +63,15 @@ class ChoicePane(Drawn):
         heading = _Line(-1, heading_rule(title, columns, hint))
         self._shown = [heading, *lines[self._top : self._top + height]]
         self.refresh_changed()
+
+    def on_resize(self) -> None:
+        """Fill the new height at once: a hidden pane has kept only one line."""
+        if self._source is not None:
+            self.show(*self._source)
+
+    def on_hide(self) -> None:
+        """Release the lab, which may have been closed."""
+        self._source = None
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return one line."""

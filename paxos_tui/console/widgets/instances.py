@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import ClassVar
 
 from textual import events
@@ -101,7 +102,8 @@ class Instances(InstanceTable):
         """Return the row of one instance."""
         assert self.view is not None
         instance, which = self.instance_of_row(number)
-        return instance_row(self.view, instance, self.columns, self.glyphs, which)
+        columns = replace(self.columns, width=width)  # without the scroll bar
+        return instance_row(self.view, instance, columns, self.glyphs, which)
 
 
 class NodeTable(InstanceTable):
