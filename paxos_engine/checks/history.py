@@ -27,6 +27,7 @@ from paxos_engine.roles.events import (
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import Command, commands_of, value_of
 from paxos_engine.trace.value_text import brief
+from paxos_engine.trace.wording import counted
 
 LEARNED_IS_CHOSEN: Final = "what is learned was chosen"
 VOTERS_ARE_QUORUM: Final = "learned from a quorum of distinct acceptors"
@@ -87,8 +88,8 @@ class LearnerCheck(InvariantCheck):
             distinct = self._quorums.distinct(event.voters)
             if len(distinct) < self._quorums.phase2:
                 text = (
-                    f"{entry.node} learned instance {event.instance} from {len(distinct)} distinct"
-                    f" acceptors, {self._quorums.phase2} needed"
+                    f"{entry.node} learned instance {event.instance} from"
+                    f" {counted(len(distinct), 'distinct acceptor')}, {self._quorums.phase2} needed"
                 )
                 return Violation(VOTERS_ARE_QUORUM, (entry.seq,), text)
         is_chosen = self._agreement.is_chosen(event.instance, event.value)

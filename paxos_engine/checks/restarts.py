@@ -20,6 +20,7 @@ from paxos_engine.roles.events import (
     Synced,
     Violation,
 )
+from paxos_engine.roles.values import ZERO
 
 SURVIVES: Final = "what is durable survives a restart"
 NOT_INVENTED: Final = "a restart invents nothing"
@@ -137,7 +138,8 @@ def _check_promises(entry: Entry, event: Restarted, state: TrackedAcceptor) -> V
         return None
     binding = state.binding_up_to(event.mark)
     if promised < binding:
-        text = f"{entry.node} restarts with promise {promised}, but had promised {binding}"
+        kept = "no promise" if promised == ZERO else f"promise {promised}"
+        text = f"{entry.node} restarts with {kept}, but had promised {binding}"
         return Violation(SURVIVES, (entry.seq,), text)
     if promised > state.highest_up_to(event.mark):
         text = f"{entry.node} restarts with the promise of {promised}, which it never gave"
