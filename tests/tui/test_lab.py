@@ -64,7 +64,8 @@ async def test_textbook_the_second_proposer_adopts_the_value() -> None:
         assert "A1" in await console.why("enter")
         await console.moves(">")
         assert "X is chosen" in console.status()
-        assert not any(word in console.screen() for word in ("C1", "primary", "heartbeat", "lead"))
+        screen = console.screen().replace("gap filling, heartbeats", "")  # names of panes
+        assert not any(word in screen for word in ("C1", "primary", "heartbeat", "lead"))
 
 
 async def test_textbook_two_proposers_duel() -> None:

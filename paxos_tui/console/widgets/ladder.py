@@ -263,7 +263,10 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         legend, hint = "cleared", "escape shows all"
     else:
         panes = ["branches"] if pane.in_lab else []
-        if pane.shows_elections:  # the textbook case has neither gaps nor heartbeats
+        # Lessons on a single instance come before those that explain these panes.
+        if pane.shows_elections or not pane.screen.has_class("-lesson"):
+            if pane.screen.has_class("-single", "-low"):
+                panes.append("instance table")
             panes += ["gap filling", "heartbeats"]
         for parts in (
             (legend, hint),
