@@ -1,4 +1,4 @@
-"""Repeats a student's moves under the right rules, and finds the move at which they differ."""
+"""Repeats a student's moves under the right rules, and finds the move at which they fail."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from paxos_engine.scenarios.expectations import value_text
 
 @dataclass(frozen=True, slots=True)
 class Divergence:
-    """The first move that has another effect under the right rules.
+    """The move at which the right rules stop the student.
 
     Args:
         move: its number among the student's moves, from 1.
@@ -35,7 +35,7 @@ class Comparison:
 
     Args:
         moves: the moves that remain possible, with the message ids of the replay.
-        divergence: None if the rules made no difference.
+        divergence: None if no decision differs, or if the moves still meet the goal.
         outcome: a sentence that says how these moves end.
     """
 
@@ -47,16 +47,27 @@ class Comparison:
 def compare_with_right_rules(lesson: Lesson, wrong: Lab) -> Comparison:
     """Repeat the moves of `wrong` from the start of the task, under the right rules."""
     right = lesson.lab_after(lesson.puzzle.after)
-    divergence = None
+    divergence, is_decisive = None, False
     for number, move in enumerate(wrong.moves, 1):
         start = len(right.entries)
         is_impossible = bool(right.replay([move]))
-        if divergence is None:
+        if not is_decisive:
             before = wrong.entries[wrong.offsets[number - 1] : wrong.offsets[number]]
             if found := _first_difference(before, right.entries[start:]):
                 instead = "the move is impossible" if is_impossible else found[1]
-                divergence = Divergence(number, len(right.moves), found[0], instead)
+                is_decisive = not _can_still_succeed(lesson, right, wrong.moves[number:])
+                if is_decisive or divergence is None:
+                    divergence = Divergence(number, len(right.moves), found[0], instead)
+    if not lesson.unmet(right):
+        divergence = None
     return Comparison(right.moves, divergence, _outcome(lesson, right))
+
+
+def _can_still_succeed(lesson: Lesson, right: Lab, remaining: Iterable[str]) -> bool:
+    """Return whether the remaining moves meet the goal if the wrong rule begins only now."""
+    trial = right.fork()
+    trial.replay([f"rules {lesson.wrong_rule}", *remaining])
+    return not lesson.unmet(trial)
 
 
 def _outcome(lesson: Lesson, lab: Lab) -> str:

@@ -89,6 +89,7 @@ class LessonSession:
         self._has_asked_for_solution = False
         self._advice: Paragraph | None = None  # shown below the task
         self._hint: Paragraph | None = None
+        self._dead_ends: set[tuple[str, ...]] = set()  # move sequences that rule out the goal
         self._comparison: Comparison | None = None
         self._solution = tuple(move for _, move in lesson.puzzle.solution)
         self.timeline = self._attempt = LessonTimeline(lesson.lab(), self)
@@ -197,7 +198,11 @@ class LessonSession:
         elif is_watching:
             self._advice = Paragraph(f"Solution: {describe_move(lab.moves[-1])}")
         elif lesson.is_out_of_reach(lab):
-            text = "The goal is out of reach from here. Go back with Backspace."
+            self._dead_ends.add(lab.moves)
+            move = min(len(end) for end in self._dead_ends if lab.moves[: len(end)] == end)
+            count = len(lab.moves) - move + 1
+            times = f" {count} times" if count > 1 else ""
+            text = f"Move {move} put the goal out of reach. Press Backspace{times} to undo it."
             self._advice = Paragraph(text, "fault")
         elif aside := lesson.aside(lab):
             self._advice = Paragraph(aside)
@@ -215,14 +220,15 @@ class LessonSession:
             yield from self._introduction()
         elif self.stage is Stage.TASK:
             yield Paragraph(f"Task: {self.lesson.puzzle.task}", "strong")
-            if self._advice is not None:
-                yield self._advice
+            # Advice is about the latest move, so it does not hold in the past.
+            if advice := self._advice if self.timeline.follows else self._hint:
+                yield advice
             elif rule := self.lesson.wrong_rule:
                 yield Paragraph(f"Wrong rule: {WRONG_RULES[rule].wrong}.")
         elif self.stage is Stage.SOLVED:
             yield Paragraph("Solved!", "chosen")
             if not self.is_finished:
-                yield Paragraph("That took a wrong rule. Would the same moves break real Paxos?")
+                yield Paragraph("That was under a wrong rule. Would your moves break real Paxos?")
         elif self.stage is Stage.REPLAY:
             yield from self._replay()
         elif comparison is not None:
@@ -263,7 +269,7 @@ class LessonSession:
             yield Paragraph("The same moves, under the right rule:", "strong")
             yield from (Paragraph(describe_move(move)) for move in self.timeline.moves[-1:])
         elif divergence is None:
-            yield Paragraph("The right rule changes no promise, proposal or vote here.", "strong")
+            yield Paragraph("The right rule stops none of your moves.", "strong")
         else:
             moves = self._attempt.moves
             where = f"move {divergence.move} of {len(moves)}"

@@ -8,7 +8,9 @@ from typing import Any
 import pytest
 from textual.pilot import Pilot
 
+from paxos_engine.lab import Lab
 from paxos_engine.lessons.catalog import Course, read_course
+from paxos_engine.lessons.comparison import compare_with_right_rules
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession, LessonTimeline
@@ -92,6 +94,10 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         assert "L2 has heard of A1's vote" in text(console)
         await console.keys(">")
         assert "out of reach" in text(console)
+        await console.keys(">")
+        assert "Move 3 put the goal out of reach. Press Backspace 2 times" in text(console)
+        await console.keys("home")
+        assert "out of reach" not in text(console)
         await console.keys("V space")
         assert "Solved!" in text(console)
         await console.keys("enter")
@@ -134,6 +140,51 @@ async def test_a_branch_is_exported_and_saved_with_its_narration(tmp_path: Path)
     exports.append(call("play", str(tmp_path / "a.toml"), "--ladder").stdout)
     assert ["Make L1 fail." in export for export in exports] == [True] * 3
     assert "Lose accept #2 1.L1 from L1 to A1." in exports[-1]
+
+
+def attempt(name: str, moves: str) -> Lab:
+    """Return a lesson's lab after moves that are separated by semicolons."""
+    lab = COURSE.find(name).lab()
+    for move in moves.split("; "):
+        lab.do(move)
+    return lab
+
+
+def test_the_replay_passes_over_a_harmless_difference() -> None:
+    # L2 learns Y one vote too early, but gets the second vote anyway.
+    lab = attempt(
+        "overlap",
+        "deliver accept L2->A2,A3; deliver accepted A2->L2; deliver accepted A3->L2; "
+        "deliver accept L1->A1; deliver accepted A1->L1",
+    )
+    found = compare_with_right_rules(COURSE.find("overlap"), lab).divergence
+    assert found is not None
+    assert (found.move, found.wrong) == (5, "L1 concludes that X is chosen in #1")
+    assert "from 1 distinct acceptor, 2 needed" in lab.violations[0].text
+
+
+def test_a_forgotten_promise_is_not_shown_as_a_number() -> None:
+    (violation,) = attempt("disk", "power-cut A2; restart A2").violations
+    assert violation.text == "A2 restarts with no promise, but had promised 1.L2"
+
+
+@pytest.mark.parametrize(
+    ("name", "moves"),
+    [
+        ("overlap", "deliver accept L2->*; deliver accept L1->*"),
+        ("highest", "deliver promise *->L1"),
+        ("stale-accept", "deliver accept L1->*; deliver prepare L2->*; deliver promise *->L2"),
+        ("disk", "deliver accept L2->*"),
+    ],
+)
+def test_the_obvious_wrong_attempt_is_explained(name: str, moves: str) -> None:
+    assert "Backspace" in COURSE.find(name).aside(attempt(name, moves))
+
+
+async def test_the_single_instance_lab_names_the_four_panes() -> None:
+    async with open_lab(Lab.single(), fps=0) as console:
+        for pane in ("instance table", "message log", "gap filling", "heartbeats"):
+            assert pane in painted(console)
 
 
 SCREENS = {

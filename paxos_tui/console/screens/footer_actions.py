@@ -45,7 +45,10 @@ def _lab_actions(lab: LabTimeline) -> list[Action]:
     named = {action.name: _relabel(action, lab) for action in ACTIONS}
     first = ["look.help", *lab.extra_actions, *(["time.violation"] if lab.violation else [])]
     usual = ["look.quit"] if lab.is_single else ["submit.one", "nodes.toggle_primary", "look.quit"]
-    hidden = ("branch.rules", "branch.break_it") if lab.has_fixed_rules else ()
+    hidden = ["branch.rules", "branch.break_it"] if lab.has_fixed_rules else []
+    if isinstance(lab, LessonTimeline):
+        first.append("course.lessons")
+        hidden.append("branch.save")
     ranked = [action for action in LAB_ACTIONS if action.footer_rank and action.name not in hidden]
     ranked += [named[name]._replace(footer_rank=USUAL_KEYS_RANK) for name in usual]
     ranked = [a._replace(key_label="bksp") if a.keys == "backspace" else a for a in ranked]
