@@ -7,6 +7,7 @@ while they run: after its first copy a node was 10% slower, and a view 25%.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from inspect import get_annotations
 from types import FunctionType
 from typing import Any, Final, TypeVar
 
@@ -21,7 +22,7 @@ _cache: Final[dict[type[Any], Sequence[str]]] = {}
 
 
 def attributes_of(obj: object) -> Sequence[str]:
-    """Return the names of an object's attributes; `__init__` has to assign all of them."""
+    """Return the object's attributes that `__init__` assigns or its class annotates."""
     cached = _cache.get(type(obj))
     if cached is None:
         cached = _cache[type(obj)] = _find_attributes(obj)
@@ -33,6 +34,9 @@ def _find_attributes(obj: object) -> Sequence[str]:
     names = dict.fromkeys(getattr(kind, "__struct_fields__", ()))
     for base in reversed(kind.__mro__):
         names.update(dict.fromkeys(getattr(base, "__slots__", ())))
+        if "__slots__" not in vars(base):
+            annotated = get_annotations(base).items()
+            names.update(dict.fromkeys(n for n, hint in annotated if "ClassVar" not in str(hint)))
         init = vars(base).get("__init__")
         if isinstance(init, FunctionType):  # `co_names` has the attributes, among other names
             names.update(dict.fromkeys(n for n in init.__code__.co_names if hasattr(obj, n)))

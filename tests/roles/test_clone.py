@@ -92,3 +92,12 @@ def test_cloning_creates_no_instance_dict(copied) -> None:
     for part in (view, view.matrix):
         parts = gc.get_referents(part)
         assert not any(isinstance(each, dict) and "version" in each for each in parts)
+
+
+def test_an_attribute_with_a_default_in_the_class_is_copied() -> None:
+    class Counter:
+        count: int = 0
+
+    original = Counter()
+    original.count = 3
+    assert clone(original).count == 3

@@ -5,8 +5,6 @@ Each is a small subclass that overrides one rule, and is listed in `WRONG_RULES`
 
 from __future__ import annotations
 
-from typing import Any
-
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.effects import (
     Effects,
@@ -43,10 +41,6 @@ class WaitsForAQuorumOfNacks(PaxosLeader):
     """One nack is not enough: a leader goes on until a majority has refused it (S22)."""
 
     _refused: frozenset[tuple[str, ProposalNumber]] = frozenset()
-
-    def __init__(self, *arguments: Any, **options: Any) -> None:
-        super().__init__(*arguments, **options)
-        self._refused = frozenset()  # `clone` copies only what `__init__` assigns
 
     def _outbid(
         self, acceptor: str, answer: Nack | HeartbeatReply, now: float, effects: Effects
