@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
+from importlib.util import find_spec
 
 
 def lazy_exports(
@@ -21,6 +22,10 @@ def lazy_exports(
 
     def load(name: str) -> object:
         if name not in modules:
+            if package == "paxos_engine" and name.isalpha() and find_spec(f"{package}.{name}"):
+                # Programs may use `paxos_engine.roles.machine` after `import paxos_engine` alone.
+                import_module("paxos_engine.runtime.cluster")
+                return import_module(f"{package}.{name}")
             raise AttributeError(f"module {package!r} has no attribute {name!r}")
         namespace[name] = getattr(import_module(f"paxos_engine.{modules[name]}"), name)
         return namespace[name]

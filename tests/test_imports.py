@@ -243,6 +243,11 @@ def test_lazy_exports_are_the_objects_that_type_checkers_see(name: str) -> None:
         assert getattr(package, export) is declared[export]
 
 
+def test_submodules_are_reachable_through_the_package() -> None:
+    program = "import paxos_engine as e; assert e.roles.machine.Outcome is e.Outcome"
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
+
+
 def test_importing_the_engine_imports_no_textual_opens_nothing_and_starts_nothing() -> None:
     program = (
         "import sys, threading, socket\n"
