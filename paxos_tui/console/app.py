@@ -376,7 +376,7 @@ class PaxosApp(PaintingApp):
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
-            home.index.postpones_checkpoints = self._key_waits or self._frame_rate.expects_key
+            home.postpone_checkpoints(self._key_waits or self._frame_rate.expects_key)
         if home.is_live:
             home.index_for(INDEX_SECONDS, interrupted=lambda: self._key_waits)
 

@@ -398,6 +398,10 @@ class LiveTimeline(Timeline):
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past if isinstance(cluster.past, Past) else None
 
+    def postpone_checkpoints(self, postpone: bool) -> None:
+        """Put off checkpoints of the index, which would delay a key, or allow them again."""
+        self.index.postpones_checkpoints = postpone
+
     @property
     def verdict(self) -> SafetyVerdict:
         """The verdict of the cluster's own checker, up to the cursor."""
