@@ -45,7 +45,8 @@ async def test_every_sign_has_a_meaning(trace: str) -> None:
     everywhere = {getattr(GLYPHS, name) for name in LEGEND} | {GLYPHS.line, GLYPHS.left, *IN_TEXT}
     everywhere.add(GLYPHS.flying_left)  # the legend has its mirror image
     async with open_trace(trace, size=(160, 48)) as console:
-        assert {sign for sign in console.screen() if not sign.isascii()} <= everywhere
+        explained = everywhere | {*HEADINGS["hearts"]["beats"]}  # that pane is open at this size
+        assert {sign for sign in console.screen() if not sign.isascii()} <= explained
         for name in SIDE:
             meanings = "".join(HEADINGS[name].values())
             drawn = {sign for row in console.rows(name) for sign in row if not sign.isascii()}
