@@ -219,7 +219,7 @@ def quorum_notice(config: ClusterConfig) -> str:
     help="Values without effect, or commands on a thousand keys (set, incr, cas, del, get).",
 )
 @click.option(
-    "--fail", "failing", multiple=True, metavar="NODES", help="Nodes to fail first: A1,A2"
+    "--fail", "failing", multiple=True, metavar="NODES", help="Nodes to fail, such as A1,A2."
 )
 @click.option(
     "--timeout",
@@ -241,10 +241,10 @@ def run(
     full: bool,
     **options: Any,
 ) -> None:
-    """Run the demo without a console: submit commands, and compare the leaders' histories.
+    """Submit commands to a new cluster, without a console.
 
-    The exit code is 0 only if every command is chosen, all histories agree, and a recording that
-    was asked for is complete.
+    It prints the leaders' histories, throughput and latency. The exit code is 0 only if every
+    command is chosen, all histories agree, and neither the cluster nor its recording had an error.
     """
     from paxos_tui.commands.run import run_demo  # noqa: PLC0415 - the console does not need it
 
@@ -272,8 +272,8 @@ def check(file: Path, as_json: bool) -> None:
     FILE may come from another program: "paxos-tui help trace-format" defines the format. It may
     be compressed with gzip or zstd, and - is standard input.
 
-    The exit code is 0 if it is safe, 1 if an invariant is violated, 2 if FILE is no recording, and
-    3 if it cannot be checked completely, because entries are missing or the file is damaged.
+    The exit code is 0 if it is safe, 1 if an invariant is violated, 2 if FILE is not a recording,
+    and 3 if it cannot be fully checked, because entries are missing or the file is damaged.
     """
     from paxos_tui.commands.check import EXIT_CODES, check_file, show  # noqa: PLC0415 - as above
 
@@ -318,7 +318,10 @@ def replay(
     no_mouse: bool,
     plain: bool,
 ) -> None:
-    """Open a recording in the console, at the first violation if there is one.
+    """Open a recording in the console, or print it.
+
+    The console opens at the first violation, if there is one. With --ladder or --mermaid, the exit
+    code is 3 if the file is damaged or the printed part lacks events.
 
     FILE may come from another program, and may still be growing. A damaged file is read up to the
     damage. It may be compressed with gzip or zstd. With --ladder or --mermaid, - is standard input.
@@ -392,7 +395,7 @@ def attach(
 @cli.command()
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON list.")
 def scenarios(as_json: bool) -> None:
-    """List the scenarios: situations that show why each rule matters."""
+    """List the scenarios, which show why each rule matters."""
     from paxos_tui.commands.scenarios import list_scenarios  # noqa: PLC0415 - as above
 
     list_scenarios(as_json=as_json)
@@ -402,7 +405,7 @@ def scenarios(as_json: bool) -> None:
 @click.argument("name", metavar="ID|FILE", default="")
 @click.option("--headless", is_flag=True, help="Print it as text, without a console.")
 @click.option("--wrong", is_flag=True, help="Play it under its wrong rule.")
-@click.option("--all", "every", is_flag=True, help="Play every scenario, under both rules.")
+@click.option("--all", "every", is_flag=True, help="With --headless: play every scenario.")
 @click.option("--ladder", is_flag=True, help="Print its messages and narration as text.")
 @click.option("--mermaid", is_flag=True, help="Print them as a Mermaid sequence diagram.")
 @record_option("Record it to this file.")
@@ -419,13 +422,13 @@ def play(
     no_mouse: bool,
     plain: bool,
 ) -> None:
-    """Play a scenario: one that ships, such as S04, or a file of your own.
+    """Play a built-in scenario, such as S04, or your own file.
 
     It opens in the console: > goes to the next line of the story, space plays, R switches to the
     wrong rule, i describes the scenario. "paxos-tui help scenarios" defines the format of a file.
 
-    With --headless, the exit code is 0 if everything happened as the scenario expects, and 1 if
-    not. It is 2 if there is no such scenario or its file has a mistake.
+    With --headless, --ladder or --mermaid, the exit code is 0 if everything went as expected, and 1
+    if not. It is 2 if there is no such scenario or its file has a mistake.
     """
     from paxos_engine.scenarios import ScenarioError  # noqa: PLC0415 - as above
     from paxos_tui.commands.scenarios import (  # noqa: PLC0415 - as above
@@ -526,7 +529,7 @@ def learn(
     The course continues where you left it. LESSON is a number or an id. DIR is a folder of your own
     lessons: see "paxos-tui help lessons".
 
-    With --check, the exit code is 1 if a lesson does not work, and 2 if a file is no valid lesson.
+    With --check, the exit code is 1 if a lesson does not work, and 2 if a file is invalid.
     """
     from paxos_tui.commands.learn import check_lessons, list_lessons, select  # noqa: PLC0415 - as above
 
@@ -558,13 +561,13 @@ def learn(
 def explore(
     exhaustive: bool, acceptors: int | None, phase1: int, phase2: int, **options: Any
 ) -> None:
-    """Simulate many runs, each with faults of its own, and check every invariant.
+    """Search for bugs in simulated runs with random faults.
 
-    The same seed always gives the same run. Failing runs are made as small as possible and saved
-    as recordings, with the command that repeats them.
+    Every invariant is checked, and the same seed always gives the same run. Failing runs are shrunk
+    and saved as recordings, with the command that repeats them.
 
-    With --exhaustive, visit every state that a small cluster can reach instead. A violation is
-    shown by a shortest path to it.
+    With --exhaustive, visit every state of a small cluster instead, and print a shortest path to a
+    violation. --leaders, --rounds, --mode, --crashes and --max-states apply only to this search.
 
     The exit code is 0 if every run was safe and completed, 1 if one failed, 2 if the runs could
     not be played, and 130 after Ctrl-C. It is 3 if an exhaustive search is incomplete, also after

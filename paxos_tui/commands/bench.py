@@ -38,7 +38,7 @@ def bench(
     listing: bool,
     baseline: Path | None,
 ) -> None:
-    """Measure latency, throughput, the console and more, and compare them with references.
+    """Run the benchmarks, and compare with reference systems.
 
     Compare ratios: absolute figures depend on the machine. This needs a checkout of the program.
     "paxos-tui help bench" explains the output. The exit code is 1 if something could not be

@@ -20,7 +20,7 @@ MAX_WIDTH: Final = 100
 def show_help(page: str) -> None:
     """Show a page of the manual, or list the pages.
 
-    A terminal gets the page laid out in a pager, a pipe or a file gets its Markdown.
+    On a terminal, the page opens in a pager. Otherwise it is printed as Markdown.
     """
     known = pages()
     if not page:

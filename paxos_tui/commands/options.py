@@ -32,7 +32,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
         click.option(
             "--accept-damaged-tail",
             is_flag=True,
-            help="Drop a last batch that does not match its checksums, and continue.",
+            help="UNSAFE: drop the last batch of a node's log if it fails its checksums.",
         ),
         click.option(
             "--snapshot-every",
@@ -46,7 +46,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
             default=1_000_000,
             show_default=True,
             metavar="INSTANCES",
-            help="How much a leader keeps at most while snapshots of others are missing.",
+            help="The most instances that a leader keeps while it waits for others' snapshots.",
         ),
         click.option(
             "--write-off",
@@ -54,7 +54,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
             multiple=True,
             metavar="LEADERS",
             callback=lambda context, parameter, names: node_names(names),
-            help="Do not wait for snapshots of these, whose disks are gone for good: L1",
+            help="Stop waiting for the snapshots of leaders that are gone for good, such as L1.",
         ),
     ]
 
@@ -165,7 +165,7 @@ def cluster_options(command: F) -> F:
             default=2.0,
             show_default=True,
             metavar="SECONDS",
-            help="Age at which a gap is filled.",
+            help="How long a gap in the history may last before the primary fills it.",
         ),
         record_option("Record every event to this file."),
         click.option(
@@ -205,13 +205,13 @@ def campaign_options(command: F) -> F:
             default="",
             metavar="NAME",
             callback=lambda context, parameter, name: known_rule(name),
-            help="Play a wrong rule on purpose.",
+            help="Run under this wrong rule, such as own-value.",
         ),
         click.option(
             "--acceptors",
             type=click.IntRange(1, 25),
             help="How many acceptors; by default 1 to 7, depending on the seed, or 3 with"
-            " --exhaustive.",
+            " --exhaustive, which allows up to 5.",
         ),
         *quorum_options(),
         click.option(
@@ -226,14 +226,11 @@ def campaign_options(command: F) -> F:
             metavar="tcp://HOST:PORT",
             help="Run on the workers of this Dask scheduler.",
         ),
-        record_option(
-            "Write a recording to this file: with --runs 1 of the run, with --exhaustive of"
-            " the path to a violation."
-        ),
+        record_option("Record the run (with --runs 1) or the path found (with --exhaustive)."),
         click.option(
             "--shrunk",
             is_flag=True,
-            help="With --runs 1: make the run as small as possible, and save that.",
+            help="With --runs 1: shrink the run before saving it.",
         ),
         click.option(
             "--save",
@@ -301,12 +298,10 @@ def console_options(command: F) -> F:
         default="paxos-dark",
         show_default=True,
         metavar="NAME|FILE",
-        help="A theme that ships with the program, or a file of your own.",
+        help="A built-in theme, such as paxos-light, or your own theme file.",
     )
     no_mouse = click.option("--no-mouse", is_flag=True, help="Leave the mouse to the terminal.")
-    plain = click.option(
-        "--ascii", "plain", is_flag=True, help="Draw only signs that every terminal has."
-    )
+    plain = click.option("--ascii", "plain", is_flag=True, help="Draw with ASCII characters only.")
     return theme(no_mouse(plain(command)))
 
 
