@@ -51,6 +51,7 @@ class Connection:
     """A thread-safe client connection from `connect`. Close it, or use it as a context manager."""
 
     def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float = 10.0) -> None:
+        from paxos_engine.distributed.failure_monitor import FailureMonitor
         from paxos_engine.distributed.submitter import Submitter
 
         if not timeout > 0:
@@ -60,7 +61,8 @@ class Connection:
         self._lock = threading.Lock()
         self._closed = False
         self._subscriptions: weakref.WeakSet[RemoteSubscription] = weakref.WeakSet()
-        self._submitter = Submitter(spec, key, timeout)
+        self._monitor = FailureMonitor(spec, key)
+        self._submitter = Submitter(spec, key, timeout, self._monitor)
 
     def __enter__(self) -> Connection:
         return self
@@ -73,7 +75,8 @@ class Connection:
 
         The command takes effect once, or the future raises `OutcomeUnknown`. That happens if the
         client node which took it is lost, or reaches no leader for `timeout` seconds; later
-        commands go to another. Without a quorum of acceptors, the command waits.
+        commands go to another. Without a quorum of acceptors, the command waits. If every leader
+        is broken, or too many acceptors are, the error is a `ClusterFailed` that names the cause.
 
         Callbacks of the future run on the connection's thread, and must not wait for an answer.
 
@@ -112,7 +115,9 @@ class Connection:
 
         self._refuse_fork()
         with self._lock:
-            subscription = RemoteSubscription(self._spec, self._key, from_instance, callback)
+            subscription = RemoteSubscription(
+                self._spec, self._key, from_instance, callback, self._monitor
+            )
             self._subscriptions.add(subscription)
         if self._closed:
             subscription.close()
@@ -136,6 +141,7 @@ class Connection:
         if not (self._submitter.is_calling or any(each.is_calling for each in subscriptions)):
             for subscription in subscriptions:
                 subscription.join()
+        self._monitor.close()
 
     def _refuse_fork(self) -> None:
         if os.getpid() != self._pid:

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
+from paxos_engine.distributed.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError
 from paxos_engine.distributed.services import HistoryPage, ReadHistory, unpack_value
@@ -34,9 +35,10 @@ class RemoteSubscription(BaseSubscription):
         key: ClusterKey,
         from_instance: int,
         callback: Callable[[ChosenCommand | StateReached], None] | None,
+        monitor: FailureMonitor,
     ) -> None:
         super().__init__(from_instance)
-        self._spec, self._key = spec, key
+        self._spec, self._key, self._monitor = spec, key, monitor
         self._fetched: deque[ChosenCommand | StateReached] = deque()
         self._last_instance: float = math.inf
         self._deadline = math.inf
@@ -77,7 +79,7 @@ class RemoteSubscription(BaseSubscription):
             self._finish(None)
 
     def _fetch(self, leaders: deque[RpcClient]) -> None:
-        refusals = 0
+        refusals, misses, waiting_since = 0, 0, time.monotonic()
         while self._wants_more:
             if time.monotonic() > self._deadline:
                 raise TimeoutError("no leader sent it in time")
@@ -87,9 +89,15 @@ class RemoteSubscription(BaseSubscription):
                 stay, refusals = False, refusals + 1
                 if refusals == len(leaders):
                     raise
-            if not stay:
-                leaders.rotate()
-                time.sleep(POLL_MILLISECONDS / 1000)
+            if stay:
+                misses, waiting_since = 0, time.monotonic()
+                continue
+            misses += 1
+            # Try every leader first: one of them may still have commands to send.
+            if misses >= len(leaders) and (failure := self._monitor.check(waiting_since)):
+                raise ClusterFailed(failure)
+            leaders.rotate()
+            time.sleep(POLL_MILLISECONDS / 1000)
 
     def _fetch_page(self, leader: RpcClient) -> bool:
         """Fetch the next page of the log; return False if another leader should be tried."""

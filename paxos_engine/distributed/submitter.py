@@ -17,6 +17,7 @@ from typing import Final
 
 import zmq
 
+from paxos_engine.distributed.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import RpcClient, RpcError
 from paxos_engine.distributed.services import (
@@ -33,7 +34,7 @@ from paxos_engine.roles.client import check_value
 from paxos_engine.roles.flow import MAX_WINDOW
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
 from paxos_engine.runtime.submissions import OutcomeCallback, deliver_outcome
 
 CHECK_SECONDS: Final = 0.05
@@ -53,6 +54,10 @@ _log = logging.getLogger(__name__)
 
 class NotSent(OutcomeUnknown):
     """The command never left this process, so it is safe to submit it again."""
+
+
+class NotSentToFailedCluster(NotSent, ClusterFailed):
+    """The command never left this process, because too many nodes are broken."""
 
 
 @dataclass(slots=True, eq=False)
@@ -78,9 +83,13 @@ class _Link:
 class Submitter:
     """The thread behind `Connection.submit`; a command waits `timeout` seconds for a node."""
 
-    def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float) -> None:
+    def __init__(
+        self, spec: ClusterSpec, key: ClusterKey, timeout: float, monitor: FailureMonitor
+    ) -> None:
         self.last_instance = 0  # the highest instance of any reply
         self._spec, self._timeout = spec, timeout
+        self._monitor = monitor
+        self._waiting_since = time.monotonic()  # the last outcome, or the last idle moment
         self._links = [_Link(RpcClient(spec, key, name, "service")) for name in spec.clients]
         self._current = self._links[0]
         self._queue: deque[tuple[bytes, OutcomeCallback, float]] = deque()
@@ -177,6 +186,7 @@ class Submitter:
                 check_at = now + CHECK_SECONDS
                 for link in self._links:
                     self._check(link, now)
+                self._check_cluster(now)
             self._send_queued(time.monotonic())
 
     def _receive(self, link: _Link) -> None:
@@ -203,7 +213,7 @@ class Submitter:
         for each in reply.outcomes:
             if (callback := link.pending.pop(each.number, None)) is None:
                 continue
-            link.progress_at = link.heard_at
+            self._waiting_since = link.progress_at = link.heard_at
             result = str(unpack_value(each.result))
             if each.instance is None:
                 deliver_outcome(callback, OutcomeUnknown(result))
@@ -219,16 +229,29 @@ class Submitter:
         elif not link.ready or now - link.heard_at > PING_SECONDS:
             self._ping(link)
 
+    def _check_cluster(self, now: float) -> None:
+        """End every unanswered command if too many nodes are broken."""
+        if not self.unanswered:
+            self._waiting_since = now
+        elif failure := self._monitor.check(self._waiting_since):
+            self._waiting_since = time.monotonic()
+            for link in self._links:
+                self._abandon(link, failure, ClusterFailed)
+            for _ in range(len(self._queue)):  # a callback may submit again
+                self._drop_oldest(failure, NotSentToFailedCluster)
+
     def _ping(self, link: _Link) -> None:
         if link.pinged_at is None and link.rpc.send(Submit()):
             link.pinged_at = time.monotonic()
 
-    def _abandon(self, link: _Link, reason: str = "") -> None:
+    def _abandon(
+        self, link: _Link, reason: str = "", error: type[OutcomeUnknown] = OutcomeUnknown
+    ) -> None:
         reason = reason or f"the connection to {link.rpc.node} was lost before the answer"
         pending, link.pending = link.pending, {}
         link.ready, link.pinged_at = False, None
         for callback in pending.values():
-            deliver_outcome(callback, OutcomeUnknown(f"outcome unknown: {reason}"))
+            deliver_outcome(callback, error(f"outcome unknown: {reason}"))
 
     def _send_queued(self, now: float) -> None:
         # Stay with one node while it works, because it sends the commands in order.
@@ -261,6 +284,6 @@ class Submitter:
         link.unconfirmed += 1
         self._next_number += len(batch)
 
-    def _drop_oldest(self, reason: str) -> None:
+    def _drop_oldest(self, reason: str, error: type[NotSent] = NotSent) -> None:
         _, callback, _ = self._queue.popleft()
-        deliver_outcome(callback, NotSent(f"not sent: {reason}"))
+        deliver_outcome(callback, error(f"not sent: {reason}"))

@@ -38,6 +38,9 @@ UNREACHABLE_SECONDS: Final = 2.0
 
 FILES_PER_NODE: Final = 12
 
+LINGER_SECONDS: Final = 3.0
+"""How long a supervisor outlives its last node, so that waiting programs learn what broke it."""
+
 _log = logging.getLogger(__name__)
 
 
@@ -111,7 +114,13 @@ class Supervisor:
             nodes = self._serve()
             log.update(nodes)
             if all(node.status == "broken" for node in nodes):
+                self._linger()
                 raise NodeFailure(f"every node here is broken ({nodes[0].name}: {nodes[0].reason})")
+
+    def _linger(self) -> None:
+        deadline = time.monotonic() + LINGER_SECONDS
+        while not self._stopping and time.monotonic() < deadline:
+            self._serve()
 
     def _serve(self) -> list[NodeStatus]:
         """Handle reports and requests for at most one tick; return the status of each node."""

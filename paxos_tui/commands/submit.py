@@ -11,7 +11,7 @@ from typing import NoReturn
 
 import click
 
-from paxos_engine import OutcomeUnknown, Reply, check_value, connect
+from paxos_engine import ClusterFailed, OutcomeUnknown, Reply, check_value, connect
 from paxos_engine.roles.typed import parse_value
 from paxos_tui.commands.cluster_dir import (
     directory_argument,
@@ -64,7 +64,7 @@ def _submit(directory: Path, value: str, timeout: float) -> Reply:
     with connect(directory, timeout) as cluster:
         future = cluster.submit(value)
         timed_out = not wait([future], deadline - time.monotonic()).done
-    if timed_out and (error := future.exception()):
+    if timed_out and (error := future.exception()) and not isinstance(error, ClusterFailed):
         outcome = "may still take effect" if type(error) is OutcomeUnknown else "was not sent"
         raise type(error)(
             f"no answer within {timeout:g} s, and the command {outcome}:"

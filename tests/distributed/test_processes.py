@@ -18,7 +18,9 @@ from zmq.utils.monitor import recv_monitor_message
 
 from paxos_engine import (
     ChosenCommand,
+    ClusterFailed,
     ConfigError,
+    Connection,
     FaultPlan,
     OutcomeUnknown,
     StateReached,
@@ -103,10 +105,28 @@ def test_an_own_machine_survives_a_killed_supervisor(tmp_path: Path) -> None:
         assert program.submit("!").result(TIMEOUT).result == "480001 !"
         assert run("submit", cluster.directory, "SET 'x'").output == "480008 SET 'x'\n"
 
-        with connect(cluster.directory, 2) as impatient, pytest.raises(OutcomeUnknown):
-            impatient.submit("break").result(TIMEOUT)
-        wait_for(lambda: "torn page" in cluster.status("L1").reason)
-        assert cluster.status("L1").status == "broken"
+        check_a_broken_machine_is_named_until_it_is_repaired(cluster, program)
+
+
+def check_a_broken_machine_is_named_until_it_is_repaired(
+    cluster: LocalCluster, program: Connection
+) -> None:
+    cause = "every leader is broken .L1: .*torn page"
+    subscription = program.subscribe()
+    for value in ("break", "?"):
+        with pytest.raises(ClusterFailed, match=cause):
+            program.submit(value).result(TIMEOUT)
+    with pytest.raises(ClusterFailed, match=cause):
+        list(iter(lambda: subscription.get(TIMEOUT), None))
+    result = run("submit", cluster.directory, "?")
+    assert result.exit_code == 2
+    assert "torn page" in result.stderr
+    assert "torn page" in cluster.status("L1").reason
+    assert cluster.status("L1").status == "broken"
+
+    (cluster.directory / "notebook.py").write_text(MACHINE.replace('"break"', "None"))
+    cluster.control("L1", "recover")
+    assert program.submit("mended").result(TIMEOUT).result.endswith("mended")
 
 
 @pytest.mark.soak

@@ -1,0 +1,82 @@
+"""Finds out for a waiting program whether too many nodes are broken for it to get an answer."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import threading
+import time
+from collections.abc import Mapping
+from typing import Final
+
+from paxos_engine.distributed.control import GetStatus, NodeStatus
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.rpc import RpcClient, RpcError
+from paxos_engine.distributed.spec import ClusterSpec
+
+POLL_SECONDS: Final = 0.5
+"""How long a caller waits before the supervisors are asked, and the time between two polls."""
+
+
+class FailureMonitor:
+    """Polls the supervisors, which outlive a broken node. It is thread-safe and never waits."""
+
+    def __init__(self, spec: ClusterSpec, key: ClusterKey) -> None:
+        self._spec, self._key = spec, key
+        self._lock = threading.Lock()
+        self._closed = False
+        self._clients: dict[str, RpcClient] = {}  # opened on first use
+        self._polled_at = -math.inf
+        self._requests: dict[str, int | None] = {}  # node -> request id, in the current poll
+        self._broken: dict[str, str] = {}  # node -> reason, in the current poll
+
+    def check(self, waiting_since: float) -> str:
+        """Return why the cluster has failed, or "". Call it regularly while waiting.
+
+        Polls from before `waiting_since` do not count: the nodes may have been repaired.
+        """
+        now = time.monotonic()
+        with self._lock:
+            if self._closed or now - waiting_since < POLL_SECONDS:
+                return ""
+            self._receive()
+            is_fresh = self._polled_at >= waiting_since
+            failure = describe_failure(self._spec, self._broken) if is_fresh else ""
+            if now - self._polled_at >= POLL_SECONDS:
+                self._polled_at, self._requests, self._broken = now, {}, {}
+            self._send()
+            return failure
+
+    def close(self) -> None:
+        """Close the sockets; `check` finds nothing from now on."""
+        with self._lock:
+            self._closed = True
+            for client in self._clients.values():
+                client.close()
+
+    def _send(self) -> None:
+        for name in (*self._spec.leaders, *self._spec.acceptors):
+            if name not in self._clients:
+                self._clients[name] = RpcClient(self._spec, self._key, name)
+            if self._requests.get(name) is None:
+                self._requests[name] = self._clients[name].send(GetStatus())
+
+    def _receive(self) -> None:
+        for name, client in self._clients.items():
+            with contextlib.suppress(RpcError):  # the caller's own requests report a refusal
+                while (response := client.receive()) is not None:
+                    node = response.result(NodeStatus)
+                    if response.id == self._requests.get(name) and node.status == "broken":
+                        self._broken[name] = node.reason
+
+
+def describe_failure(spec: ClusterSpec, broken: Mapping[str, str]) -> str:
+    """Return why no command can be answered, given each broken node's reason; "" if one can."""
+    for names, needed, summary in (
+        (spec.leaders, 1, "every leader is broken"),
+        (spec.acceptors, spec.protocol.quorums.phase2, "too many acceptors are broken"),
+    ):
+        lost = [name for name in names if name in broken]
+        if len(names) - len(lost) < needed:
+            return f"{summary} ({lost[0]}: {broken[lost[0]]})"
+    return ""
