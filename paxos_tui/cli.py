@@ -37,8 +37,8 @@ from paxos_tui.commands.options import (
     cluster_options,
     console_options,
     exhaustive_options,
-    known_rule,
     node_names,
+    rule_option,
 )
 from paxos_tui.commands.repeats import check_repeats
 from paxos_tui.commands.usage_errors import simplify_message, with_flag_name
@@ -476,13 +476,7 @@ def play(
 @click.option("--single", is_flag=True, help="The textbook case: one instance, two proposers.")
 @click.option("--acceptors", default=3, show_default=True, help="Number of acceptors.")
 @click.option("--leaders", default=2, show_default=True, help="Number of leaders.")
-@click.option(
-    "--rule",
-    default="",
-    metavar="NAME",
-    callback=lambda context, parameter, name: known_rule(name),
-    help="Start under this wrong rule, such as own-value.",
-)
+@rule_option("Start under this wrong rule, such as own-value.")
 @console_options
 def lab(
     single: bool, acceptors: int, leaders: int, rule: str, theme: str, no_mouse: bool, plain: bool

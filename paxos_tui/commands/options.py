@@ -113,6 +113,17 @@ def node_names(lists: Sequence[str]) -> tuple[str, ...]:
     return merge_lists(names.upper() for names in lists)
 
 
+def rule_option(help_text: str) -> Callable[[Any], Any]:
+    """Return the `--rule` option, which names a wrong rule."""
+    return click.option(
+        "--rule",
+        default="",
+        metavar="NAME",
+        callback=lambda context, parameter, name: known_rule(name),
+        help=help_text,
+    )
+
+
 def known_rule(name: str) -> str:
     """Validate and return the name of a wrong rule; "" is allowed.
 
@@ -200,13 +211,7 @@ def campaign_options(command: F) -> F:
             type=click.IntRange(0),
             help="Seed of the first run.",
         ),
-        click.option(
-            "--rule",
-            default="",
-            metavar="NAME",
-            callback=lambda context, parameter, name: known_rule(name),
-            help="Run under this wrong rule, such as own-value.",
-        ),
+        rule_option("Run under this wrong rule, such as own-value."),
         click.option(
             "--acceptors",
             type=click.IntRange(1, 25),

@@ -56,9 +56,7 @@ class SeekHandler(Handler):
         """Move forward by `rows` ladder rows, or back if negative."""
         self._take_control()
         if not self.timeline.move(rows, self.main.ladder.shows):
-            self.dialogs.show_status(
-                "This is the end." if rows > 0 else "This is the start.", warning=True
-            )
+            self._warn_at_edge(rows)
         self._seek_and_paint()
 
     def row(self, seq: int) -> None:
@@ -77,9 +75,7 @@ class SeekHandler(Handler):
         """Go one event forward or back."""
         self._take_control()
         if not self.timeline.step(step):
-            self.dialogs.show_status(
-                "This is the end." if step > 0 else "This is the start.", warning=True
-            )
+            self._warn_at_edge(step)
         self._seek_and_paint()
 
     def interest(self, step: int) -> None:
@@ -201,6 +197,10 @@ class SeekHandler(Handler):
         from paxos_tui.console.screens.help import ViolationScreen  # noqa: PLC0415 - slow to import
 
         self.dialogs.open(ViolationScreen(self.timeline.explanation))
+
+    def _warn_at_edge(self, direction: int) -> None:
+        text = "This is the end." if direction > 0 else "This is the start."
+        self.dialogs.show_status(text, warning=True)
 
     def _take_control(self) -> None:
         """Stop playback and automatic positioning, because the user is moving the cursor."""
