@@ -30,6 +30,7 @@ from paxos_engine.ladder.rounds import (
 )
 from paxos_engine.ladder.rows import FaultState, Row, RowMessage, VoteTally
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.election import Timing
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -562,8 +563,9 @@ class Ladder:
         why = "it hears no other leader" if entry.node in self._led else "there was no primary yet"
         if heard is not None:
             silent = entry.t - heard[0]
-            since = f" for {silent:.1f} s" if silent >= 0.1 else ""
-            why = f"no heartbeat from {heard[1]}{since}"
+            why = f"no heartbeat from {heard[1]} for {silent:.1f} s"
+            if silent < Timing().election_timeout:  # probably forced; the event does not say
+                why = f"it wants to replace {heard[1]}"
         self._add_event_row(entry, "tries to lead", why=why)
 
     def _on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:

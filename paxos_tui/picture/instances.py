@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Container, Iterator
 from typing import Final
 
 from rich.cells import cell_len
@@ -41,13 +42,36 @@ def instance_row(
         return [*canvas.parts(), Part(fit(NOT_SEEN, width), "dim")]
     if not view.is_kept(instance):
         return [*canvas.parts(), Part(fit(GONE, width), "dim")]
+    for x, glyph, paint in row_glyphs(view, instance, columns, glyphs, which):
+        canvas.put(x, glyph, paint)
+    return [*canvas.parts(), *_label(view, instance, which, width)]
+
+
+def row_glyphs(
+    view: ClusterView, instance: int, columns: Columns, glyphs: Glyphs, which: int
+) -> Iterator[tuple[int, str, str]]:
+    """Yield the position, glyph and style name of each node in an `instance_row`."""
     shown = _row_value(view, instance, which)
     is_disputed = len(view.chosen_values(instance)) > 1
     for name, x in columns.positions.items():
         if name in view.nodes and view.nodes[name].role != "client":
             glyph, paint = cell_glyph(view, name, instance, glyphs, shown)
-            canvas.put(x, glyph, "fault" if is_disputed else paint)
-    return [*canvas.parts(), *_label(view, instance, which, width)]
+            yield x, glyph, "fault" if is_disputed else paint
+
+
+def instance_legend(used: Container[str], glyphs: Glyphs, width: int, *, verbose: bool) -> str:
+    """Explain the `used` glyphs, and the most common ones too if `width` allows."""
+    # These come first, so that the rest of a right-aligned legend stays in place.
+    transient = {glyphs.unsynced: "not on disk", glyphs.gap: "open", glyphs.proposed: "proposed"}
+    short = {glyph: text for glyph, text in transient.items() if glyph in used}
+    short |= {glyphs.knows: "chosen", glyphs.accepted: "accepted", glyphs.differs: "another value"}
+    full = short | {glyphs.knows: "knows it is chosen", glyphs.accepted: "has accepted it"}
+    needed = [(glyph, text) for glyph, text in short.items() if glyph in used]
+    truncated = [needed[:count] for count in range(len(needed), 0, -1)]
+    for entries in ((full if verbose else short).items(), short.items(), *truncated):
+        if len(legend := "  ".join(map(" ".join, entries))) <= width:
+            return legend
+    return ""
 
 
 def cell_glyph(

@@ -8,10 +8,14 @@ import pytest
 
 from paxos_tui.console.screens.help import INTRO
 from paxos_tui.console.screens.scenarios import ScenarioList
+from paxos_tui.picture.instances import instance_legend
+from paxos_tui.picture.parts import GLYPHS
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
 from tests.tui.driving import open_run, open_trace
+from tests.tui.lab_driving import open_lab
+from tests.tui.test_course import lesson
 from tests.tui.test_picture import painted
 
 
@@ -31,6 +35,26 @@ async def test_help_begins_with_paxos_in_six_lines() -> None:
         await console.press("question_mark")
         await console.until(lambda: "Paxos in six lines" in painted(console))
         assert [line in painted(console) for line in INTRO] == [True] * 6
+
+
+async def test_help_in_a_lesson_has_paxos_before_the_keys_of_the_lab() -> None:
+    async with open_lab(lesson("majority"), fps=0) as console:
+        await console.press("question_mark")
+        await console.until(lambda: "keys in the lab" in painted(console))
+        above = painted(console).partition("keys in the lab")[0]
+        assert all(line in above for line in INTRO)
+
+
+@pytest.mark.parametrize(
+    ("used", "width", "legend"),
+    [
+        ("■", 60, "■ chosen  □ accepted  △ another value"),
+        ("◌◇", 60, "◇ open  ◌ proposed  ■ chosen  □ accepted  △ another value"),
+        ("◌▫■", 40, "▫ not on disk  ◌ proposed  ■ chosen"),
+    ],
+)
+def test_the_legend_prefers_the_glyphs_on_screen(used: str, width: int, legend: str) -> None:
+    assert instance_legend(used, GLYPHS, width, verbose=False) == legend
 
 
 async def test_typing_filters_the_scenarios_and_a_finished_one_offers_the_next() -> None:

@@ -20,6 +20,7 @@ from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.paint import COLOURS, Painter
 from paxos_tui.console.widgets.quoting import QuotedText
+from paxos_tui.course.session import LessonTimeline
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.text import visible
@@ -62,7 +63,9 @@ class HelpText(Painter, Static):
         glyphs = Group(self._head("signs"), self._legend(), Text(), self._colours())
         keys = Group(*self._keys())
         if isinstance(self._timeline, LabTimeline):
-            intro = Group(self._head("keys in the lab"), self._lab_keys(), Text(), intro)
+            lab_keys = Group(self._head("keys in the lab"), self._lab_keys())
+            in_lesson = isinstance(self._timeline, LessonTimeline)
+            intro = Group(intro, Text(), lab_keys) if in_lesson else Group(lab_keys, Text(), intro)
         if width < SIDE_BY_SIDE:
             return Group(intro, Text(), glyphs, Text(), keys)
         table = Table.grid(padding=(0, 3), expand=True)

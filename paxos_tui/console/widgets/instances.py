@@ -11,7 +11,14 @@ from paxos_engine import CellState, ClusterView, Value, words
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.line_table import LineTable, column
 from paxos_tui.picture.columns import Columns, lay_out
-from paxos_tui.picture.instances import GONE, NOT_SEEN, cell_glyph, instance_row
+from paxos_tui.picture.instances import (
+    GONE,
+    NOT_SEEN,
+    cell_glyph,
+    instance_legend,
+    instance_row,
+    row_glyphs,
+)
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.text import fit, visible
 
@@ -85,18 +92,24 @@ class Instances(InstanceTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the title and the glyph legend."""
-        glyphs = self.glyphs
-        legend = f"{glyphs.knows} knows it is chosen  {glyphs.accepted} has accepted it"
-        if width < 100:
-            legend = f"{glyphs.knows} chosen  {glyphs.accepted} accepted"
-        legend += f"  {glyphs.differs} another value"
-        line = "─" * max(1, width - len(legend) - len("instance table") - 7)
+        room = width - len("instance table") - 6
+        legend = instance_legend(self._glyphs_on_screen(), self.glyphs, room, verbose=width >= 100)
+        line = "─" * max(1, room - len(legend) - 1)
         return [
             Part("── ", "dim"),
             Part("instance table", "strong"),
             Part(f" {line} ", "dim"),
             Part(legend, "dim"),
         ]
+
+    def _glyphs_on_screen(self) -> set[str]:
+        assert self.view is not None
+        return {
+            glyph
+            for instance, which in map(self.instance_of_row, self.rows_on_screen())
+            if self.view.is_kept(instance)
+            for _, glyph, _ in row_glyphs(self.view, instance, self.columns, self.glyphs, which)
+        }
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one instance."""

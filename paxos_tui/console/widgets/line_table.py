@@ -108,6 +108,12 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         number = self._row_at(position)
         return DrawnLine(tuple(self.row(number, width)), number == self.cursor and self.has_focus)
 
+    def rows_on_screen(self) -> list[int]:
+        """Return the numbers of the rows that are scrolled into view."""
+        top = self.scroll_offset.y
+        end = min(self._count, top + self.drawable_size().height - 1)
+        return [self._row_at(position) for position in range(top, end)]
+
     def watch_cursor(self) -> None:
         """Repaint the cursor's old and new rows."""
         self.refresh_changed()
