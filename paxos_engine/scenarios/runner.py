@@ -262,6 +262,8 @@ class _ScenarioRunner:
         scenario, stopped = self._scenario, self._set_up()
         is_early = at is not None and at < self._world.count
         self._stop_at = at
+        if after is None and (at is None or self._is_at_cut):
+            self._apply_opening_rules()
         stopped = stopped or self._play_steps((after or 0) if at is None else after)
         if stopped:
             raise LabError(stopped)
@@ -277,6 +279,12 @@ class _ScenarioRunner:
             note="The lab begins where the scenario's steps begin." if is_early else "",
             clients_from=self._origin.clients_from if self._origin else 0,
         )
+
+    def _apply_opening_rules(self) -> None:
+        """Play a first step that only switches rules: a saved branch begins under those."""
+        match self._scenario.steps:
+            case [ScenarioStep(when=None, under="both", do=[SwitchRules() as switch]), *_]:
+                self._world.execute(switch)
 
     def play(self) -> Performance:
         """Run the setup and all steps, then check the expectations."""
