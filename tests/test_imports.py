@@ -34,7 +34,7 @@ MAY_IMPORT = {
         *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
         "journal",
     },
-    "lessons": {"roles", "scenarios", "lab"},
+    "lessons": {"roles", "trace", "scenarios", "lab"},
     "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
     "scenarios": {
         "roles",

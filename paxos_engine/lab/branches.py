@@ -10,7 +10,7 @@ from typing import NamedTuple
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP, ProposalNumber, Value
-from paxos_engine.scenarios.expectations import value_text
+from paxos_engine.trace.value_text import value_text
 
 
 class Difference(NamedTuple):

@@ -8,15 +8,14 @@ from typing import Final
 
 from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, topic_of
 from paxos_engine.ladder.rows import RowMessage
-from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.messages import KINDS, Envelope
 from paxos_engine.roles.values import Value
 from paxos_engine.scenarios.actions import PassTime
-from paxos_engine.scenarios.expectations import value_text
 from paxos_engine.scenarios.lab_world import MAX_WAIT, LabWorld
 from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader
-from paxos_engine.trace.value_text import format_instance_range
+from paxos_engine.trace.event_text import timeout_text
+from paxos_engine.trace.value_text import format_instance_range, value_text
 
 MAX_VALUE_CHARACTERS: Final = 24
 
@@ -174,19 +173,4 @@ def _wait_text(world: LabWorld) -> str:
     node = ahead.news.node
     if node in synced:
         return f"until {node} has written to its disk"
-    return f"until {node} {_news_text(ahead.news.event)}"
-
-
-def _news_text(event: ev.Event) -> str:
-    match event:
-        case ev.Prepared(reason=reason):
-            return "fills the gap" if reason == "gap" else "tries to lead"
-        case ev.Yielded():
-            return "steps down"
-        case ev.FellSilent(over=over):
-            return "hears a quorum again" if over else "misses its quorum"
-        case ev.Sent(body=msg.Prepare()):
-            return "asks for promises again"
-        case ev.Sent(body=body, cause=cause):
-            return f"sends its {ROW_KINDS[type(body)]}{' again' if cause == 'timer' else ''}"
-    return "catches up"
+    return f"until {node} {timeout_text(ahead.news.event)}"

@@ -27,7 +27,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.scenarios.actions import Action, NodeAction, PassTime, SwitchRules
-from paxos_engine.scenarios.expectations import Check, check_expectations, value_text
+from paxos_engine.scenarios.expectations import Check, check_expectations
 from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, LabWorld
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
@@ -37,6 +37,7 @@ from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import Progress
+from paxos_engine.trace.value_text import value_text
 from paxos_engine.trace.wording import counted
 
 if TYPE_CHECKING:

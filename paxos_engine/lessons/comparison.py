@@ -9,7 +9,7 @@ from itertools import zip_longest
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.roles import events
-from paxos_engine.scenarios.expectations import value_text
+from paxos_engine.trace.event_text import decision_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,30 +94,6 @@ def _first_difference(
 def _decisions(entries: Iterable[events.Entry]) -> dict[str, list[str]]:
     by_node: dict[str, list[str]] = {}
     for entry in entries:
-        if text := _describe(entry.event):
+        if text := decision_text(entry.event):
             by_node.setdefault(entry.node, []).append(text)
     return by_node
-
-
-def _describe(event: events.Event) -> str:
-    """Describe a protocol decision without its node; return "" for any other event."""
-    text = ""
-    match event:
-        case events.Promised():
-            reported = ", ".join(value_text(report.value) for report in event.reported)
-            text = f"promises {event.number} and reports {reported or 'no vote'}"
-        case events.Proposed():
-            text = f"proposes {value_text(event.value)} in #{event.instance} under {event.number}"
-        case events.AcceptedValue():
-            text = f"accepts {value_text(event.value)} under {event.number}"
-        case events.Rejected():
-            text = f"refuses {event.number}, because it has promised {event.promised}"
-        case events.Learned():
-            text = f"concludes that {value_text(event.value)} is chosen in #{event.instance}"
-        case events.Applied(duplicate_of=None):
-            text = f"applies {value_text(event.command)} in #{event.instance}"
-        case events.Applied():
-            text = f"skips #{event.instance}, because it repeats #{event.duplicate_of}"
-        case events.Answered():
-            text = f"gets the answer {event.result!r}"
-    return text

@@ -20,8 +20,8 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.messages import Message
-from paxos_engine.roles.values import NOOP, Value, commands_of
 from paxos_engine.scenarios.model import Expectations
+from paxos_engine.trace.value_text import value_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,12 +80,6 @@ def check_expectations(
         when = next((entry.t for entry in played if pattern.matches(entry, messages)), None)
         happened = "" if when is None else f"it happened at {when:.3f} s"
         yield _expect(f"never seen: {pattern.text}", when is None, happened)
-
-
-def value_text(value: Value | None) -> str:
-    """Format a value in the syntax of scenario files."""
-    values = [str(command.value) for command in commands_of(value or NOOP)]
-    return " + ".join(values) if values else "no-op"
 
 
 def _expect(text: str, met: bool, otherwise: str) -> Check:

@@ -11,7 +11,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.messagelog import MessageLog
-from paxos_engine.trace.value_text import brief
+from paxos_engine.trace.value_text import brief, value_text
 from paxos_engine.trace.wording import counted, listed
 
 MAX_REPORTS: Final = 3
@@ -112,6 +112,46 @@ def event_sentence(event: ev.Event, messages: MessageLog | None = None) -> str:
         body = messages.body_of(fields["message"]) if messages is not None else None
         fields["message"] = message_name(body) if body is not None else "a message"
     return " ".join(template.format_map(fields).splitlines())
+
+
+def decision_text(event: ev.Event) -> str:
+    """Describe a protocol decision briefly; return "" for any other event."""
+    text = ""
+    match event:
+        case ev.Promised():
+            reported = ", ".join(value_text(report.value) for report in event.reported)
+            text = f"promises {event.number} and reports {reported or 'no vote'}"
+        case ev.Proposed():
+            text = f"proposes {value_text(event.value)} in #{event.instance} under {event.number}"
+        case ev.AcceptedValue():
+            text = f"accepts {value_text(event.value)} under {event.number}"
+        case ev.Rejected():
+            text = f"refuses {event.number}, because it has promised {event.promised}"
+        case ev.Learned():
+            text = f"concludes that {value_text(event.value)} is chosen in #{event.instance}"
+        case ev.Applied(duplicate_of=None):
+            text = f"applies {value_text(event.command)} in #{event.instance}"
+        case ev.Applied():
+            text = f"skips #{event.instance}, because it repeats #{event.duplicate_of}"
+        case ev.Answered():
+            text = f"gets the answer {event.result!r}"
+    return text
+
+
+def timeout_text(event: ev.Event) -> str:
+    """Describe in a few words what a node does when one of its timers expires."""
+    match event:
+        case ev.Prepared(reason=reason):
+            return "fills the gap" if reason == "gap" else "tries to lead"
+        case ev.Yielded():
+            return "steps down"
+        case ev.FellSilent(over=over):
+            return "hears a quorum again" if over else "misses its quorum"
+        case ev.Sent(body=msg.Prepare()):
+            return "asks for promises again"
+        case ev.Sent(body=body, cause=cause):
+            return f"sends {message_name(body)}{' again' if cause == 'timer' else ''}"
+    return "catches up"
 
 
 def message_name(body: msg.Message) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from paxos_engine.roles.values import Command, Value, commands_of
+from paxos_engine.roles.values import NOOP, Command, Value, commands_of
 
 
 def words(value: Value) -> str | bytes:
@@ -41,3 +41,9 @@ def format_instance_range(first: int, last: int | None) -> str:
     if last is None:
         return f"#{first} and later"
     return f"#{first}" if first == last else f"#{first} to #{last}"
+
+
+def value_text(value: Value | None) -> str:
+    """Format a value in the syntax of scenario files."""
+    values = [str(command.value) for command in commands_of(value or NOOP)]
+    return " + ".join(values) if values else "no-op"

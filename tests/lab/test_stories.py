@@ -14,7 +14,14 @@ from tests.lab.playing import assert_saves_and_repeats, press
 def test_the_default_start_has_one_accept_under_way():
     accept, wait = Lab().choices()
     assert (accept.text, accept.receivers) == ("accept #2 X 1.L1", ("A1", "A2", "A3", "L2"))
-    assert wait.text == "until L1 sends its accept again"
+    assert wait.text == "until L1 sends an accept again"
+
+
+def test_a_saved_branch_has_its_wrong_rule_from_the_first_line(tmp_path):
+    lab = press(Lab("own-value"), ".")
+    (path,) = lab.save(tmp_path / "branch.toml")
+    for at in (None, 0, lab.begins, lab.begins + 1):
+        assert Lab.from_scenario(path, at).wrong_rule == "own-value"
 
 
 def test_the_takeover_finds_a_value_that_one_acceptor_has(tmp_path):
