@@ -7,6 +7,7 @@ HISTORY gets one `Operation` per line, as JSON. All times come from the clock of
 
 from __future__ import annotations
 
+import dataclasses
 import itertools
 import json
 import random
@@ -14,8 +15,9 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, replace
 from pathlib import Path
+
+from msgspec.structs import asdict, replace
 
 from paxos_engine import OutcomeUnknown
 from paxos_engine.checks.linearization_search import Operation
@@ -36,7 +38,9 @@ def connect(directory: Path, name: str) -> Connection:
     spec = load_spec(directory)
     others = {*spec.clients} - {name} if name in spec.clients else ()
     unreachable = {each: Address("127.0.0.1", spec.nodes[each].port) for each in others}
-    return Connection(replace(spec, nodes={**spec.nodes, **unreachable}), load_key(directory), 60)
+    return Connection(
+        dataclasses.replace(spec, nodes={**spec.nodes, **unreachable}), load_key(directory), 60
+    )
 
 
 def drive(directory: Path, name: str, stop: threading.Event) -> list[Operation]:
