@@ -92,7 +92,7 @@ class Submissions:
             batch = [self._queued.popleft() for _ in range(count)]
             more = len(self._queued)
         if more or self._waiting_reported:
-            self._report_waiting(more, "a turn takes so many")
+            self._report_waiting(more, "more were submitted than one turn can send")
         self._callbacks.update(enumerate([callback for _, callback in batch], last + 1))
         if more:
             self._wake()
