@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from itertools import pairwise
 from typing import Final
 
 from rich.cells import cell_len
@@ -105,11 +106,15 @@ def fit_label(pieces: Sequence[LabelPart], width: int, paint: str) -> list[Part]
         return fit_label(pieces[:-1], width, paint)
     parts: list[Part] = []
     spare = width - _cells(shown)
+    previous_tone = ""
     for piece in shown:
         if piece.text and width > 0:
+            if previous_tone == piece.tone == "why":
+                spare += 1  # `_cells` has reserved this gap
             if parts and piece.tone in ("why", "wrong") and spare > 0:  # gap before a reason
                 parts.append(Part(" "))
                 spare, width = spare - 1, width - 1
+            previous_tone = piece.tone
             text = _cut(piece.text, width)
             parts.append(Part(text, TONES.get(piece.tone, paint)))
             parts.append(Part(" "))
@@ -134,7 +139,10 @@ def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
 
 
 def _cells(pieces: Iterable[LabelPart]) -> int:
-    return sum(cell_len(piece.text) + 1 for piece in pieces if piece.text) - 1
+    """Return the width of a label. Two reasons in a row need a wider gap to read as two."""
+    shown = [piece for piece in pieces if piece.text]
+    gaps = sum(left.tone == right.tone == "why" for left, right in pairwise(shown))
+    return sum(cell_len(piece.text) + 1 for piece in shown) - 1 + gaps
 
 
 def _cut(text: str, width: int) -> str:

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import ClusterView, Entry, read_trace, write_trace
+from paxos_engine.ladder.labels import LabelPart
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
 from paxos_tui.console.screens.main import MIN_SIZE
@@ -18,6 +19,7 @@ from paxos_tui.picture.heads import heads
 from paxos_tui.picture.instances import instance_row
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of
 from paxos_tui.picture.plain import lines, rows_of
+from paxos_tui.picture.rows import fit_label
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
@@ -190,3 +192,16 @@ def test_only_the_table_of_all_nodes_has_a_row_for_each_of_two_chosen_values() -
     every.view = one.view = view_after("S04", wrong=True)
     assert [every.instance_of_row(row) for row in range(every.row_count())][:2] == [(3, 1), (3, 0)]
     assert [one.instance_of_row(row) for row in range(one.row_count())] == [(3, 0), (2, 0), (1, 0)]
+
+
+def test_two_reasons_never_run_together() -> None:
+    label = [
+        LabelPart("prepare", "word"),
+        LabelPart("from #3 on", "why"),
+        LabelPart("2 lost", "why"),
+    ]
+    assert {text_of(fit_label(label, width, "plain")) for width in range(20, 30)} == {
+        "prepare  from #3 on",
+        "prepare from #3 on  2 lost",
+        "prepare  from #3 on  2 lost",
+    }
