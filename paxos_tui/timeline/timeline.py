@@ -269,7 +269,7 @@ class Timeline:
         """Go to the first violation."""
         self.cursor.go_to_violation()
 
-    def move(self, rows: int, shown: Callable[[Row], bool] = lambda rung: True) -> bool:
+    def move(self, rows: int, shown: Callable[[Row], bool] = lambda row: True) -> bool:
         """Move the cursor by ladder rows; return whether it moved.
 
         The cursor lands on the row's last message, or just before the next row begins, so a promise
