@@ -323,7 +323,7 @@ async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_
         await console.pilot.resize_terminal(80, 24)
         await console.wait_until_hidden(main.ladder)
         await console.until(lambda: log.size.height > 5)
-        assert "[single messages]" in main._tabs.text
+        await console.until(lambda: "[single messages]" in main._tabs.text)
         for size in ((60, 15), (59, 16)):
             await console.pilot.resize_terminal(*size)
             await console.until(lambda: main.is_too_small)

@@ -63,6 +63,6 @@ async def test_without_messages_the_screen_shows_what_nodes_do_and_what_its_safe
     async with open_trace([*read_trace(path)]) as console:
         assert console.top().endswith(f" SAFE: 22 of {ALL} invariants ")
         assert "message log: not recorded at this trace level" in console.screen()
-        shown = " ".join(console.rows("instances"))
+        shown = " ".join(console.rows("instances", console.app.size.width))
         assert all(f"command-{number}" in shown for number in range(1, 6))
         assert not console.rows("log")

@@ -17,6 +17,7 @@ from tests.tui.command import call
         ("S16c", ["network splits", "7 links are cut", "7 links are repaired"]),
     ],
 )
-def test_each_link_change_has_a_row(scenario: str, changes: list[str]) -> None:
+def test_each_link_change_has_a_row(scenario: str, changes: list[str], monkeypatch) -> None:
+    monkeypatch.setenv("COLUMNS", "120")
     ladder = call("play", scenario, "--ladder").stdout
     assert re.findall(r"network splits|\d+ links are \w+", ladder) == changes
