@@ -433,7 +433,8 @@ def test_a_signal_ends_a_program_that_uses_the_engine(number: signal.Signals) ->
         "    with Cluster() as cluster:\n"
         "        cluster.submit('x').result(30)\n"
         "        print('ready', flush=True)\n"
-        "        time.sleep(60)\n"
+        # A signal that arrives just before a sleep is handled only after it.
+        "        for _ in range(6000): time.sleep(0.02)\n"
         "finally:\n"
         "    print([t.name for t in threading.enumerate()], flush=True)\n"
     )
