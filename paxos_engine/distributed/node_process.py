@@ -22,17 +22,12 @@ import msgspec
 import zmq
 
 from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
+from paxos_engine.distributed.history_service import HistoryService, ReadHistory, is_leading
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.pump import ZmqPump
 from paxos_engine.distributed.rpc import RpcClient, RpcServer
-from paxos_engine.distributed.services import (
-    HistoryService,
-    ReadHistory,
-    Submit,
-    SubmitService,
-    is_leading,
-)
+from paxos_engine.distributed.services import Submit, SubmitService
 from paxos_engine.distributed.session_renewal import RenewingClient
 from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.transport import READABLE, Listeners

@@ -13,9 +13,10 @@ from functools import partial
 from typing import Final
 
 from paxos_engine.distributed.failure_monitor import FailureMonitor
+from paxos_engine.distributed.history_service import HistoryPage, ReadHistory
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError
-from paxos_engine.distributed.services import HistoryPage, ReadHistory, unpack_value
+from paxos_engine.distributed.services import unpack_value
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.runtime.failures import ClusterFailed
 from paxos_engine.runtime.subscription import BaseSubscription, ChosenCommand, StateReached
