@@ -3,7 +3,6 @@
 Slow imports are deferred, so that Ctrl-C during startup prints one line, not a traceback.
 """
 
-import contextlib
 import os
 import sys
 import traceback
@@ -21,17 +20,18 @@ def main() -> None:
         sys.exit(2)
     try:
         with importing():
-            from paxos_tui import cli  # noqa: PLC0415 - takes long enough to be interrupted
-            from paxos_tui.output import checked_output  # noqa: PLC0415 - as above
+            from paxos_tui import output  # noqa: PLC0415 - takes long enough to be interrupted
 
-        with checked_output():
+            output.protect_streams()
+            from paxos_tui import cli  # noqa: PLC0415 - as above
+
+        with output.checked_output():
             cli.main()
     except KeyboardInterrupt:
         print("paxos-tui: stopped", file=sys.stderr)
         sys.exit(130)
     except Exception:
-        with contextlib.suppress(OSError):
-            traceback.print_exc()
+        traceback.print_exc()
         sys.exit(EXIT_INTERNAL_ERROR)
 
 

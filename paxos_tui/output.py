@@ -1,13 +1,15 @@
-"""A standard output wrapper that escapes unencodable text and reports write errors distinctly."""
+"""Standard streams that escape unencodable text, and whose failures keep the exit code right."""
 
 from __future__ import annotations
 
 import contextlib
 import io
+import os
+import select
 import signal
 import sys
 from collections.abc import Iterator
-from typing import Any, Final
+from typing import Any, Final, TextIO
 
 EXIT_WRITE_ERROR: Final = 2
 """The exit code when writing to standard output fails."""
@@ -23,19 +25,32 @@ class OutputError(Exception):
     """
 
 
+def protect_streams() -> None:
+    """Replace closed standard streams by the null device, and ignore write errors on stderr.
+
+    A message that cannot be shown must not stop a command. Python would also try to write it again
+    at exit, and then change the exit code to 120.
+    """
+    for name, mode in (("stdin", "r"), ("stdout", "w"), ("stderr", "w")):
+        if getattr(sys, name) is None:
+            # This takes the lowest free descriptor, which would otherwise go to a data file.
+            descriptor = os.open(os.devnull, os.O_RDWR)
+            os.set_inheritable(descriptor, True)
+            setattr(sys, name, open(descriptor, mode, encoding="utf-8", closefd=False))  # noqa: SIM115
+    if isinstance(sys.stderr, io.TextIOWrapper):
+        sys.stderr.reconfigure(line_buffering=True)  # it is off under PYTHONUNBUFFERED
+        sys.stderr = _wrap(sys.stderr, _LossyOutput)
+
+
 @contextlib.contextmanager
-def checked_output() -> Iterator[None]:
-    """Wrap standard output, and exit with the matching code if a write fails."""
-    original = sys.stdout
-    if not isinstance(original, io.TextIOWrapper):  # missing, or already redirected
-        yield
-        return
-    checked = io.TextIOWrapper(
-        io.BufferedWriter(_Output(original.fileno(), "w", closefd=False)),
-        encoding=original.encoding,
-        errors="backslashreplace",  # for characters that the locale cannot encode
-        line_buffering=original.line_buffering,
-    )
+def checked_output(stream: TextIO | None = None) -> Iterator[None]:
+    """Wrap standard output, and exit with the matching code if a write fails.
+
+    Args:
+        stream: where standard output goes instead.
+    """
+    stream = stream or sys.stdout
+    checked = _wrap(stream, _CheckedOutput) if isinstance(stream, io.TextIOWrapper) else stream
     try:
         with contextlib.redirect_stdout(checked):
             try:
@@ -45,13 +60,42 @@ def checked_output() -> Iterator[None]:
     except OutputError as error:
         if isinstance(error.__cause__, BrokenPipeError):
             sys.exit(EXIT_BROKEN_PIPE)
-        with contextlib.suppress(OSError):
-            print(f"paxos-tui: {error}", file=sys.stderr)
+        print(f"paxos-tui: {error}", file=sys.stderr)
         sys.exit(EXIT_WRITE_ERROR)
 
 
+def _wrap(stream: io.TextIOWrapper, raw: type[_Output]) -> TextIO:
+    return io.TextIOWrapper(
+        io.BufferedWriter(raw(stream.fileno(), "w", closefd=False)),
+        encoding=stream.encoding,
+        errors="backslashreplace",  # for characters that the locale cannot encode
+        line_buffering=stream.line_buffering,
+    )
+
+
 class _Output(io.FileIO):
-    """The raw standard output. After one failure it discards all data, so it raises only once."""
+    """A raw stream that waits for a slow reader, even if the caller made it non-blocking."""
+
+    def write(self, data: Any) -> int:
+        """Write some of the bytes, and return how many."""
+        while (written := super().write(data)) is None:
+            select.select([], [self], [])
+        return written
+
+
+class _LossyOutput(_Output):
+    """A raw stream that discards what it cannot write."""
+
+    def write(self, data: Any) -> int:
+        """Write bytes, ignoring errors."""
+        try:
+            return super().write(data)
+        except OSError:
+            return len(data)
+
+
+class _CheckedOutput(_Output):
+    """A raw stream that discards all data after one failure, so that it raises only once."""
 
     _has_failed = False
 

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import contextlib
 import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
 import click
+
+from paxos_tui.output import checked_output
 
 INCOMPLETE: Final = 3
 """The exit code if the answer needs events that were not seen; `check` uses the same."""
@@ -49,5 +50,5 @@ def record_option(description: str) -> Callable[[F], F]:
 def _target(context: click.Context, name: str | None) -> Path | None:
     if name != "-":
         return None if name is None else Path(name)
-    context.with_resource(contextlib.redirect_stdout(sys.stderr))  # for the report
+    context.with_resource(checked_output(sys.stderr))  # for the report
     return Path("/dev/stdout")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import gzip
 import os
+import select
+import shlex
 import subprocess
 import sys
 from collections.abc import Callable
@@ -12,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Recording
+from paxos_tui.output import checked_output
 from tests.tui.command import PROGRAM, call
 from tests.tui.test_scenario import write_scenario
 
@@ -88,6 +91,34 @@ def test_the_exit_code_is_the_same_when_stderr_is_unwritable_too() -> None:
         done = run("scenarios", out=full.fileno(), errors=full.fileno())
         assert done.returncode == 2
         assert run("check", "missing", errors=full.fileno()).returncode == 2
+
+
+@pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
+@pytest.mark.parametrize(
+    ("line", "code"),
+    [
+        ("run --commands 3 --commands 3 2>/dev/full", 0),  # warns of the repeated option
+        ("run --commands 3 <&- >&- 2>&-", 0),
+        ("lab <&- 2>&-", 2),
+        ("play S01 --headless --record - 2>/dev/full", 2),  # the report is lost
+    ],
+)
+def test_full_or_closed_streams_give_the_documented_exit_code(line: str, code: int) -> None:
+    done = subprocess.run(
+        f"{shlex.join(PROGRAM)} {line}", shell=True, capture_output=True, check=False
+    )
+    assert (done.returncode, done.stderr) == (code, b"")
+
+
+def test_a_non_blocking_pipe_receives_all_output(monkeypatch: pytest.MonkeyPatch) -> None:
+    out, into = os.pipe()
+    os.set_blocking(into, False)
+    received = bytearray()
+    monkeypatch.setattr(select, "select", lambda *_: received.extend(os.read(out, 1 << 20)))
+    with open(into, "w", encoding="ascii") as stream, checked_output(stream):
+        print("x" * 300_000, end="")
+    with open(out, "rb") as rest:
+        assert received + rest.read() == b"x" * 300_000
 
 
 def test_a_broken_pipe_is_not_reported_as_a_violation() -> None:
