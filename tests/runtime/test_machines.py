@@ -46,7 +46,7 @@ def test_a_machine_of_ones_own_answers_and_outlives_restarts_and_snapshots(tmp_p
     with Cluster(config) as cluster:
         pushed = [cluster.submit(f"push {n}").result(WAIT_TIMEOUT).result for n in range(25)]
         assert pushed == [str(n) for n in range(1, 26)]
-        until(lambda: cluster._log("L2").compacted >= 20)
+        until(lambda: all(cluster._log(name).compacted >= 20 for name in ("L1", "L2")))
         state = cluster.subscribe().get(WAIT_TIMEOUT)
         assert isinstance(state, StateReached)
         assert json.loads(state.state)[:10] == [str(n) for n in range(10)]

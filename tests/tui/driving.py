@@ -69,6 +69,13 @@ class ConsoleDriver:
         self.app.screen.query_one(Input).value = text
         await self.press("enter")
 
+    async def resize(self, width: int, height: int) -> None:
+        """Resize the terminal, and wait for the new layout, which Textual starts from a timer."""
+        await self.pilot.resize_terminal(width, height)
+        await self.until(lambda: self.app._resize_event is None)
+        await self.pilot.pause()
+        await self.settle()
+
     async def submit(self, value: str) -> None:
         """Submit a value through the prompt."""
         await self.press("s")

@@ -320,23 +320,23 @@ async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_
         main, log = console.app.main, console.pane("log")
         main.activate("log")
         await console.until(lambda: log.has_focus and main.ladder.size.height > 20)
-        await console.pilot.resize_terminal(80, 24)
+        await console.resize(80, 24)
         await console.wait_until_hidden(main.ladder)
         await console.until(lambda: log.size.height > 5)
         await console.until(lambda: "[single messages]" in main._tabs.text)
         for size in ((60, 15), (59, 16)):
-            await console.pilot.resize_terminal(*size)
+            await console.resize(*size)
             await console.until(lambda: main.is_too_small)
             assert not main.show_vertical_scrollbar
             await console.press("tab", "question_mark", "escape")
             assert (console.app.screen, main.active) == (main, "log")
-            await console.pilot.resize_terminal(80, 24)
+            await console.resize(80, 24)
             await console.until(lambda: log.has_focus)
         await console.press("up")
         assert log.cursor == 1
         await console.press("escape")
         for size in ((60, 16), (200, 50)):
-            await console.pilot.resize_terminal(*size)
+            await console.resize(*size)
             await console.until(lambda size=size: main._top.size.width == size[0])
             for line in (main._top, main._progress, main._status, main.footer):
                 assert line.region.height == 1
@@ -357,9 +357,9 @@ async def test_the_footer_shows_whole_words_and_as_many_as_fit(
             return fits and 0 < len(shown) < len(offered)
 
         for width in (60, 80, 100):
-            await console.pilot.resize_terminal(width, 30)
+            await console.resize(width, 30)
             await console.until(lambda width=width: is_whole(width))
-        await console.pilot.resize_terminal(200, 30)
+        await console.resize(200, 30)
         await console.until(lambda: all(f" {word} " in footer.text for word in offered))
 
 

@@ -22,8 +22,7 @@ from tests.tui.test_picture import painted
 async def test_the_four_panes_are_named_at_every_size_and_shown_where_there_is_room() -> None:
     async with open_trace("gap") as console:
         for size in ((60, 16), (80, 24), (120, 36), (160, 30), (200, 50)):
-            await console.pilot.resize_terminal(*size)
-            await console.settle()
+            await console.resize(*size)
             for name in ("instance table", "heartbeats", "message log", "gap filling"):
                 assert name in painted(console), size
         await console.wait_for_text("outcome")
