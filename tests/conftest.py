@@ -1,8 +1,10 @@
-"""Settings for all tests: the work budget and the Hypothesis profiles."""
+"""Settings for all tests: the environment, the work budget and the Hypothesis profiles."""
 
 from __future__ import annotations
 
 import gc
+import os
+import signal
 from collections.abc import Iterator
 
 import pytest
@@ -34,6 +36,28 @@ def pytest_collection_finish() -> None:
     first_property()
     relax_collector()
     gc.freeze()
+
+
+@pytest.fixture(autouse=True, scope="session")
+def _private_environment(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Keep files out of the user's home. `environment.py` has cleared the caller's variables."""
+    home = tmp_path_factory.mktemp("xdg")
+    for kind in ("CACHE", "CONFIG", "DATA", "STATE"):
+        os.environ[f"XDG_{kind}_HOME"] = str(home / kind.lower())
+    for name in ("COLUMNS", "LINES"):
+        os.unsetenv(name)  # pytest imports readline, which sets them behind `os.environ`
+
+
+@pytest.fixture(autouse=True, scope="session")
+def _children_receive_signals() -> None:
+    """Keep ignoring inherited ignored signals, but let child processes receive them.
+
+    A shell starts background jobs with SIGINT ignored, and `nohup` ignores SIGHUP. A child inherits
+    SIG_IGN but not a handler, so install a handler that does nothing.
+    """
+    for number in (signal.SIGINT, signal.SIGHUP, signal.SIGTERM):
+        if signal.getsignal(number) is signal.SIG_IGN:
+            signal.signal(number, lambda number, frame: None)
 
 
 @pytest.fixture(autouse=True)

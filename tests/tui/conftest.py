@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import signal
 import subprocess
 from pathlib import Path
 from typing import NoReturn
@@ -66,22 +65,9 @@ def a_cluster_only_where_it_is_listed(
     monkeypatch.setattr(subprocess, "Popen", refuse)
 
 
-@pytest.fixture(autouse=True, scope="session")
-def children_end_by_signals() -> None:
-    """Keep ignoring inherited ignored signals, but let child processes receive them.
-
-    A shell starts background jobs with SIGINT ignored, and `nohup` ignores SIGHUP. A child inherits
-    SIG_IGN but not a handler, so install a handler that does nothing.
-    """
-    for number in (signal.SIGINT, signal.SIGHUP, signal.SIGTERM):
-        if signal.getsignal(number) is signal.SIG_IGN:
-            signal.signal(number, lambda number, frame: None)
-
-
 @pytest.fixture(autouse=True)
 def a_still_and_private_console(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """No blinking, no colours from the environment, no files outside of the test."""
-    monkeypatch.delenv("NO_COLOR", raising=False)
+    """No blinking, and no files outside of the test."""
     monkeypatch.setenv("PAXOS_TUI_SCREENSHOTS", str(tmp_path))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     monkeypatch.setattr(Input, "_toggle_cursor", lambda self: None)
@@ -116,11 +102,3 @@ def a_key_waits_for_its_effect_alone(monkeypatch: pytest.MonkeyPatch) -> None:
 def clock() -> Clock:
     """Return a clock that the test sets by hand."""
     return Clock()
-
-
-@pytest.fixture(autouse=True, scope="session")
-def children_receive_signals() -> None:
-    """Under `nohup`, children would inherit ignored signals; handlers are reset."""
-    for number in (signal.SIGHUP, signal.SIGINT):
-        if signal.getsignal(number) is signal.SIG_IGN:
-            signal.signal(number, lambda *_: None)

@@ -51,14 +51,13 @@ class Terminal:
     ) -> None:
         self._ours, self._theirs = pty.openpty()
         self.resize(*size)
-        kept = {k: v for k, v in os.environ.items() if k not in ("NO_COLOR", "COLUMNS", "LINES")}
-        kept |= {"TERM": "xterm-256color", "COLORTERM": "truecolor", **(environment or {})}
+        variables = {**os.environ, "COLORTERM": "truecolor", **(environment or {})}
         self.modes = self._modes()
         self.raw = b""
         self._hung_up = False
         self.child = subprocess.Popen(
             command, stdin=self._theirs, stderr=self._theirs,
-            stdout=self._theirs if output is None else output, env=kept, cwd=cwd,
+            stdout=self._theirs if output is None else output, env=variables, cwd=cwd,
             start_new_session=True, preexec_fn=_set_controlling_terminal if controls else None,
         )  # fmt: skip
 
