@@ -17,6 +17,7 @@ TUI = ROOT / "paxos_tui"
 
 MAY_IMPORT = {
     "exports": set(),
+    "tomlfile": set(),
     "roles": set(),
     "inputs": {"roles"},
     "aliases": {"journal", "ladder"},
@@ -46,9 +47,11 @@ MAY_IMPORT = {
         "runtime",
         "simulation",
         "why",
+        "tomlfile",
     },
     "distributed": {
         *("roles", "inputs", "node", "storage", "wire", "faults", "trace", "checks", "runtime"),
+        "tomlfile",
     },
     "runtime": {
         *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),

@@ -7,7 +7,6 @@ import os
 import pkgutil
 import re
 import sys
-import tomllib
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -22,6 +21,7 @@ from paxos_engine.roles.config import ProtocolConfig, node_names
 from paxos_engine.roles.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
+from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 from paxos_engine.trace.eventlog import DEFAULT_MAX_BYTES
 
 CLUSTER_FILE: Final = "cluster.toml"
@@ -260,13 +260,7 @@ def read_small_file(path: Path) -> str:
                 f"{path} is missing: copy it from another machine of the cluster, or create a"
                 " new cluster with paxos-tui init"
             )
-        with path.open("rb") as file:
-            data = file.read(MAX_FILE_BYTES + 1)
-        if len(data) > MAX_FILE_BYTES:
-            raise ConfigError(f"{path} is larger than the limit of {MAX_FILE_BYTES >> 10} KiB")
-        return re.sub(r"\r\n?", "\n", data.decode(json.detect_encoding(data)))
-    except UnicodeDecodeError as error:
-        raise ConfigError(f"{path} is not UTF-8 at byte {error.start + 1}") from error
+        return read_text_file(path, MAX_FILE_BYTES)
     except OSError as error:
         raise ConfigError(f"{path} cannot be read: {error.strerror or error}") from error
 
@@ -282,7 +276,10 @@ def load_spec(directory: str | os.PathLike[str]) -> ClusterSpec:
 def parse_spec(text: str, directory: Path) -> ClusterSpec:
     """Parse the text of a cluster file; ConfigError if it is invalid."""
     try:
-        raw = msgspec.convert(tomllib.loads(text), _Document)
+        table = parse_toml(text, str(directory / CLUSTER_FILE))
+        _check_keys(table, _Document)
+        _check_keys(table.get("options"), Options)
+        raw = msgspec.convert(table, _Document)
         nodes = {name.upper(): parse_address(address) for name, address in raw.nodes.items()}
         if len(nodes) < len(raw.nodes):
             raise ConfigError("[nodes] names a node twice, in upper and in lower case")
@@ -291,7 +288,16 @@ def parse_spec(text: str, directory: Path) -> ClusterSpec:
         return ClusterSpec(
             directory, raw.id, nodes, raw.phase1, raw.phase2, raw.machine, options, raw.predecessor
         )
-    except (ValueError, RecursionError, msgspec.ValidationError) as error:
+    except TomlError as error:
+        raise ConfigError(str(error)) from error
+    except (ValueError, msgspec.ValidationError) as error:
         message = str(error).replace("`$.", "`").removeprefix("Object ")[:300]
         printable = "".join(each if each.isprintable() else "?" for each in message)
         raise ConfigError(f"{directory / CLUSTER_FILE}: {printable}") from error
+
+
+def _check_keys(table: object, kind: type[msgspec.Struct]) -> None:
+    known = kind.__struct_fields__
+    for key in table if isinstance(table, dict) else ():
+        if key not in known:
+            raise ConfigError(f"unknown field `{key:.40}`{suggestion(key, known)}")

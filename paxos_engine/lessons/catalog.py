@@ -45,7 +45,7 @@ def read_course(path: Path = BUILT_IN) -> Course:
     mistakes = []
     for number, file in enumerate(files, 1):
         try:
-            scenario = read_scenario(file)
+            scenario = read_scenario(file, pipes=False)
         except ScenarioError as error:
             mistakes.append(str(error))
             continue

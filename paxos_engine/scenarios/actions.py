@@ -21,9 +21,9 @@ from paxos_engine.scenarios.patterns import (
     message_pattern,
     parse_nodes,
     split,
-    suggestion,
 )
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.tomlfile import suggestion
 
 
 @dataclass(frozen=True, slots=True)

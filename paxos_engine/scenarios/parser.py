@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import tomllib
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -41,12 +40,10 @@ from paxos_engine.scenarios.patterns import (
     PatternError,
     event_pattern,
     message_pattern,
-    suggestion,
 )
 from paxos_engine.scenarios.tables import TomlTable
-from paxos_engine.scenarios.textfile import read_text_file
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
-from paxos_engine.trace.json_codec import describe_utf8_error
+from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 MAX_NODES: Final = {"acceptors": 9, "leaders": 9, "clients": 9}
 """How many nodes of a kind a scenario may have."""
@@ -69,16 +66,14 @@ class ScenarioError(ValueError):
     """A scenario file that cannot be played; the text names file and line, and what is expected."""
 
 
-def read_scenario(path: Path) -> Scenario:
-    """Read and parse a scenario file.
+def read_scenario(path: Path, *, pipes: bool = True) -> Scenario:
+    """Read and parse a scenario file, which must be a regular one unless `pipes` is set.
 
     Raises:
         ScenarioError: the file cannot be read, or is no scenario.
     """
     try:
-        text = read_text_file(path)
-    except UnicodeDecodeError as error:
-        raise ScenarioError(f"{path}: {describe_utf8_error(error)}") from error
+        text = read_text_file(path, pipes=pipes)
     except OSError as error:
         raise ScenarioError(f"{path}: cannot be read: {error.strerror or error}") from error
     return parse_scenario(text, str(path))
@@ -95,34 +90,10 @@ def parse_scenario(text: str, file: str) -> Scenario:
         ScenarioError: the text is not a valid scenario.
     """
     try:
-        raw = tomllib.loads(text)
-    except tomllib.TOMLDecodeError as error:
-        raise ScenarioError(_syntax_error_text(file, text, error)) from error
-    except (ValueError, RecursionError) as error:  # errors that tomllib does not wrap
-        raise ScenarioError(f"{file}: not valid TOML: too long a number, or too deep") from error
+        raw = parse_toml(text, file)
+    except TomlError as error:
+        raise ScenarioError(str(error)) from error
     return _parse_top(TomlTable(raw, (), LineIndex(text), file, ScenarioError))
-
-
-def _syntax_error_text(file: str, text: str, error: tomllib.TOMLDecodeError) -> str:
-    found = re.search(r"^(.*) \(at (?:line (\d+), column (\d+)|end of document)\)$", str(error))
-    if found is None:
-        return f"{file}: not valid TOML: {error}"
-    line = found[2] or str(len(text.splitlines()) or 1)
-    where = f", column {found[3]}" if found[3] else ""
-    return f"{file}:{line}: not valid TOML: {found[1]}{where}{_syntax_hint(text, int(line))}"
-
-
-def _syntax_hint(text: str, line: int) -> str:
-    """Name the likely cause of a TOML error in a line, or return ""."""
-    source = "".join(text.split("\n")[line - 1 : line])
-    if table := re.match(r"\s*\[{1,2}(step|aside)\]", source):
-        return f" (begin every {table[1]} with [[{table[1]}]])"
-    unquoted = re.split("[\"'#]", source)[0]
-    if "\N{NO-BREAK SPACE}" in unquoted:
-        return " (replace the no-break space with a plain one)"
-    if re.search("[\u2018-\u201e]", unquoted):
-        return ' (replace the curly quotes with ")'
-    return " (remove the Markdown fence)" if source.startswith("```") else ""
 
 
 def _parse_top(top: TomlTable) -> Scenario:

@@ -9,10 +9,9 @@ Words, kinds and fields are those of `docs/trace-format.md`; `*` stands for any 
 
 from __future__ import annotations
 
-import difflib
 import re
 import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Final, TypeAlias
 
@@ -30,6 +29,7 @@ from paxos_engine.roles.messages import (
     Promise,
 )
 from paxos_engine.roles.values import Batch, Command
+from paxos_engine.tomlfile import suggestion
 
 NODE: Final = re.compile(r"[ALC][1-9]\d?")
 """A node's name: A1, L2, C1."""
@@ -194,13 +194,6 @@ def _take_list(words: list[str]) -> tuple[str, list[str]]:
     ):
         end += 1
     return "".join(words[:end]).replace("→", "->"), words[end:]
-
-
-def suggestion(word: str, words: Iterable[str]) -> str:
-    """Return a "did you mean" suffix for an error, or else a list of all `words`."""
-    known = sorted(words)
-    close = difflib.get_close_matches(word, known, 1, 0.6)
-    return f": did you mean {close[0]!r}?" if close else f": choose from {', '.join(known)}"
 
 
 def parse_nodes(text: str) -> list[str]:

@@ -6,6 +6,7 @@ trace, byte for byte.
 
 from __future__ import annotations
 
+import os
 import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -185,11 +186,13 @@ def _source_origin(scenario: Scenario, depth: int) -> Origin:
         if depth >= MAX_SOURCE_DEPTH:
             raise LabError("the scenarios continue one another without end")
         is_scenario = path.suffix.lower() == ".toml"
-        source = read_scenario(path) if is_scenario else shipped_scenario(start.source)
+        source = read_scenario(path, pipes=False) if is_scenario else shipped_scenario(start.source)
         if source is not None:
             return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
         if start.after is not None or start.wrong:
             raise LabError("after and wrong need a scenario, and this is none")
+        if os.path.exists(path) and not os.path.isfile(path):
+            raise LabError(f"{path} is not a regular file")
         return recording_origin(path, start.at)
     except (LabError, ScenarioError) as error:
         prefix = "" if depth else f"{scenario.file}: cannot start from {start.source!r}: "

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from paxos_engine.scenarios.lines import KeyPath, LineIndex
-from paxos_engine.scenarios.patterns import suggestion
+from paxos_engine.tomlfile import suggestion
 
 
 class TomlTable:
@@ -56,7 +56,7 @@ class TomlTable:
             fragment: the invalid part of the value, used to find the exact line.
         """
         line = self._lines.line((*self._path, key) if key else self._path, fragment)
-        where = f"{key}: " if key else ""
+        where = f"{key:.80}: " if key else ""
         return self._error(f"{self.file}:{line}: {where}{text}")
 
     def allow_only(self, *keys: str) -> None:
@@ -73,7 +73,7 @@ class TomlTable:
             return ""
         value = self._raw[key]
         if not isinstance(value, str) or not value.strip():
-            raise self.error(key, f"write a text, not {value!r}")
+            raise self.error(key, f"write a text, not {value!r:.80}")
         return " ".join(value.split())
 
     def texts(self, key: str) -> list[str]:
@@ -82,7 +82,7 @@ class TomlTable:
         items = value if isinstance(value, list) else [value]
         for item in items:
             if not isinstance(item, str) or not item.strip():
-                raise self.error(key, f"write a text or a list of texts, not {value!r}")
+                raise self.error(key, f"write a text or a list of texts, not {value!r:.80}")
         return items
 
     def item_lines(self, key: str) -> list[int]:
@@ -101,28 +101,28 @@ class TomlTable:
             return default
         value = self._raw[key]
         if type(value) is not int or not minimum <= value <= maximum:
-            raise self.error(key, f"write a number from {minimum} to {maximum}, not {value!r}")
+            raise self.error(key, f"write a number from {minimum} to {maximum}, not {value!r:.80}")
         return value
 
     def seconds(self, key: str, default: float, maximum: float) -> float:
         """Return a positive number of seconds, at most `maximum`."""
         value = self._raw.get(key, default)
         if type(value) not in (int, float) or not 0 < value <= maximum:
-            raise self.error(key, f"write seconds above 0 and up to {maximum:g}, not {value!r}")
+            raise self.error(key, f"write seconds above 0 and up to {maximum:g}, not {value!r:.80}")
         return float(value)
 
     def flag(self, key: str) -> bool:
         """Return a boolean, or False if the key is absent."""
         value = self._raw.get(key, False)
         if type(value) is not bool:
-            raise self.error(key, f"write true or false, not {value!r}")
+            raise self.error(key, f"write true or false, not {value!r:.80}")
         return value
 
     def choice(self, key: str, default: str, choices: Iterable[str]) -> str:
         """Return a string that must be one of `choices`."""
         value = self._raw.get(key, default)
         if value not in choices:
-            raise self.error(key, f"write one of {', '.join(choices)}, not {value!r}")
+            raise self.error(key, f"write one of {', '.join(choices)}, not {value!r:.80}")
         return str(value)
 
     def by_instance(self, key: str) -> dict[int, str]:
@@ -130,9 +130,10 @@ class TomlTable:
         value = self._raw.get(key, {})
         rows = value if isinstance(value, dict) else {"": value}
         for instance, text in rows.items():
-            if not instance.isdecimal() or int(instance) < 1 or not isinstance(text, str):
+            is_number = instance.isdecimal() and len(instance) < 20
+            if not is_number or int(instance) < 1 or not isinstance(text, str):
                 expected = '{ 3 = "X" }, an instance and its value'
-                raise self.error(key, f"write {expected}, not {value!r}")
+                raise self.error(key, f"write {expected}, not {value!r:.80}")
         return {int(instance): text for instance, text in rows.items()}
 
     def table(self, key: str) -> TomlTable:
@@ -140,7 +141,7 @@ class TomlTable:
         value = self._raw.get(key, {})
         if not isinstance(value, dict):
             header = ".".join(part for part in (*self._path, key) if isinstance(part, str))
-            raise self.error(key, f"write a table [{header}], not {value!r}")
+            raise self.error(key, f"write a table [{header}], not {value!r:.80}")
         return self._child(value, key)
 
     def tables(self, key: str) -> list[TomlTable]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import shutil
 import stat
@@ -39,8 +40,12 @@ class PinnedFile:
     def __init__(self, path: Path) -> None:
         self.path = path
         with path.open("rb") as file:
-            if stat.S_ISREG(os.fstat(file.fileno()).st_mode):
+            mode = os.fstat(file.fileno()).st_mode
+            if stat.S_ISREG(mode):
                 self._descriptor = os.dup(file.fileno())
+            elif (stat.S_ISCHR(mode) or stat.S_ISBLK(mode)) and not file.isatty():
+                # A copy of /dev/zero would fill the disk.
+                raise OSError(errno.EINVAL, "it is a device, not a file or a pipe")
             else:
                 self._descriptor = _spool(file)
         weakref.finalize(self, os.close, self._descriptor)

@@ -6,7 +6,6 @@ program.
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Sequence
 from functools import cache
 from importlib import resources
@@ -17,7 +16,7 @@ from typing import Any, Final
 from textual.color import Color, ColorParseError
 from textual.theme import Theme
 
-from paxos_engine.scenarios.textfile import read_text_file
+from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 DEFAULT_VARIABLES: Final = {
     "state-chosen": "#5fd787",
@@ -36,6 +35,8 @@ DEFAULT_VARIABLES: Final = {
     "dim": "#808890",
 }
 """Our own colours, for a dark theme that leaves some of them out."""
+
+_KEYS: Final = ("name", "dark", "colors", "variables")
 
 _COLOURS: Final = (
     *("primary", "secondary", "warning", "error", "success", "accent"),
@@ -67,20 +68,18 @@ def load_theme(path: Path) -> Theme:
         text = read_text_file(path)
     except OSError as error:
         raise ThemeError(f"theme {path}: cannot be read ({error.strerror})") from error
-    except UnicodeDecodeError as error:
-        raise ThemeError(f"theme {path}: is not UTF-8 text") from error
     return parse_theme(text, str(path))
 
 
 def parse_theme(text: str, source: str) -> Theme:
     """Parse a theme from TOML text; raise ThemeError if it is invalid."""
     try:
-        raw = tomllib.loads(text)
-    except (ValueError, RecursionError) as error:  # an overlong integer raises plain ValueError
-        raise ThemeError(f"theme {source}: is not valid TOML: {error}") from error
-    unknown = sorted(set(raw) - {"name", "dark", "colors", "variables"})
-    if unknown:
-        raise ThemeError(f"theme {source}: unknown key {unknown[0]!r}: remove it")
+        raw = parse_toml(text, source)
+    except TomlError as error:
+        raise ThemeError(f"theme {error}") from error
+    for key in raw:
+        if key not in _KEYS:
+            raise ThemeError(f"theme {source}: unknown key {key!r:.40}{suggestion(key, _KEYS)}")
     name, dark = raw.get("name"), raw.get("dark", True)
     if not isinstance(name, str) or not name:
         raise ThemeError(f"theme {source}: name: give the theme a name in quotes")
@@ -102,7 +101,7 @@ def parse_theme(text: str, source: str) -> Theme:
 def _light_variables() -> dict[str, str]:
     """Return the default colours for a light background: those of the shipped light theme."""
     text = (_data() / "paxos-light.toml").read_text(encoding="utf-8")
-    return dict(tomllib.loads(text)["variables"])
+    return dict(parse_toml(text, "paxos-light.toml")["variables"])
 
 
 def stylesheet() -> str:
@@ -115,14 +114,14 @@ def _colours(raw: Any, known: tuple[str, ...], where: str) -> dict[str, Any]:
         raise ThemeError(f"theme {where}: must be a table of colours")
     for key, value in raw.items():
         if key not in known:
-            raise ThemeError(f"theme {where}.{key}: unknown: choose from {', '.join(known)}")
+            raise ThemeError(f"theme {where}.{key:.40}: unknown{suggestion(key, known)}")
         try:
             if not isinstance(value, str):
                 raise ThemeError(f"theme {where}.{key}: write a colour in quotes, like '#5fd787'")
             Color.parse(value)
         except ColorParseError as error:
             raise ThemeError(
-                f"theme {where}.{key}: {value!r} is not a colour: write one like '#5fd787'"
+                f"theme {where}.{key}: {value!r:.40} is not a colour: write one like '#5fd787'"
             ) from error
     return raw
 

@@ -12,7 +12,7 @@ from platformdirs import user_state_path
 
 from paxos_engine.lessons.catalog import BUILT_IN, Course
 from paxos_engine.lessons.lesson import Lesson
-from paxos_engine.scenarios.textfile import read_text_file
+from paxos_engine.tomlfile import read_text_file
 
 Status: TypeAlias = Literal["new", "watched", "solved"]
 """A lesson is "watched" if the program played its solution."""

@@ -103,7 +103,7 @@ def test_files_saved_on_windows_are_read(spec: ClusterSpec, encoding: str) -> No
         ("batch = 1", 'batch = "1"', "options.batch"),
         ("= 0.2", "= nan", "heartbeat_every"),
         ("A2 =", "A4 =", "without gaps"),
-        ("[nodes]", "[nodes", "line 9"),
+        ("[nodes]", "[nodes", "cluster.toml:9: "),
         ("[nodes]", '[nodes]\nC3 = "a:1"\nC4 = "a:3"', "C3 and C4 both use a:3"),
         pytest.param("[nodes]", "#" * 70_000, "64 KiB", id="large"),
     ],

@@ -61,8 +61,7 @@ def test_a_file_may_begin_with_a_byte_order_mark(tmp_path: Path) -> None:
     file.write_text(GOOD, encoding="utf-8-sig")
     assert read_scenario(file).id == "X1"
     file.write_text(GOOD, encoding="utf-16")
-    with pytest.raises(ScenarioError, match=r"no UTF-8 at byte 1 \(it looks like UTF-16\)"):
-        read_scenario(file)
+    assert read_scenario(file).id == "X1"
 
 
 def test_the_file_that_the_mistakes_are_made_in_is_good() -> None:
@@ -146,11 +145,12 @@ def test_a_file_that_is_not_there_or_no_text_is_refused(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match="cannot be read: No such file"):
         read_scenario(tmp_path / "none.toml")
     (tmp_path / "bytes.toml").write_bytes(b'id = "\xff"')
-    with pytest.raises(ScenarioError, match="no UTF-8 at byte 7"):
+    with pytest.raises(ScenarioError, match="not UTF-8 at byte 7"):
         read_scenario(tmp_path / "bytes.toml")
 
 
 @pytest.mark.parametrize("value", ["9" * 5000, "[" * 5000])
 def test_a_failure_of_the_toml_parser_is_one_line_too(value: str) -> None:
     message = error_after_edit("acceptors = 3", f"acceptors = {value}")
-    assert message == "f.toml: not valid TOML: too long a number, or too deep"
+    assert message.startswith("f.toml:8: ")
+    assert message.endswith("which is the limit")

@@ -30,9 +30,9 @@ def test_a_theme_of_ones_own_needs_only_a_name_and_one_colour(tmp_path: Path) ->
 @pytest.mark.parametrize(
     ("text", "words"),
     [
-        ("name = ", "is not valid TOML"),
-        (f"name = {'9' * 5000}", "is not valid TOML"),
-        (f"name = {'[' * 5000}", "is not valid TOML"),
+        ("name = ", ":1: not valid TOML"),
+        (f"name = {'9' * 5000}", "more than 200 characters"),
+        (f"name = {'[' * 5000}", "more than 16 deep"),
         ('dark = true\n[colors]\nprimary = "#112233"', "name: give"),
         (GOOD.replace("true", '"yes"'), "dark: write true or false"),
         (GOOD.replace("#112233", "greenish"), "colors.primary: 'greenish' is not a colour"),
@@ -70,7 +70,7 @@ def test_a_theme_may_begin_with_a_byte_order_mark(tmp_path: Path) -> None:
 def test_a_theme_that_is_not_utf_8_is_one_line(tmp_path: Path) -> None:
     path = tmp_path / "mine.toml"
     path.write_bytes('name = "Grün"'.encode("latin-1"))
-    with pytest.raises(ThemeError, match="is not UTF-8 text"):
+    with pytest.raises(ThemeError, match="is not UTF-8 at byte 11"):
         load_theme(path)
 
 
