@@ -167,6 +167,7 @@ def snapshot_history(count: int) -> Sample:
     snapshot = log.take_snapshot()
     captured = time.perf_counter()
     other = ReplicatedLog()
+    assert snapshot is not None
     if not other.install(snapshot) or other.state != log.state:
         raise RuntimeError("the snapshot was not installed as it was taken")
     return _snapshot_rates(count, captured - start, time.perf_counter() - captured)

@@ -34,6 +34,7 @@ class NodeStatus(Struct, frozen=True):
         clock: the monotonic clock of its machine when the supervisor replied.
         heard_at: when a leader last heard from each peer, or a client from each leader's
             supervisor. Both are times on that leader's `clock`.
+        size_error: set while a leader's state is too large for a snapshot.
     """
 
     name: str
@@ -50,6 +51,7 @@ class NodeStatus(Struct, frozen=True):
     blocked: tuple[str, ...] = ()
     clock: float = 0.0
     heard_at: dict[str, float] = {}
+    size_error: str = ""
 
 
 class GetStatus(Struct, tag=True):

@@ -74,7 +74,7 @@ class _EventsFirstDevice(SystemDevice):
         super().__init__()
         self._flush_events = flush_events
 
-    def write(self, descriptor: int, data: bytes, offset: int) -> None:
+    def write(self, descriptor: int, data: bytes | memoryview, offset: int) -> None:
         self._flush_events()
         super().write(descriptor, data, offset)
 
@@ -232,6 +232,7 @@ class NodeProcess:
             unreachable=self._unreachable,
             seen=self._pump.disks.known,
             refusal=refusal,
+            size_error=str(log.size_error or "") if log else "",
             blocked=self._blocked,
             heard_at=contacts.heard_at,
         )

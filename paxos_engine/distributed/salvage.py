@@ -18,9 +18,10 @@ from paxos_engine.roles.effects import (
     RoundRecord,
     SnapshotRecord,
 )
-from paxos_engine.roles.log import ReplicatedLog, Snapshot
+from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.machine import StateMachine
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.values import NOOP
 from paxos_engine.storage.disk import DamagedLog, StorageError
 from paxos_engine.storage.record_codec import unpack

@@ -157,6 +157,8 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
     acceptors = len(up.keys() & spec.acceptors)
     clients = [up[name] for name in spec.clients if name in up]
     reason = ""
+    if large := next((node for node in up.values() if node.size_error), None):
+        warning = warning or f"{large.name} cannot take a snapshot: {large.size_error}"
     if not answered:
         reason = "no node answers; is paxos-tui up running, with the same key?"
     elif all(node.status == "refused" for node in answered):

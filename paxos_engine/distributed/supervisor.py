@@ -181,6 +181,8 @@ class _ChangeLog:
             _log.info("%s %s", node.name, "is the primary" if node.leading else "no longer leads")
         if node.refusal and not last.refusal:
             _log.warning("%s refused %s", node.name, node.refusal)
+        if node.size_error and not last.size_error:
+            _log.warning("%s cannot take a snapshot: %s", node.name, node.size_error)
         if node.log_full and not last.log_full:
             _log.warning(
                 "the log of %s is full: it waits for snapshots of other leaders", node.name

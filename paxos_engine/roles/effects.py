@@ -14,8 +14,8 @@ from typing import TypeAlias
 from msgspec import Struct, field
 
 from paxos_engine.roles.events import Event
-from paxos_engine.roles.log import Snapshot
 from paxos_engine.roles.messages import Envelope, Message
+from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.values import ProposalNumber, Value
 
 

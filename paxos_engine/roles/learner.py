@@ -41,7 +41,7 @@ from paxos_engine.roles.leader_protocol import (
     PaxosLeaderProtocol,
     VoteReceived,
 )
-from paxos_engine.roles.log import ReplicatedLog, Snapshot
+from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.messages import (
     Accept,
@@ -55,6 +55,7 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
 from paxos_engine.roles.transfer import SnapshotTransfer, make_chunk
 from paxos_engine.roles.values import ProposalNumber, Value, value_size
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
@@ -97,6 +98,9 @@ class Learner:
     ) -> None:
         self.log = log(machine)
         self._snapshot_every = snapshot_every
+        self._attempted_at = 0  # the instance of the last snapshot that was too large
+        # A driver's hook, called before work that takes longer the larger the state is.
+        self.before_snapshot_work: Callable[[], None] | None = None
         self._transfer: SnapshotTransfer | None = None
         self._served: dict[str, Snapshot] = {}  # the snapshot being sent to each peer
         self.records: dict[int, InstanceRecord] = {}
@@ -231,7 +235,8 @@ class Learner:
             rows += self.log.apply_ready()
             effects.events += rows
             assert self.log.applied_up_to == self.log.chosen_up_to, "nothing chosen may wait"
-        if self.log.applied_up_to >= self.snapshot_applied + self._snapshot_every:
+        last = max(self.snapshot_applied, self._attempted_at)
+        if self.log.applied_up_to >= last + self._snapshot_every:
             self.take_snapshot(effects)
         return rows
 
@@ -244,8 +249,17 @@ class Learner:
 
     def take_snapshot(self, effects: Effects) -> None:
         """Take and store a snapshot, unless the last one covers everything that is applied."""
-        if self.log.applied_up_to > self.snapshot_applied:
-            self._persist_snapshot(self.log.take_snapshot(), "taken", effects)
+        if self.log.applied_up_to <= self.snapshot_applied:
+            return
+        self._announce_snapshot_work()
+        if (snapshot := self.log.take_snapshot()) is None:
+            self._attempted_at = self.log.applied_up_to
+        else:
+            self._persist_snapshot(snapshot, "taken", effects)
+
+    def _announce_snapshot_work(self) -> None:
+        if self.before_snapshot_work is not None:
+            self.before_snapshot_work()
 
     def compact(self, up_to: int, effects: Effects) -> None:
         """Compact the log up to `up_to`, as far as the local snapshot covers it."""
@@ -269,6 +283,7 @@ class Learner:
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild the log: the snapshot, and the chosen values after it."""
+        self._announce_snapshot_work()  # the caller writes them
         kept: list[Record] = [
             ChosenRecord(instance, *row)
             for instance, row in self.log.all_chosen()
@@ -285,9 +300,14 @@ class Learner:
         served = self._served.get(peer)
         if served is None or served.applied != request.applied:
             served = self.log.snapshot
-        if served is not None:
-            self._served[peer] = served
-            effects.send(peer, make_chunk(served, request))
+            self._announce_snapshot_work()  # the first chunk needs the digest
+        if served is None:
+            return
+        chunk = make_chunk(served, request)
+        effects.send(peer, chunk)
+        self._served[peer] = served
+        if chunk.offset + len(chunk.data) == chunk.size > PIECE_BYTES:
+            del self._served[peer]  # too large to keep in case the last chunk is lost
 
     def on_snapshot_chunk(
         self, peer: str, message: str, incoming: SnapshotChunk, now: float, effects: Effects

@@ -7,11 +7,8 @@ may be compacted, and a peer's snapshot may replace missed entries.
 
 from __future__ import annotations
 
-import base64
-import json
 import reprlib
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
 from hashlib import blake2b, sha256
 from typing import Final, NamedTuple
 
@@ -22,10 +19,12 @@ from paxos_engine.roles.machine import (
     StateMachine,
     StateMachineError,
     as_outcome,
+    dump_store,
     error_text,
 )
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.sessions import EXPIRED, Session, Sessions
+from paxos_engine.roles.snapshot import MAX_SNAPSHOT_BYTES, Snapshot, SnapshotBody
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
 
 MAX_RESULT_BYTES: Final = 60_000
@@ -43,33 +42,6 @@ class Chosen(NamedTuple):
 
     number: ProposalNumber
     value: Value
-
-
-@dataclass(frozen=True, slots=True)
-class Snapshot:
-    """The state machine, sessions and state hash after `applied` instances.
-
-    `digest` is the hash of the body. It is computed once, because every chunk sent carries it.
-    """
-
-    applied: int
-    state: str
-    body: bytes
-    digest: bytes = field(init=False, compare=False, repr=False)
-
-    def __post_init__(self) -> None:
-        """Hash the body."""
-        object.__setattr__(self, "digest", blake2b(self.body, digest_size=16).digest())
-
-    @property
-    def machine(self) -> bytes:
-        """The state of the machine, as its `snapshot` returned it."""
-        return base64.b64decode(json.loads(self.body)["machine"])
-
-    @property
-    def sessions(self) -> Sessions:
-        """The sessions, as new objects."""
-        return Sessions.from_plain(json.loads(self.body)["sessions"])
 
 
 class Tail(NamedTuple):
@@ -102,6 +74,7 @@ class ReplicatedLog:
         self.applied_up_to = 0
         self.snapshot: Snapshot | None = None
         self.restore_error: StateMachineError | None = None  # why `install` last failed
+        self.size_error: StateMachineError | None = None  # set while the state is too large
         self._out_of_order: dict[int, Chosen] = {}
         self._highest = 0
         self._sessions = Sessions()
@@ -195,17 +168,25 @@ class ReplicatedLog:
 
     # --- snapshots -----------------------------------------------------------------------
 
-    def take_snapshot(self) -> Snapshot:
-        """Take, store and return a snapshot at the last applied instance."""
+    def take_snapshot(self) -> Snapshot | None:
+        """Take, store and return a snapshot at the last applied instance.
+
+        One that is too large for a peer sets `size_error` and is dropped. Nothing more is compacted
+        then, so a peer can still catch up from the log.
+        """
         before = self.snapshot.applied if self.snapshot else 0
         assert self.applied_up_to >= before, "a later snapshot covers no less"
         try:
-            machine = base64.b64encode(self.machine.snapshot()).decode()
+            machine = self._dump_machine()
         except Exception as error:
             raise _machine_error("snapshot()", self.applied_up_to, error) from error
-        body = {"machine": machine, "sessions": self._sessions.to_plain()}
-        self.snapshot = Snapshot(self.applied_up_to, self.state, json.dumps(body).encode())
-        return self.snapshot
+        body = SnapshotBody.of(machine, self._sessions)
+        snapshot = Snapshot(self.applied_up_to, self.state, body)
+        self.size_error = _size_error(snapshot)
+        if self.size_error is not None:
+            return None
+        self.snapshot = snapshot
+        return snapshot
 
     def install(self, snapshot: Snapshot) -> bool:
         """Replace the state with `snapshot`; return False if it is not newer or is malformed.
@@ -225,7 +206,7 @@ class ReplicatedLog:
             return False
         self.machine, self._sessions = machine, sessions
         self._digest = bytes.fromhex(snapshot.state)
-        self.snapshot = snapshot
+        self.snapshot, self.size_error = snapshot, _size_error(snapshot)
         base, rows, _ = self.tail
         kept = rows[max(0, snapshot.applied - base) :]
         self._out_of_order = {i: c for i, c in self._out_of_order.items() if i > snapshot.applied}
@@ -247,6 +228,13 @@ class ReplicatedLog:
         return self.tail.base
 
     # --- inside --------------------------------------------------------------------------
+
+    def _dump_machine(self) -> bytes | bytearray:
+        if type(self.machine) is KeyValueStore:
+            return dump_store(self.machine)
+        state = self.machine.snapshot()
+        # Copy anything but bytes: the machine may change a buffer of its own later.
+        return state if type(state) is bytes else bytes(memoryview(state))
 
     def _extend_prefix(self) -> None:
         base, rows, _ = self.tail
@@ -329,6 +317,17 @@ def _machine_error(call: str, instance: int, cause: Exception) -> StateMachineEr
     error = StateMachineError(f"{call} failed at instance {instance}: {error_text(cause)}")
     error.__cause__ = cause
     return error
+
+
+def _size_error(snapshot: Snapshot) -> StateMachineError | None:
+    excess = len(snapshot.body) - MAX_SNAPSHOT_BYTES
+    if excess <= 0:
+        return None
+    size = len(snapshot.body.machine)
+    return StateMachineError(
+        f"the state has {size:,} bytes at instance {snapshot.applied}, and a snapshot holds only"
+        f" {max(0, size - (excess + 3) // 4 * 3):,}: the log grows until the state is smaller"
+    )
 
 
 def clipped(result: str) -> str:

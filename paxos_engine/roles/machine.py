@@ -88,6 +88,8 @@ USAGE: Final = {
 _COMMAND_PREFIXES: Final = frozenset(word[:3] for word in USAGE)
 """A fast check: a value without one of these prefixes is not parsed."""
 
+_KEYS_PER_WRITE: Final = 32
+
 ABSENT: Final = "(none)"
 
 OK: Final = Outcome("ok")
@@ -129,7 +131,7 @@ class KeyValueStore:
 
     def snapshot(self) -> bytes:
         """Return the keys and their contents."""
-        return json.dumps(self.items, sort_keys=True).encode()
+        return bytes(dump_store(self))
 
     def restore(self, snapshot: bytes) -> None:
         """Replace the contents with those of `snapshot`."""
@@ -148,3 +150,14 @@ class KeyValueStore:
     def _put(self, key: str, content: str, result: str) -> Outcome:
         self.items[key] = content
         return Outcome(result, ((key, content),))
+
+
+def dump_store(store: KeyValueStore) -> bytearray:
+    """Return the contents as JSON with sorted keys; `json.dumps` would need twice the memory."""
+    out, keys = bytearray(b"{"), sorted(store.items)
+    for first in range(0, len(keys), _KEYS_PER_WRITE):
+        part = {key: store.items[key] for key in keys[first : first + _KEYS_PER_WRITE]}
+        out += b", " if first else b""
+        out += json.dumps(part).encode()[1:-1]
+    out += b"}"
+    return out

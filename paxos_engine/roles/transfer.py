@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.roles.log import Snapshot
 from paxos_engine.roles.messages import SnapshotChunk, SnapshotRequest
+from paxos_engine.roles.snapshot import Snapshot
 
 CHUNK_BYTES: Final = 32_000
 
@@ -14,7 +14,7 @@ def make_chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
     """Return the requested chunk, or the first chunk if the request is for another snapshot."""
     same = request.applied == snapshot.applied
     offset = min(request.offset, len(snapshot.body)) if same else 0
-    data = snapshot.body[offset : offset + CHUNK_BYTES]
+    data = snapshot.body.read(offset, CHUNK_BYTES)
     size = len(snapshot.body)
     return SnapshotChunk(snapshot.applied, snapshot.state, size, snapshot.digest, offset, data)
 
@@ -55,8 +55,6 @@ class SnapshotTransfer:
         self._body += incoming.data
         if len(self._body) < incoming.size:
             return None
-        snapshot = Snapshot(self.applied, incoming.state, bytes(self._body))
-        if snapshot.digest != incoming.digest:
-            self._body.clear()
-            return None
-        return snapshot
+        body, self._body = self._body, bytearray()
+        snapshot = Snapshot(self.applied, incoming.state, memoryview(body))
+        return snapshot if snapshot.digest == incoming.digest else None

@@ -32,6 +32,7 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.snapshot import MAX_SNAPSHOT_BYTES
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
 
 FROM_CLIENTS: Final = {Request, Requests}
@@ -59,9 +60,6 @@ COMPACTED_FIELDS: Final[dict[type[Any], str]] = {
     Compacted: "up_to",
 }
 """The field with the instance up to which a message forces the leader to catch up."""
-
-MAX_SNAPSHOT_BYTES: Final = 2**30
-"""The size limit of a received snapshot, which is assembled in memory."""
 
 
 def refusal_reason(

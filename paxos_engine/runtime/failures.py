@@ -79,7 +79,7 @@ class Failures:
         self._check_fatal()
 
     def check_leader(self, leader: PaxosLeader) -> None:
-        """Report a refused snapshot, and note whether `leader` depends on a peer's history.
+        """Report a failed snapshot, and note whether `leader` depends on a peer's history.
 
         Call it on the leader's thread, after each turn.
         """
@@ -88,6 +88,8 @@ class Failures:
             log.restore_error = None
             self._refusals[name] = error
             self.report(f"{name} refused a snapshot from a peer", error)
+        if log.size_error is not None:
+            self.report(f"{name} cannot take a snapshot", log.size_error)
         known = self._history_needed.get(name, 0)
         needed = max(known, leader.history_needed)
         if needed > log.chosen_up_to:

@@ -21,7 +21,10 @@ UNSUPPORTED: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, e
 class Device(Protocol):
     """File operations that may raise OSError; tests inject failing implementations."""
 
-    def write(self, descriptor: int, data: bytes, offset: int) -> None:
+    def create(self, path: Path) -> int:
+        """Create or empty a file, and return its descriptor for reading and writing."""
+
+    def write(self, descriptor: int, data: bytes | memoryview, offset: int) -> None:
         """Write all of `data` at `offset`."""
 
     def truncate(self, descriptor: int, size: int) -> None:
@@ -46,7 +49,11 @@ class Device(Protocol):
 class SystemDevice:
     """The `Device` that makes real system calls."""
 
-    def write(self, descriptor: int, data: bytes, offset: int) -> None:
+    def create(self, path: Path) -> int:
+        """Create or empty a file, and return its descriptor for reading and writing."""
+        return self._open(path, os.O_RDWR | os.O_CREAT | os.O_TRUNC)
+
+    def write(self, descriptor: int, data: bytes | memoryview, offset: int) -> None:
         """Write all of `data` at `offset`."""
         remaining = memoryview(data)
         while remaining:
@@ -84,11 +91,14 @@ class SystemDevice:
 
     def sync_directory(self, path: Path) -> None:
         """Fsync a directory; otherwise a crash can lose a newly created or renamed file."""
-        descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+        descriptor = self._open(path, os.O_RDONLY)
         try:
             os.fsync(descriptor)
         finally:
             os.close(descriptor)
+
+    def _open(self, path: Path, flags: int) -> int:
+        return os.open(path, flags | os.O_CLOEXEC, 0o644)
 
 
 def make_directory(path: Path, device: Device) -> None:

@@ -7,9 +7,11 @@ but only peers in the same run read a datagram.
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import chain
 from typing import Any, Final
 
 import msgpack
+import msgspec
 
 from paxos_engine.roles.effects import (
     AcceptRecord,
@@ -20,8 +22,12 @@ from paxos_engine.roles.effects import (
     RoundRecord,
     SnapshotRecord,
 )
-from paxos_engine.roles.log import Snapshot
+from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
+from paxos_engine.storage.wal_format import Body, StreamedBody
+
+_ARRAY_OF_FOUR: Final = b"\x94"
+_BIN_32: Final = b"\xc6"
 
 
 def pack(record: Record) -> bytes:
@@ -38,12 +44,22 @@ def pack(record: Record) -> bytes:
         case CompactedRecord(up_to):
             plain = [5, up_to]
         case SnapshotRecord(Snapshot(applied, state, body)):
-            plain = [6, applied, state, body]
+            plain = [6, applied, state, b"".join(body)]
     packed: bytes = msgpack.packb(plain, unicode_errors="surrogatepass")
     return packed
 
 
-def unpack(body: bytes) -> Record:
+def pack_lazily(record: Record) -> Body:
+    """Return what `pack` does, but a large snapshot in pieces that are encoded on demand."""
+    if type(record) is not SnapshotRecord or len(record.snapshot.body) <= PIECE_BYTES:
+        return pack(record)
+    applied, state, body = record.snapshot.applied, record.snapshot.state, record.snapshot.body
+    fields = b"".join(map(msgpack.packb, (6, applied, state)))
+    head = _ARRAY_OF_FOUR + fields + _BIN_32 + len(body).to_bytes(4)
+    return StreamedBody(len(head) + len(body), lambda: chain([head], body))
+
+
+def unpack(body: bytes | memoryview) -> Record:
     """Decode a record.
 
     Raises:
@@ -51,9 +67,13 @@ def unpack(body: bytes) -> Record:
             later version wrote it.
     """
     try:
+        if len(body) > PIECE_BYTES and body[:2] == _ARRAY_OF_FOUR + b"\x06":
+            # Unlike msgpack, msgspec can return a part of its input without a copy.
+            layout = tuple[int, int, str, memoryview]
+            return _snapshot(*msgspec.msgpack.decode(body, type=layout)[1:])
         kind, *fields = msgpack.unpackb(body, unicode_errors="surrogatepass")
         return _READERS[kind](*fields)
-    except (KeyError, TypeError, ValueError, msgpack.UnpackException) as error:
+    except (KeyError, TypeError, ValueError, msgpack.UnpackException, msgspec.DecodeError) as error:
         raise ValueError(f"no record of this version: {error}") from error
 
 
@@ -93,7 +113,7 @@ def _chosen(instance: int, round_: int, rank: int, value: Any) -> Record:
     return ChosenRecord(instance, ProposalNumber(round_, rank), _value(value))
 
 
-def _snapshot(applied: int, state: str, body: bytes) -> Record:
+def _snapshot(applied: int, state: str, body: bytes | memoryview) -> Record:
     return SnapshotRecord(Snapshot(applied, state, body))
 
 

@@ -6,15 +6,23 @@ import contextlib
 import logging
 import os
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.roles.effects import Record
 from paxos_engine.storage.device import Device, SystemDevice, lock_directory, unlock_directory
 from paxos_engine.storage.disk import DamagedLog, DiskFailure, StorageError
-from paxos_engine.storage.record_codec import pack, unpack
-from paxos_engine.storage.wal_format import ADVICE, FileHeader, LogContents, pack_batch, read_log
+from paxos_engine.storage.record_codec import pack_lazily, unpack
+from paxos_engine.storage.wal_format import (
+    ADVICE,
+    Body,
+    FileHeader,
+    LogContents,
+    batch_length,
+    read_log,
+    stream_batch,
+)
 
 _log = logging.getLogger(__name__)
 
@@ -119,7 +127,7 @@ class DurableDisk:
         if not self._pending:
             return 0
         count = len(self._pending)
-        written = self._write([pack(record) for record in self._pending])
+        written = self._write([pack_lazily(record) for record in self._pending])
         self._pending.clear()
         self.mark += count
         self.held += count
@@ -137,7 +145,7 @@ class DurableDisk:
         old = self._path(self._number)
         with self._fail_stop("replace"):
             self._close_file()
-            self._create_file([pack(record) for record in records], self.mark)
+            self._create_file([pack_lazily(record) for record in records], self.mark)
             self._device.unlink(old)
             self._device.sync_directory(self.directory)
 
@@ -273,36 +281,39 @@ class DurableDisk:
                 f" {ADVICE}"
             )
 
-    def _create_file(self, bodies: Sequence[bytes], mark: int) -> None:
+    def _create_file(self, bodies: Sequence[Body], mark: int) -> None:
         """Create the next WAL file atomically: write a temporary file, fsync, and rename."""
         # With a lower mark, a restart would take the log for an older copy.
         assert mark >= self.mark, f"the mark of {self._node} fell from {self.mark} to {mark}"
         number = self._number + 1
         path = self._path(number)
         temp = path.with_suffix(".new")
-        self._file = os.open(temp, os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o644)
+        self._file = self._device.create(temp)
         header = FileHeader(self._cluster, self._node, mark, len(bodies)).pack()
-        body = pack_batch(bodies, 0, 1)
-        self._device.write(self._file, header + body, 0)
-        self._device.sync(self._file)
+        self._write_and_sync(stream_batch(bodies, 0, 1, prefix=header), 0)
         self._device.rename(temp, path)
         self._device.sync_directory(self.directory)
         self._number, self.mark, self.held = number, mark, len(bodies)
         self._frames, self._batches = len(bodies), 1 if bodies else 0
-        self._end = self._reserved = self.bytes = len(header) + len(body)
+        self._end = self._reserved = self.bytes = len(header) + batch_length(bodies)
 
-    def _write(self, bodies: Sequence[bytes]) -> int:
-        data = pack_batch(bodies, self._frames, self._batches + 1)
+    def _write_and_sync(self, pieces: Iterable[bytes | memoryview], offset: int) -> None:
+        for piece in pieces:
+            self._device.write(self._file, piece, offset)
+            offset += len(piece)
+        self._device.sync(self._file)
+
+    def _write(self, bodies: Sequence[Body]) -> int:
+        length = batch_length(bodies)
         with self._fail_stop("write"):
-            self._preallocate(self._end + len(data))
-            self._device.write(self._file, data, self._end)
-            self._device.sync(self._file)
+            self._preallocate(self._end + length)
+            self._write_and_sync(stream_batch(bodies, self._frames, self._batches + 1), self._end)
         # Only now: a batch counts once it is synced, and after a failure nothing is written again.
-        self._end += len(data)
+        self._end += length
         self.bytes = self._end
         self._frames += len(bodies)
         self._batches += 1
-        return len(data)
+        return length
 
     def _preallocate(self, end: int) -> None:
         if end <= self._reserved or not hasattr(os, "posix_fallocate"):

@@ -24,9 +24,9 @@ from __future__ import annotations
 
 import json
 import struct
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, TypeAlias
 from zlib import crc32
 
 from paxos_engine.storage.disk import DamagedLog, StorageError
@@ -45,6 +45,23 @@ _FILE: Final = struct.Struct("<8sHII")  # magic, version, length of the header's
 _FRAME: Final = struct.Struct("<4sIQQII")  # magic, length, number, batch, left, CRC of the body
 _CRC: Final = struct.Struct("<I")
 _FRAME_HEADER_BYTES: Final = _FRAME.size + _CRC.size
+
+_MAX_COPIED_BYTES: Final = 1 << 20
+"""A longer body is read as a view of the file's bytes, and written by itself."""
+
+
+@dataclass(frozen=True, slots=True)
+class StreamedBody:
+    """A body too large to build in memory; each call of `pieces` yields its `length` bytes."""
+
+    length: int
+    pieces: Callable[[], Iterable[bytes]]
+
+    def __len__(self) -> int:
+        return self.length
+
+
+Body: TypeAlias = bytes | memoryview | StreamedBody
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +96,7 @@ class _Frame(NamedTuple):
     number: int
     batch: int
     left: int
-    body: bytes
+    body: bytes | memoryview
     end: int  # offset of the first byte after the frame
     complete: bool  # written to its last byte
     valid: bool  # and its body matches the checksum
@@ -96,7 +113,7 @@ class LogContents:
 
     header: FileHeader
     end: int
-    bodies: list[bytes] = field(default_factory=list)
+    bodies: list[bytes | memoryview] = field(default_factory=list)
     frames: int = 0
     batches: int = 0
     dropped: int = 0
@@ -124,13 +141,42 @@ def pack_batch(bodies: Sequence[bytes], frames: int, batch: int) -> bytes:
         frames: the number of frames already in the file.
         batch: the batch number.
     """
-    parts = []
+    return b"".join(stream_batch(bodies, frames, batch))
+
+
+def stream_batch(
+    bodies: Sequence[Body], frames: int, batch: int, prefix: bytes = b""
+) -> Iterator[bytes | memoryview]:
+    """Yield `prefix` and the bytes of `pack_batch`: in one piece, unless a body is large."""
+    parts: list[bytes | memoryview] = [prefix]
     for position, body in enumerate(bodies):
         left = len(bodies) - 1 - position
         number = frames + 1 + position
-        head = _FRAME.pack(FRAME_MAGIC, len(body), number, batch, left, crc32(body))
-        parts += [head, _CRC.pack(crc32(head)), body, END_MARK]
-    return b"".join(parts)
+        crc = crc32(body) if isinstance(body, bytes) else _crc_of_pieces(body)
+        head = _FRAME.pack(FRAME_MAGIC, len(body), number, batch, left, crc)
+        if isinstance(body, bytes):
+            parts += [head, _CRC.pack(crc32(head)), body, END_MARK]
+        else:
+            yield b"".join([*parts, head, _CRC.pack(crc32(head))])
+            yield from _pieces(body)
+            parts = [END_MARK]
+    yield b"".join(parts)
+
+
+def batch_length(bodies: Sequence[Body]) -> int:
+    """Return how many bytes a batch of `bodies` takes."""
+    return sum(map(len, bodies)) + len(bodies) * (_FRAME_HEADER_BYTES + len(END_MARK))
+
+
+def _pieces(body: memoryview | StreamedBody) -> Iterable[bytes | memoryview]:
+    return body.pieces() if isinstance(body, StreamedBody) else [body]
+
+
+def _crc_of_pieces(body: memoryview | StreamedBody) -> int:
+    crc = 0
+    for piece in _pieces(body):
+        crc = crc32(piece, crc)
+    return crc
 
 
 def read_header(data: bytes, path: str) -> tuple[FileHeader, int]:
@@ -172,7 +218,7 @@ def read_log(data: bytes, path: str, *, accept_damaged_tail: bool = False) -> Lo
     """
     header, offset = read_header(data, path)
     contents = LogContents(header, offset)
-    batch: list[bytes] = []
+    batch: list[bytes | memoryview] = []
     while True:
         frame = _parse_frame(data, offset)
         expected = (contents.frames + len(batch) + 1, contents.batches + 1)
@@ -259,6 +305,7 @@ def _parse_frame(data: bytes, offset: int) -> _Frame | None:
         return None
     _, length, number, batch, left, body_crc = _FRAME.unpack(head)
     end = offset + _FRAME_HEADER_BYTES + length + 1
-    body = data[offset + _FRAME_HEADER_BYTES : end - 1]
+    source = memoryview(data) if length > _MAX_COPIED_BYTES else data
+    body = source[offset + _FRAME_HEADER_BYTES : end - 1]
     complete = data[end - 1 : end] == END_MARK
     return _Frame(number, batch, left, body, end, complete, complete and crc32(body) == body_crc)

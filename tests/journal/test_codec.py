@@ -17,7 +17,7 @@ from paxos_engine.journal.codec import (
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import RoundRecord
-from paxos_engine.roles.log import Snapshot
+from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
 from paxos_engine.trace.zstandard import Missing

@@ -8,7 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from paxos_engine.roles.acceptor import MAX_INSTANCE_JUMP
-from paxos_engine.roles.log import ReplicatedLog, Snapshot
+from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.messages import (
     Accept,
@@ -22,6 +22,7 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.sessions import EXPIRED, SESSION_TTL, Sessions
+from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.transfer import CHUNK_BYTES, SnapshotTransfer, make_chunk
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from tests.roles.stage import Stage
@@ -247,17 +248,17 @@ def test_a_proposal_names_only_the_pages_that_it_rests_on() -> None:
 def test_the_digest_of_a_snapshot_is_made_once_for_all_its_pieces(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    hashed: list[int] = []
+    hashes: list[object] = []
 
-    def blake2b(body: bytes, digest_size: int) -> object:
-        hashed.append(len(body))
-        return hashlib.blake2b(body, digest_size=digest_size)
+    def blake2b(digest_size: int) -> object:
+        hashes.append(hashlib.blake2b(digest_size=digest_size))
+        return hashes[-1]
 
-    monkeypatch.setattr("paxos_engine.roles.log.blake2b", blake2b)
+    monkeypatch.setattr("paxos_engine.roles.snapshot.blake2b", blake2b)
     snapshot = Snapshot(9, "0" * 16, bytes(12 * CHUNK_BYTES))
     for piece in range(12):
         make_chunk(snapshot, SnapshotRequest(9, piece * CHUNK_BYTES))
-    assert hashed == [len(snapshot.body)]
+    assert len(hashes) == 1
 
 
 def late_leader(size: int) -> Stage:

@@ -70,7 +70,7 @@ def test_a_newer_snapshot_of_the_sender_does_not_begin_the_transfer_anew(stage: 
     log = stage.leader(sender).log
     before = log.snapshot
     assert before is not None
-    log.snapshot = type(before)(before.applied + 5, before.state, before.body + b" ")
+    log.snapshot = type(before)(before.applied + 5, before.state, b"".join([*before.body, b" "]))
     stage.deliver("snapshot-request", "L1")
     piece = stage.waiting("snapshot-chunk", to="L1")[0].message
     assert (piece.applied, piece.offset) == (request.applied, 40)  # type: ignore[union-attr]

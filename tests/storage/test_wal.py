@@ -17,7 +17,7 @@ from paxos_engine.roles.effects import (
     RoundRecord,
     SnapshotRecord,
 )
-from paxos_engine.roles.log import Snapshot
+from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import DamagedLog, DiskFailure, StorageError
