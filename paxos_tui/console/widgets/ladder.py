@@ -286,7 +286,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
 def heading_rule(title: str, columns: Columns, right: str) -> list[Part]:
     """Return a horizontal rule with `title` on the left and `right`, if it fits, at the end."""
     free = columns.width - cell_len(title) - 5 - (cell_len(right) + 2 if right else 0)
-    if free < 2:
+    if free < 2 and right:
         return heading_rule(title, columns, "")
     return [
         Part("── ", "dim"),
