@@ -5,13 +5,15 @@ from __future__ import annotations
 from typing import Any
 
 from textual import on
+from textual.app import ComposeResult
 from textual.await_complete import AwaitComplete
-from textual.command import CommandPalette
+from textual.command import CommandList, CommandPalette
 from textual.message import Message
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
 from paxos_tui.console.screens.resizing import UsesLatestSize
+from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import Quoting
 
 
@@ -35,8 +37,17 @@ class ClosesOnce(UsesLatestSize, Quoting):
         return Screen.dismiss(self, result) if self.is_on_top else AwaitComplete()
 
 
+class _CommandList(CommandList, FilterableOptionList, can_focus=False):
+    pass
+
+
 class OneCommandPalette(ClosesOnce, CommandPalette):
     """A command palette that runs the selected command only once."""
+
+    def compose(self) -> ComposeResult:
+        """Build Textual's palette, with a list that ignores clicks on outdated rows."""
+        for widget in super().compose():
+            yield _CommandList() if isinstance(widget, CommandList) else widget
 
     @on(Input.Submitted)
     @on(OptionList.OptionSelected)

@@ -15,6 +15,7 @@ from textual.widgets import OptionList
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_tui.console.screens.closing import ClosesOnce
+from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.text import fit, visible
@@ -38,7 +39,7 @@ class LessonsScreen(ClosesOnce, ModalScreen[Lesson | None]):
     def __init__(self, course: Course, progress: CourseProgress, offered: Lesson) -> None:
         super().__init__()
         self._lessons, self._progress = course.lessons, progress
-        self._list = OptionList(*map(self._label, course.lessons), compact=True)
+        self._list = FilterableOptionList(*map(self._label, course.lessons), compact=True)
         self._list.highlighted = offered.number - 1
         self._question = QuotedText(visible(offered.scenario.question))
 

@@ -13,6 +13,7 @@ from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
 from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.widgets.options import FilterableOptionList
 
 
 class RulesScreen(DialogScreen[str | None]):
@@ -28,7 +29,7 @@ class RulesScreen(DialogScreen[str | None]):
         super().__init__()
         self.is_busy = True
         self._rules, self._current, self._typed = rules, current, ""
-        self._list = OptionList(id="rules", markup=False)
+        self._list = FilterableOptionList(id="rules", markup=False)
         self._list.border_title = title
         self._list.can_focus = False  # the screen handles all keys, so that they stay in order
 

@@ -17,13 +17,14 @@ from textual.widgets.option_list import Option
 from paxos_engine.scenarios import Scenario
 from paxos_engine.scenarios.shipped import scenarios_by_topic, shipped_scenario
 from paxos_tui.console.screens.prompt import DialogScreen, ValueInput
+from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.paint import Painter
 
 INDENT: Final = 5
 """Cells for the id of a scenario."""
 
 
-class ScenarioList(OptionList, Painter, can_focus=False):
+class ScenarioList(FilterableOptionList, Painter, can_focus=False):
     """The list of built-in scenarios, each with its title and question.
 
     Args:
@@ -51,7 +52,7 @@ class ScenarioList(OptionList, Painter, can_focus=False):
             if found := [each for each in scenarios if _matches(each, topic, words)]:
                 heading = Text(("\n" if options else "") + topic.upper(), self.paint("key"))
                 options += [Option(heading, disabled=True), *map(self._option, found)]
-        self.set_options(options or [Option("No scenario has these words.", disabled=True)])
+        self.replace_options(options or [Option("No scenario has these words.", disabled=True)])
         if ids := [option.id for option in options]:
             self.highlighted = ids.index(self._playing) if self._playing in ids and not words else 1
 
@@ -109,9 +110,14 @@ class ScenariosScreen(DialogScreen[Scenario | None]):
         self._list.filter(event.value)
 
     @on(Input.Submitted)
+    def _pick_highlighted(self) -> None:
+        self._pick(self._list.highlighted_option)
+
     @on(OptionList.OptionSelected)
-    def _pick(self) -> None:
-        option = self._list.highlighted_option
+    def _pick_clicked(self, event: OptionList.OptionSelected) -> None:
+        self._pick(event.option)
+
+    def _pick(self, option: Option | None) -> None:
         if option is not None and option.id is not None:
             self.dismiss(shipped_scenario(option.id))
         else:
