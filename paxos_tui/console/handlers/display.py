@@ -103,7 +103,7 @@ class DisplayHandler(Handler):
             what, text = "row", self._row_text()
         if text:
             self.main.app.copy_to_clipboard(text)
-            self.dialogs.show_status(f"Copied the {what}, if your terminal allows it.")
+            self.dialogs.show_status(f"Asked your terminal to copy the {what}.")
         else:
             self.dialogs.show_status("There is no row to copy.", warning=True)
 
@@ -123,7 +123,7 @@ class DisplayHandler(Handler):
         self.dialogs.open(AboutScreen(self.timeline))
 
     def export_rows(self) -> None:
-        """Save the rows that are shown as text and as a diagram, and copy the text."""
+        """Save the rows that are shown as text and as a diagram, and offer the text to copy."""
         timeline = self.timeline
         rows = [row for row in self.main.ladder.rows(timeline) if row.seq <= timeline.seq]
         if not rows:
@@ -167,7 +167,7 @@ class DisplayHandler(Handler):
             self.dialogs.show_status(f"The rows cannot be saved: {error.strerror}.", warning=True)
             return
         self.main.app.copy_to_clipboard(text)
-        saved = f"Saved {stem.resolve()}.txt and .mmd, and copied the text."
+        saved = f"Saved {stem.resolve()}.txt and .mmd, and asked your terminal to copy the text."
         if length_warning(drawn):
             self.dialogs.show_status(
                 f"Too long for Mermaid: Y saves a range. {saved}", warning=True
