@@ -7,10 +7,8 @@ import os
 import sys
 import traceback
 
+from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
 from paxos_tui.startup import importing
-
-EXIT_INTERNAL_ERROR = 70
-"""The exit code for an uncaught exception. Python's default, 1, means a violation here."""
 
 
 def main() -> None:

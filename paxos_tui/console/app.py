@@ -17,6 +17,7 @@ from textual.theme import Theme
 from textual.widgets import Input
 
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
+from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
 from paxos_tui.console.handlers.registry import Handlers
@@ -106,7 +107,9 @@ class PaxosApp(PaintingApp):
         self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
         self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw)
-        self.shutdown = Shutdown(self, self.stop_cluster, lambda: self.main.ready)
+        self.shutdown = Shutdown(
+            self, self.stop_cluster, lambda: self.main.ready, self._report_crash
+        )
         self.handlers = Handlers(self.viewer, self.main, self.dialogs, cluster, self.theme_names)
         self.time, self.submit = self.handlers.time, self.handlers.submit
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
@@ -165,7 +168,7 @@ class PaxosApp(PaintingApp):
         """Run until the user quits, a signal arrives or the terminal closes.
 
         Return the exit code. A recording error is printed to standard error, because the screen is
-        gone by then, and makes the exit code 1.
+        gone by then, and makes the exit code 1. After a bug, it is 70: see `report_crash`.
         """
         gc.set_threshold(*GC_THRESHOLDS)
         with deferred_log():
@@ -178,6 +181,20 @@ class PaxosApp(PaintingApp):
     def is_exit_requested(self) -> bool:
         """Return whether a signal or a hang-up has asked the console to exit."""
         return self.shutdown.is_requested
+
+    def fail(self, error: Exception) -> None:
+        """End the console because of a bug; safe to call from driver threads."""
+        self.call_later(self._handle_exception, error)
+
+    def _handle_exception(self, error: Exception) -> None:
+        """Exit after a bug. Textual would print a traceback of several screens."""
+        if self.shutdown.record_crash(error):
+            self.panic()
+        else:
+            super()._handle_exception(error)
+
+    def _report_crash(self, error: Exception) -> str:
+        return report_crash(error, self.viewer.labs)
 
     def _exit_message(self) -> str:
         if self.cluster is None:

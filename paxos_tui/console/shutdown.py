@@ -1,4 +1,4 @@
-"""Clean shutdown of the console on a quit key, a signal or a terminal hang-up."""
+"""Clean shutdown of the console on a quit key, a signal, a terminal hang-up or a bug."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from textual.binding import Binding
 
 from paxos_tui.console.loop import throttled_loop
 from paxos_tui.console.terminal import HUNG_UP, ExitWatchdog, is_hung_up
+from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
 from paxos_tui.signals import handle_signals
 
 SUSPEND_BINDING: Final = Binding(
@@ -32,14 +33,21 @@ class Shutdown:
         app: the console.
         stop: stops the cluster; must be idempotent.
         is_ready: returns whether the main screen is mounted.
+        report_crash: saves what can be saved after an exception; returns what to tell the user.
     """
 
     def __init__(
-        self, app: App[None], stop: Callable[[], None], is_ready: Callable[[], bool]
+        self,
+        app: App[None],
+        stop: Callable[[], None],
+        is_ready: Callable[[], bool],
+        report_crash: Callable[[Exception], str],
     ) -> None:
         self._app = app
         self._stop = stop
         self._is_ready = is_ready
+        self._report_crash = report_crash
+        self._crash_message = ""
         self._code: int | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._watchdog: ExitWatchdog | None = None
@@ -57,9 +65,12 @@ class Shutdown:
                 handle_signals(self._on_signal, signal.SIGTERM, signal.SIGHUP, signal.SIGINT),
                 asyncio.Runner(loop_factory=throttled_loop) as runner,
             ):
-                self._app.run(mouse=mouse, loop=runner.get_loop())
+                try:
+                    self._app.run(mouse=mouse, loop=runner.get_loop())
+                except Exception as error:
+                    self.record_crash(error)
                 self._stop()
-            message = exit_message()
+            message = "\n".join(filter(None, [exit_message(), self._crash_message]))
             if message:
                 with contextlib.suppress(OSError):  # the terminal is gone
                     print(message, file=sys.stderr)
@@ -67,9 +78,22 @@ class Shutdown:
             self._watchdog.close()
         return self._code or self._app.return_code or (1 if message else 0)
 
+    def record_crash(self, error: Exception) -> bool:
+        """Report the first exception that ends the console; return False outside of `run`.
+
+        The report is written at once: a lab needs the cluster's journal, which stopping deletes.
+        """
+        if self._watchdog is None:
+            return False
+        if not self._crash_message:
+            self._crash_message = self._report_crash(error)
+            self._code = EXIT_INTERNAL_ERROR
+            self._watchdog.arm(self._code, self._crash_message)
+        return True
+
     @property
     def is_requested(self) -> bool:
-        """Whether a signal or the loss of the terminal has asked the console to exit."""
+        """Whether a signal, a bug or the loss of the terminal has asked the console to exit."""
         return self._code is not None
 
     def exit_if_requested(self) -> bool:

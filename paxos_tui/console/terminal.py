@@ -44,6 +44,12 @@ HUNG_UP: Final = 128 + signal.SIGHUP
 DEFAULT_SIZE: Final = (80, 24)
 """Columns and rows of a terminal that reports no size, such as a serial line."""
 
+KITTY_KEYBOARD_SWITCH: Final = re.compile(r"\x1b\[[<>]\d*u")
+"""Textual's requests to enter and leave kitty's keyboard protocol, which are not sent.
+
+Under that protocol, Textual misreads the keypad, and Ctrl-C with a layout that is not Latin.
+"""
+
 
 class TerminalOutput:
     """A file wrapper that discards output after the first write error.
@@ -95,6 +101,9 @@ class DriverHost(Protocol):
 
     def request_exit(self, code: int) -> None:
         """Request a clean exit."""
+
+    def fail(self, error: Exception) -> None:
+        """End the console because of a bug."""
 
     def acquire_ui_priority(self) -> None:
         """Pause the node threads until the next repaint is complete."""
@@ -154,7 +163,7 @@ class HangupSafeDriver(LinuxDriver):
 
     def write(self, data: str) -> None:
         """Write to the terminal, unless the shell has it."""
-        if self._has_terminal:
+        if self._has_terminal and not KITTY_KEYBOARD_SWITCH.fullmatch(data):
             super().write(data)
 
     def send_message(self, message: Message) -> None:
@@ -162,6 +171,13 @@ class HangupSafeDriver(LinuxDriver):
         if isinstance(message, events.Key):
             self._host.acquire_ui_priority()
         super().send_message(message)
+
+    def _run_input_thread(self) -> None:
+        """Report a bug in the reader like any other. Textual would exit with code 0."""
+        try:
+            self.run_input_thread()
+        except Exception as error:
+            self._host.fail(error)
 
     def run_input_thread(self) -> None:
         """Read keys. Unlike Textual's loop, this survives bad UTF-8 and bad escape sequences."""
@@ -298,14 +314,16 @@ class ExitWatchdog:
         self._timeout = timeout
         self._exit_codes: queue.SimpleQueue[int | None] = queue.SimpleQueue()
         self._closed = threading.Event()
+        self._message = ""
         self._attributes: list[Any] | None = None
         with contextlib.suppress(termios.error, OSError, ValueError):
             self._attributes = termios.tcgetattr(0)
         self._thread = threading.Thread(target=self._watch, name="paxos-last-resort", daemon=True)
         self._thread.start()
 
-    def arm(self, code: int) -> None:
-        """Start the countdown to exit with `code`; safe to call from a signal handler."""
+    def arm(self, code: int, message: str = "") -> None:
+        """Start the countdown to print `message` and exit with `code`; safe in a signal handler."""
+        self._message = message or self._message
         self._exit_codes.put(code)
 
     def close(self) -> None:
@@ -322,10 +340,12 @@ class ExitWatchdog:
         if self._attributes is not None and not is_background(0):
             with contextlib.suppress(termios.error, OSError):
                 termios.tcsetattr(0, termios.TCSANOW, self._attributes)
+        text = f"{self._message}\n" if self._message else ""
         if problem:
-            line = f"paxos-tui: the cluster did not stop cleanly: {visible(problem)}\n"
+            text += f"paxos-tui: the cluster did not stop cleanly: {visible(problem)}\n"
+        if text:
             # A terminal that reads nothing would block this write.
-            _call_with_timeout(lambda: os.write(2, line.encode()), REPORT_TIMEOUT)
+            _call_with_timeout(lambda: os.write(2, text.encode()), REPORT_TIMEOUT)
         os._exit(code or (1 if problem else 0))
 
 

@@ -3,8 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
 
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
+
+
+class SavedMoves(NamedTuple):
+    """Identifies a branch that the user has saved."""
+
+    wrong_rule: str
+    moves: tuple[str, ...]
 
 
 class Viewer:
@@ -14,6 +24,9 @@ class Viewer:
         home: the initial timeline. A live cluster keeps running while another is displayed.
         repaint: paints the displayed timeline now.
         on_switch: resets the screen for another timeline.
+
+    Attributes:
+        labs: the labs that were displayed and still exist, each with its saved branches.
     """
 
     def __init__(
@@ -22,6 +35,8 @@ class Viewer:
         self.home = self.timeline = home
         self.repaint = repaint
         self._on_switch = on_switch
+        self.labs: WeakKeyDictionary[LabTimeline, set[SavedMoves]] = WeakKeyDictionary()
+        self._track_lab()
 
     @property
     def is_home(self) -> bool:
@@ -32,5 +47,12 @@ class Viewer:
         """Display `timeline`, unless it is displayed already."""
         if timeline is not self.timeline:
             self.timeline = timeline
+            self._track_lab()
             self._on_switch()
             self.repaint()
+
+    def _track_lab(self) -> None:
+        if isinstance(lab := self.timeline, LabTimeline) and lab not in self.labs:
+            # The moves with which a lesson's page opens are not the user's.
+            given = {SavedMoves(lab.wrong_rule, lab.moves)}
+            self.labs[lab] = given if lab.has_fixed_rules else set()

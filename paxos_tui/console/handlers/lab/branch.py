@@ -16,6 +16,7 @@ from paxos_engine.trace.wording import counted
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.screens.rules import RulesScreen
 from paxos_tui.console.screens.work import Job
+from paxos_tui.console.viewer import SavedMoves
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import FIXED_RULES
 
@@ -117,6 +118,7 @@ class BranchHandler(LabHandler):
                 replace = partial(self._save, path, overwrite=True)
                 self.dialogs.confirm(lambda: f"{name} already exists. Replace it?", replace)
                 return
+            self.viewer.labs[self.timeline].add(SavedMoves(lab.wrong_rule, lab.moves))
             how = f"To repeat it: paxos-tui play {shlex.quote(str(path))}"
             if path not in result:
                 how = "The start of the run is gone, so this is a recording and not a scenario."
