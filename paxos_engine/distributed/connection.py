@@ -9,12 +9,11 @@ import threading
 import weakref
 from collections.abc import Callable
 from concurrent.futures import Future
-from functools import partial
 from typing import TYPE_CHECKING
 
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
-from paxos_engine.runtime.submissions import settle_future
+from paxos_engine.runtime.submissions import FutureCallback
 from paxos_engine.runtime.subscription import BaseSubscription, ChosenCommand, StateReached
 
 if TYPE_CHECKING:
@@ -74,9 +73,12 @@ class Connection:
         """Submit a value, and return a future of the reply, which comes once it is applied.
 
         The command takes effect once, or the future raises `OutcomeUnknown`. That happens if the
-        client node which took it is lost, or reaches no leader for `timeout` seconds; later
+        client node which took it is lost, or is cut off for `timeout` seconds; later
         commands go to another. Without a quorum of acceptors, the command waits. If every leader
         is broken, or too many acceptors are, the error is a `ClusterFailed` that names the cause.
+
+        `cancel` succeeds only until the command is sent. Commands that are in flight together may
+        be reordered.
 
         Callbacks of the future run on the connection's thread, and must not wait for an answer.
 
@@ -85,9 +87,9 @@ class Connection:
             TypeError: it is neither text nor bytes.
             RuntimeError: this process is a fork of the one that connected.
         """
-        future: Future[Reply] = Future()
-        self.submit_then(value, partial(settle_future, future))
-        return future
+        callback = FutureCallback()
+        self.submit_then(value, callback)
+        return callback.future
 
     def submit_then(
         self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown], None]

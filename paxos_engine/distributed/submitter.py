@@ -35,7 +35,12 @@ from paxos_engine.roles.flow import MAX_WINDOW
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
-from paxos_engine.runtime.submissions import OutcomeCallback, deliver_outcome
+from paxos_engine.runtime.submissions import (
+    OutcomeCallback,
+    deliver_outcome,
+    is_cancelled,
+    start_command,
+)
 
 CHECK_SECONDS: Final = 0.05
 PING_SECONDS: Final = 0.25
@@ -53,7 +58,7 @@ _log = logging.getLogger(__name__)
 
 
 class NotSent(OutcomeUnknown):
-    """The command never left this process, so it is safe to submit it again."""
+    """No client node took the command, so it is safe to submit it again."""
 
 
 class NotSentToFailedCluster(NotSent, ClusterFailed):
@@ -216,7 +221,8 @@ class Submitter:
             self._waiting_since = link.progress_at = link.heard_at
             result = str(unpack_value(each.result))
             if each.instance is None:
-                deliver_outcome(callback, OutcomeUnknown(result))
+                failure = NotSent if result.startswith("not sent") else OutcomeUnknown
+                deliver_outcome(callback, failure(result))
             else:
                 self.last_instance = max(self.last_instance, each.instance)
                 deliver_outcome(callback, Reply(reply.client, each.sequence, each.instance, result))
@@ -254,6 +260,8 @@ class Submitter:
             deliver_outcome(callback, error(f"outcome unknown: {reason}"))
 
     def _send_queued(self, now: float) -> None:
+        while self._queue and is_cancelled(self._queue[0][1]):
+            self._drop_oldest("it was cancelled")
         # Stay with one node while it works, because it sends the commands in order.
         link = self._current = min(
             self._current, *self._links, key=lambda each: (not each.ready, each.is_stalled(now))
@@ -272,8 +280,12 @@ class Submitter:
         batch: list[tuple[bytes, OutcomeCallback, float]] = []
         size = 0
         while self._queue and len(batch) < PAGE_ITEMS and size < PAGE_BYTES:
-            batch.append(self._queue.popleft())
-            size += len(batch[-1][0])
+            command = self._queue.popleft()
+            if start_command(command[1]):
+                batch.append(command)
+                size += len(command[0])
+        if not batch:
+            return
         if not link.rpc.send(Submit(self._next_number, tuple([each[0] for each in batch]))):
             self._queue.extendleft(reversed(batch))  # unsent, so they can go to another node
             link.ready = False

@@ -166,6 +166,8 @@ class Cluster:
         """Submit a value, and return a future of the reply, which comes once it is applied.
 
         If too many commands are in progress, this one waits in memory (see `unanswered`).
+        `cancel` succeeds only until the client takes it. Commands that are in flight together
+        may be reordered.
 
         Callbacks of the future run on a thread that serves nodes, and the nodes wait meanwhile. A
         callback may submit values, break nodes and stop the cluster. It must not wait for another

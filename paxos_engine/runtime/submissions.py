@@ -9,7 +9,7 @@ import logging
 import threading
 from collections import deque
 from collections.abc import Callable
-from concurrent.futures import Future, InvalidStateError
+from concurrent.futures import Future
 from functools import partial
 from typing import Final, TypeAlias
 
@@ -29,6 +29,41 @@ _log = logging.getLogger(__name__)
 
 OutcomeCallback: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
 """Called once per command, with its reply or with `OutcomeUnknown`."""
+
+
+class FutureCallback:
+    """The callback that completes `future`, which can be cancelled until `start_command`."""
+
+    __slots__ = ("_started", "future")
+
+    def __init__(self) -> None:
+        self.future: Future[Reply] = Future()
+        self._started: bool | None = None
+
+    def start(self) -> bool:
+        """Make `cancel` fail from now on; return False if it has succeeded already."""
+        if self._started is None:
+            self._started = self.future.set_running_or_notify_cancel()
+        return self._started
+
+    def __call__(self, outcome: Reply | OutcomeUnknown) -> None:
+        """Complete the future, unless it was cancelled."""
+        if not self.start():
+            return
+        if isinstance(outcome, Reply):
+            self.future.set_result(outcome)
+        else:
+            self.future.set_exception(outcome)
+
+
+def start_command(callback: OutcomeCallback) -> bool:
+    """Call this before a command is sent. If it returns False, drop the cancelled command."""
+    return type(callback) is not FutureCallback or callback.start()
+
+
+def is_cancelled(callback: OutcomeCallback) -> bool:
+    """Return whether the command's future has been cancelled."""
+    return type(callback) is FutureCallback and callback.future.cancelled()
 
 
 class Submissions:
@@ -57,9 +92,9 @@ class Submissions:
 
     def submit(self, value: str | bytes) -> Future[Reply]:
         """Queue a value as `submit_then` does, and return a future of its outcome."""
-        future: Future[Reply] = Future()
-        self.submit_then(value, partial(settle_future, future))
-        return future
+        callback = FutureCallback()
+        self.submit_then(value, callback)
+        return callback.future
 
     def submit_then(self, value: str | bytes, callback: OutcomeCallback) -> None:
         """Queue a value; `callback` is called once, when the value is applied or given up.
@@ -91,6 +126,7 @@ class Submissions:
             count = min(len(self._queued), MAX_PER_TURN)
             batch = [self._queued.popleft() for _ in range(count)]
             more = len(self._queued)
+        batch = [each for each in batch if start_command(each[1])]
         if more or self._waiting_reported:
             self._report_waiting(more, "more were submitted than one turn can send")
         self._callbacks.update(enumerate([callback for _, callback in batch], last + 1))
@@ -157,14 +193,3 @@ def deliver_outcome(callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) 
         if on_main_thread and isinstance(error, KeyboardInterrupt):
             raise
         _log.exception("the callback of a command failed")
-
-
-def settle_future(future: Future[Reply], outcome: Reply | OutcomeUnknown) -> None:
-    """Complete a future with `outcome`, unless it was cancelled."""
-    try:
-        if isinstance(outcome, Reply):
-            future.set_result(outcome)
-        else:
-            future.set_exception(outcome)
-    except InvalidStateError:
-        future.set_running_or_notify_cancel()  # cancelled: wake its waiters

@@ -81,15 +81,25 @@ def test_a_second_answer_changes_nothing() -> None:
     assert future.result().instance == 2
 
 
-def test_waiters_on_a_cancelled_future_are_notified_at_the_reply() -> None:
+def test_a_cancelled_command_is_never_sent_and_its_waiters_are_notified() -> None:
     woken = SubmissionHarness()
-    future = woken.submissions.submit("a")
-    woken.ask()
+    future, other = (woken.submissions.submit(value) for value in "ab")
     assert future.cancel()
-    woken.submissions.on_answered(answer(1))
+    assert woken.ask() == ["b"]
     assert wait([future], timeout=0).done == {future}
     with pytest.raises(CancelledError):
         future.result()
+    woken.submissions.on_answered(answer(1))
+    assert other.result(timeout=0).result == "result 1"
+
+
+def test_a_command_that_the_client_has_taken_cannot_be_cancelled() -> None:
+    woken = SubmissionHarness()
+    future = woken.submissions.submit("a")
+    woken.ask()
+    assert not future.cancel()
+    woken.submissions.on_answered(answer(1))
+    assert future.result(timeout=0).result == "result 1"
 
 
 def test_closing_makes_pending_outcomes_unknown_and_refuses_new_commands() -> None:
