@@ -17,7 +17,7 @@ from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.checks.watch import SafetyWatch
 from paxos_engine.distributed.collector import UNREACHABLE_SECONDS, Collector
-from paxos_engine.distributed.connection import Connection
+from paxos_engine.distributed.connection import Connection, EagerConnection
 from paxos_engine.distributed.control import Action, Control, SetFaults
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import load_spec
@@ -160,7 +160,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         """Submit a value; see `Connection.submit`."""
         self._require_writable()
         if self._connection is None:
-            self._connection = Connection(self.spec, self._key)
+            self._connection = EagerConnection(self.spec, self._key)
         return self._connection.submit(value)
 
     @property

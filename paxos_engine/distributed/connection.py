@@ -49,6 +49,8 @@ def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connect
 class Connection:
     """A thread-safe client connection from `connect`. Close it, or use it as a context manager."""
 
+    _eager = False
+
     def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float = 10.0) -> None:
         from paxos_engine.distributed.failure_monitor import FailureMonitor
         from paxos_engine.distributed.submitter import Submitter
@@ -61,7 +63,7 @@ class Connection:
         self._closed = False
         self._subscriptions: weakref.WeakSet[RemoteSubscription] = weakref.WeakSet()
         self._monitor = FailureMonitor(spec, key)
-        self._submitter = Submitter(spec, key, timeout, self._monitor)
+        self._submitter = Submitter(spec, key, timeout, self._monitor, eager=self._eager)
 
     def __enter__(self) -> Connection:
         return self
@@ -148,3 +150,9 @@ class Connection:
     def _refuse_fork(self) -> None:
         if os.getpid() != self._pid:
             raise RuntimeError("a connection does not survive a fork: connect in this process")
+
+
+class EagerConnection(Connection):
+    """Sends commands even without a quorum, so that a console can show what they wait for."""
+
+    _eager = True

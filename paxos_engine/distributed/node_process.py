@@ -27,7 +27,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.pump import ZmqPump
 from paxos_engine.distributed.rpc import RpcClient, RpcServer
-from paxos_engine.distributed.services import Submit, SubmitService
+from paxos_engine.distributed.services import Contact, Submit, SubmitService
 from paxos_engine.distributed.session_renewal import RenewingClient
 from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.transport import READABLE, Listeners
@@ -46,7 +46,7 @@ from paxos_engine.trace.eventlog import EventWriter
 from paxos_engine.wire.pump import PortInUse
 
 REPORT_SECONDS: Final = 0.1
-"""The time between two status reports to the supervisor."""
+"""The time between two status reports to the supervisor, and between a primary's beacons."""
 
 LOG_FORMAT: Final = "%(asctime)s %(levelname)s %(message)s"
 
@@ -131,7 +131,7 @@ class NodeProcess:
                 resources.enter_context(RpcClient(spec, launch.key, leader))
                 for leader in spec.leaders
             ]
-            self._service = SubmitService(server, running, self._reaches_leader, leaders)
+            self._service = SubmitService(server, running, self._contact, leaders)
         elif name in spec.leaders:
             server = RpcServer(listeners, spec, name, "service", ReadHistory)
             self._service = HistoryService(server, running, self._clock)
@@ -183,8 +183,12 @@ class NodeProcess:
     def _clock(self) -> float:
         return time.monotonic() - self._started_at
 
-    def _reaches_leader(self) -> bool:
-        return len(self._unreachable) < len(self._spec.leaders)
+    def _contact(self) -> Contact:
+        leaders = {*self._spec.leaders}.difference(self._unreachable, self._blocked)
+        since = time.monotonic() - self._spec.options.election_timeout - 2 * REPORT_SECONDS
+        if any(self._pump.beacon_at.get(leader, since) > since for leader in leaders):
+            return "primary"
+        return "leader" if leaders else "none"
 
     def _publish_client(self, node: str, /, *events: Event) -> None:
         self._events.publish(node, *events)
@@ -236,6 +240,8 @@ class NodeProcess:
             blocked=self._blocked,
             heard_at=contacts.heard_at,
         )
+        if status.leading:
+            self._pump.send_beacon(n for n in self._spec.clients if n not in self._blocked)
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))
 

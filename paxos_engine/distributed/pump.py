@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 import zmq
@@ -22,6 +22,9 @@ from paxos_engine.wire.sender import PublishEvent
 
 MAX_PEER_MESSAGE_BYTES: Final = MAX_HEADER_BYTES + MAX_DATAGRAM + 64
 """The disk ids, a datagram and the overhead of CURVE."""
+
+_BEACON: Final = b"\0primary "
+"""Starts the frame in which a primary announces itself. No datagram starts with a zero."""
 
 
 class ZmqPump(FaultInjectingSender):
@@ -53,9 +56,11 @@ class ZmqPump(FaultInjectingSender):
         self.bytes_sent = 0
         self.disks = DiskIds(name, spec.leaders + spec.acceptors, known_disks)
         self.heard_at: dict[str, float] = {}  # by peer
+        self.beacon_at: dict[str, float] = {}  # when each leader last announced that it leads
         self.refusal = ""  # why the last datagram was refused, if any was
         self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
         self._flush_events = flush_events
+        self._beacon_prefix = _BEACON + spec.fingerprint.encode()
         self._outbox: list[tuple[str, bytes, range]] = []
         self._peers = {
             peer: Dialer(listeners.context, zmq.PUSH, key, spec.nodes[peer])
@@ -70,6 +75,14 @@ class ZmqPump(FaultInjectingSender):
     def unreachable(self) -> tuple[str, ...]:
         """Return the peers to which nothing can be sent now."""
         return tuple(name for name, peer in self._peers.items() if not peer.check())
+
+    def send_beacon(self, clients: Iterable[str]) -> None:
+        """Tell client nodes that this leader is a primary which a quorum answers.
+
+        Beacons are no protocol messages, so they leave no events.
+        """
+        for client in clients:
+            self._peers[client].send(self.disks.header + self._beacon_prefix + self.name.encode())
 
     def receive_all(self, limit: int) -> list[Envelope]:
         """Drain the socket without blocking, up to about `limit` messages."""
@@ -104,6 +117,11 @@ class ZmqPump(FaultInjectingSender):
 
     def _decode(self, frame: bytes) -> list[Envelope]:
         header, data = split_header(frame)
+        if data.startswith(self._beacon_prefix):
+            leader = data.removeprefix(self._beacon_prefix).decode(errors="replace")
+            if leader in self._peers:
+                self.beacon_at[leader] = time.monotonic()
+                return []
         try:
             envelopes = self._codec.decode(data, self.name)
         except WireError as error:

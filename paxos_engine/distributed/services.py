@@ -6,7 +6,7 @@ import secrets
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Final, Literal, TypeAlias
 
 from msgspec import Meta, Struct
 
@@ -28,6 +28,9 @@ PAGE_ITEMS: Final = 256
 
 MAX_BACKLOG: Final = 32_768
 """The unanswered commands above which a client node refuses new ones."""
+
+Contact: TypeAlias = Literal["primary", "leader", "none"]
+"""Whom a client node reaches: a primary that a quorum answers, only other leaders, or none."""
 
 PackedValue: TypeAlias = Annotated[bytes, Meta(min_length=1, max_length=MAX_COMMAND_BYTES + 1)]
 Index: TypeAlias = Annotated[int, Meta(ge=0, lt=1 << 62)]
@@ -67,14 +70,18 @@ class Outcomes(Struct, array_like=True):
     Args:
         token: changes when the node restarts or the connection is renewed; replies are then lost.
         client: the node's client id.
-        ready: whether the node is up, reaches a leader and has room for commands.
+        ready: whether the node is up, has room for commands, and is in contact with a primary
+            that a quorum answers.
         outcomes: of any earlier commands on this connection.
+        standby: whether it lacks only such a primary: the cluster has no quorum or is in a
+            takeover, or the node is cut off together with a leader.
     """
 
     token: bytes
     client: str
     ready: bool
     outcomes: list[CommandOutcome]
+    standby: bool = False
 
 
 class SubmitService:
@@ -84,7 +91,7 @@ class SubmitService:
         self,
         server: RpcServer,
         running: RunningNode,
-        reaches_leader: Callable[[], bool],
+        contact: Callable[[], Contact],
         leaders: Sequence[RpcClient],
     ) -> None:
         assert isinstance(running.role, RenewingClient)
@@ -92,7 +99,7 @@ class SubmitService:
         self.submissions = Submissions(lambda: running.post(self._submit_queued))
         self._running, self._client = running, running.role
         self.renewal = SessionRenewal(self._client, leaders)
-        self._reaches_leader = reaches_leader
+        self._contact = contact
         self._nonce = secrets.token_bytes(8)
         self._outcomes: dict[bytes, list[CommandOutcome]] = defaultdict(list)  # by connection
 
@@ -124,8 +131,9 @@ class SubmitService:
 
     def _reply_for(self, connection: bytes, outcomes: list[CommandOutcome]) -> Outcomes:
         has_room = self.submissions.unanswered < MAX_BACKLOG // 2
-        ready = self._running.status == "up" and has_room and self._reaches_leader()
-        return Outcomes(self._nonce + connection, self._client.client, ready, outcomes)
+        contact = self._contact() if self._running.status == "up" and has_room else "none"
+        token, client = self._nonce + connection, self._client.client
+        return Outcomes(token, client, contact == "primary", outcomes, contact == "leader")
 
     def _submit_queued(self, now: float) -> Effects:
         return self.submissions.flush(self._client.last_sequence, self._running.node.call, now)

@@ -51,6 +51,9 @@ STALLED_SECONDS: Final = 1.5
 LOST_SECONDS: Final = 5.0
 """A client node is given up when it has not answered a ping for this long."""
 
+EAGER_SECONDS: Final = 1.0
+"""An eager submitter uses a node on standby once no node has been ready for this long."""
+
 MAX_UNCONFIRMED: Final = 128
 """Requests between two pings; this keeps ZeroMQ's queue from filling up behind a slow node."""
 
@@ -73,10 +76,11 @@ class _Link:
     pending: dict[int, OutcomeCallback] = field(default_factory=dict)  # by command number
     token: bytes = b""
     ready: bool = False
+    standby: bool = False
     error: str = ""
     heard_at: float = 0.0
     progress_at: float = 0.0
-    ready_at: float = 0.0
+    usable_at: float = 0.0  # when it was last worth waiting for
     pinged_at: float | None = None  # None once the node has responded
     unconfirmed: int = 0  # requests sent since the last response
 
@@ -86,20 +90,31 @@ class _Link:
 
 
 class Submitter:
-    """The thread behind `Connection.submit`; a command waits `timeout` seconds for a node."""
+    """The thread behind `Connection.submit`; a command waits `timeout` seconds for a node.
+
+    While nodes are on standby and none is ready, commands wait here without a limit, so that they
+    go to the side of a partition that gets a quorum. With `eager`, they wait in a node instead.
+    """
 
     def __init__(
-        self, spec: ClusterSpec, key: ClusterKey, timeout: float, monitor: FailureMonitor
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        timeout: float,
+        monitor: FailureMonitor,
+        *,
+        eager: bool = False,
     ) -> None:
         self.last_instance = 0  # the highest instance of any reply
-        self._spec, self._timeout = spec, timeout
+        self._spec, self._timeout, self._eager = spec, timeout, eager
         self._monitor = monitor
         self._waiting_since = time.monotonic()  # the last outcome, or the last idle moment
         self._links = [_Link(RpcClient(spec, key, name, "service")) for name in spec.clients]
         self._current = self._links[0]
         self._queue: deque[tuple[bytes, OutcomeCallback, float]] = deque()
         self._next_number = 0
-        self._available_at = 0.0  # when a client node was last ready
+        self._available_at = 0.0  # when a client node was last ready or on standby
+        self._ready_at = time.monotonic()  # when one was last ready
         self._lock = threading.Lock()
         self._closed = False
         self._contact = threading.Event()
@@ -209,12 +224,15 @@ class Submitter:
             self._abandon(link)
             link.heard_at = time.monotonic()
             self._contact.set()
-        link.token, link.ready, link.error = reply.token, reply.ready, ""
+        link.token, link.error = reply.token, ""
+        link.ready, link.standby = reply.ready, reply.standby
         link.heard_at, link.pinged_at, link.unconfirmed = time.monotonic(), None, 0
-        if reply.ready or reply.outcomes:
-            link.ready_at = link.heard_at
-        elif link.heard_at - link.ready_at > self._timeout:
-            self._abandon(link, f"{link.rpc.node} is not running or reaches no leader")
+        # A node on standby is known to be cut off only if another one is ready.
+        awaits_quorum = reply.standby and not any(each.ready for each in self._links)
+        if reply.ready or reply.outcomes or awaits_quorum:
+            link.usable_at = link.heard_at
+        elif link.pending and link.heard_at - link.usable_at > self._timeout:
+            self._abandon(link, f"{link.rpc.node} is not running or is cut off from the primary")
         for each in reply.outcomes:
             if (callback := link.pending.pop(each.number, None)) is None:
                 continue
@@ -255,7 +273,7 @@ class Submitter:
     ) -> None:
         reason = reason or f"the connection to {link.rpc.node} was lost before the answer"
         pending, link.pending = link.pending, {}
-        link.ready, link.pinged_at = False, None
+        link.ready, link.standby, link.pinged_at = False, False, None
         for callback in pending.values():
             deliver_outcome(callback, error(f"outcome unknown: {reason}"))
 
@@ -264,17 +282,25 @@ class Submitter:
             self._drop_oldest("it was cancelled")
         # Stay with one node while it works, because it sends the commands in order.
         link = self._current = min(
-            self._current, *self._links, key=lambda each: (not each.ready, each.is_stalled(now))
+            self._current,
+            *self._links,
+            key=lambda each: (not each.ready, not each.standby, each.is_stalled(now)),
         )
         if link.ready:
+            self._ready_at = now
+        if link.ready or link.standby:
             self._available_at = now
         while self._queue and now - max(self._queue[0][2], self._available_at) > self._timeout:
             self._drop_oldest(self._refusal() or "no client node is up and reaches a leader")
-        while self._queue and link.ready and len(link.pending) < MAX_WINDOW and not self._closed:
+        while self._queue and self._can_send(link, now):
             if link.unconfirmed >= MAX_UNCONFIRMED:
                 self._ping(link)
                 return
             self._send_batch(link, now)
+
+    def _can_send(self, link: _Link, now: float) -> bool:
+        will_do = link.standby and self._eager and now - self._ready_at > EAGER_SECONDS
+        return (link.ready or will_do) and len(link.pending) < MAX_WINDOW and not self._closed
 
     def _send_batch(self, link: _Link, now: float) -> None:
         batch: list[tuple[bytes, OutcomeCallback, float]] = []
@@ -288,7 +314,7 @@ class Submitter:
             return
         if not link.rpc.send(Submit(self._next_number, tuple([each[0] for each in batch]))):
             self._queue.extendleft(reversed(batch))  # unsent, so they can go to another node
-            link.ready = False
+            link.ready = link.standby = False
             return
         if not link.pending:
             link.progress_at = now

@@ -28,6 +28,7 @@ from paxos_engine import (
 )
 from paxos_engine.distributed import submitter
 from paxos_engine.distributed.address import Address, is_local
+from paxos_engine.distributed.connection import EagerConnection
 from paxos_engine.distributed.control import SetFaults
 from paxos_engine.distributed.create import free_ports
 from paxos_engine.distributed.keys import ClusterKey
@@ -270,14 +271,13 @@ def check_programs_and_subscribers_survive_the_primary(cluster: LocalCluster) ->
 
 
 def check_a_lost_client_node_gives_outcome_unknown(cluster: LocalCluster) -> None:
-    with connect(cluster.directory) as program:
+    with EagerConnection(cluster.spec, cluster.key) as program:
         node = program.submit("set m 0").result(TIMEOUT).client[:2]
         cluster.control("A1", "pause")
         cluster.control("A2", "fail")
         future = program.submit("incr m")
+        wait_for(future.running)
         assert run("status", cluster.directory, "--timeout", 0.1).exit_code == 1
-        submit = run("submit", cluster.directory, "x", "--timeout", 1.5)
-        assert (submit.exit_code, "may still take effect" in submit.output) == (1, True)
         os.kill(cluster.status(node).pid, signal.SIGKILL)
         assert type(future.exception(TIMEOUT)) is OutcomeUnknown
         cluster.control("A1", "recover")
