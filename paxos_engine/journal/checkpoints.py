@@ -6,14 +6,25 @@ Most seeks go to the recent past. A position d events back has a checkpoint at m
 
 from __future__ import annotations
 
+import logging
+import threading
 from bisect import bisect_right
 from collections.abc import Iterator
-from typing import Final, Generic, TypeVar
+from typing import Any, Final, Generic, TypeVar
+
+from paxos_engine.journal.throttle import Throttle
+from paxos_engine.trace.packed import Packable
 
 T = TypeVar("T")
+P = TypeVar("P", bound=Packable[Any])
 
 THINNING_RATIO: Final = 5
 """The ratio of a checkpoint's age to the largest gap that thinning may leave around it."""
+
+PACKED_SPACING_RATIO: Final = 8
+"""How many times further apart packed checkpoints lie than the newest ones."""
+
+_log = logging.getLogger(__name__)
 
 
 class Checkpoints(Generic[T]):
@@ -25,6 +36,7 @@ class Checkpoints(Generic[T]):
     """
 
     def __init__(self, spacing: int | None) -> None:
+        self.keep = -1  # the last checkpoint up to this position is never thinned out
         self._spacing = spacing
         self._positions: list[int] = []
         self._checkpoints: list[T] = []
@@ -87,5 +99,65 @@ class Checkpoints(Generic[T]):
         positions, now = self._positions, self._positions[-1]
         for index in range(len(positions) - 2, 0, -1):
             max_gap = max(spacing, (now - positions[index]) // THINNING_RATIO)
-            if positions[index + 1] - positions[index - 1] <= max_gap:
+            is_kept = positions[index] <= self.keep < positions[index + 1]
+            if positions[index + 1] - positions[index - 1] <= max_gap and not is_kept:
                 del positions[index], self._checkpoints[index]
+
+
+class PackedCheckpoints(Checkpoints[P]):
+    """Checkpoints of which only the newest stay objects; the others are packed or dropped.
+
+    The newest cost little, because they share most objects with the running original. Packing is
+    slow, so it runs on a thread of its own, and only some checkpoints are kept for it.
+
+    Args:
+        spacing: the usual gap between the newest checkpoints.
+        max_unpacked: how many of them stay objects.
+        time_ratio: packing takes at most one part in this many of the time.
+    """
+
+    def __init__(self, spacing: int, max_unpacked: int, time_ratio: int) -> None:
+        super().__init__(spacing)
+        self._min_gap = PACKED_SPACING_RATIO * spacing
+        self._max_unpacked = max_unpacked
+        self._unpacked: list[int] = []  # positions, in the order in which they were added
+        self._throttle = Throttle(time_ratio)
+        self._packer: threading.Thread | None = None
+
+    def add(self, place: int, moment: P) -> None:
+        """Add or replace the checkpoint at position `place`; an older one may be packed."""
+        super().add(place, moment)
+        self._unpacked = [at for at in self._unpacked if at != place and at in self._positions]
+        if moment.is_packed:
+            return
+        self._unpacked.append(place)
+        if len(self._unpacked) > self._max_unpacked:
+            self._pack_or_drop(self._positions.index(self._unpacked.pop(0)))
+
+    def wait(self) -> None:
+        """Wait until the checkpoint that is being packed, if any, is packed."""
+        if self._packer is not None:
+            self._packer.join()
+
+    def _pack_or_drop(self, index: int) -> None:
+        positions = self._positions
+        is_needed = index in (0, len(positions) - 1, bisect_right(positions, self.keep) - 1)
+        is_idle = self._throttle.may and not (self._packer and self._packer.is_alive())
+        if is_needed or (is_idle and positions[index] - positions[index - 1] >= self._min_gap):
+            arguments = (self._checkpoints[index], self._packer)
+            self._packer = threading.Thread(
+                target=self._pack, args=arguments, name="paxos-pack", daemon=True
+            )
+            self._packer.start()
+        else:
+            del positions[index], self._checkpoints[index]
+
+    def _pack(self, checkpoint: P, previous: threading.Thread | None) -> None:
+        if previous is not None:
+            previous.join()
+        self._throttle.begin()
+        try:
+            checkpoint.pack()
+        except Exception:  # it stays usable, and a traceback would land on the screen
+            _log.exception("a checkpoint could not be packed")
+        self._throttle.end()

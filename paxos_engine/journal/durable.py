@@ -13,10 +13,13 @@ from paxos_engine.node import Node
 from paxos_engine.roles.effects import Record
 
 
-def durable_records(past: Past, index: int, replayed: ReplayNode) -> Callable[[], list[Record]]:
+def durable_records(
+    past: Past, index: int, replayed: ReplayNode, seq: int | None = None
+) -> Callable[[], list[Record]]:
     """Return a function that builds the synced records of a node. Only a restart needs them.
 
     The result does not depend on which checkpoints exist, so a run and its recording agree.
+    `seq`, the entry up to which the node was replayed, saves unpacking later checkpoints.
 
     Raises:
         Hole: the inputs that wrote the records are missing.
@@ -27,7 +30,8 @@ def durable_records(past: Past, index: int, replayed: ReplayNode) -> Callable[[]
     if node.status != "crashed" and not node.disk.pending:
         return node.role.checkpoint
     # The role has unsynced state or has crashed, so replay the syncs since an earlier checkpoint.
-    start = next((s for s in past.node_starts(index) if _precedes(s.checkpoint.node, node)), None)
+    starts = past.node_starts(index, seq)
+    start = next((s for s in starts if _precedes(s.checkpoint.node, node)), None)
     if start is None:
         raise Hole(f"the contents of the disk of {node.name} are not in the record any more")
     earlier, follower = start.checkpoint.node.node, start.checkpoint.node.copy()

@@ -12,9 +12,8 @@ from itertools import islice
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.inputs import Input
-from paxos_engine.journal.block_store import BlockStore
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
-from paxos_engine.journal.checkpoints import Checkpoints
+from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
 from paxos_engine.journal.codec import NodeInput
 from paxos_engine.journal.input_queue import NodeCheckpoint, QueueItem
 from paxos_engine.journal.replay import Hole, JournalReplay, NodeStart, initial_checkpoints
@@ -23,14 +22,22 @@ from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.journal.throttle import Throttle
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
+from paxos_engine.trace.block_store import BlockStore
 from paxos_engine.trace.hub import seq_after
+from paxos_engine.trace.packed import Packable
 from paxos_engine.trace.view import ClusterView
 
 if TYPE_CHECKING:
     from paxos_engine.checks.run_state import RunState
 
 MAX_RUN_STATES: Final = 8
-"""The number of copies of the checker that are kept for the lab; each takes some megabytes."""
+"""The number of copies of the checker that are kept for the lab."""
+
+MAX_UNPACKED: Final = 2
+"""The newest checkpoints of the nodes, and of the checker, that are not packed."""
+
+PACKING_TIME_RATIO: Final = 30
+"""Packing one kind of checkpoint takes at most one part in this many of the time."""
 
 MAX_WRITER_LAG: Final = 2.0
 """Seconds for which `wait_for` waits."""
@@ -45,6 +52,14 @@ CHECKPOINT_SPACING: Final = 2_048
 """The minimum number of entries between two checkpoints."""
 
 _log = logging.getLogger(__name__)
+
+
+class _ReplayStart(Packable[Sequence[NodeStart]]):
+    """The checkpoints of all nodes, and the first block that a replay from them reads."""
+
+    def __init__(self, starts: Sequence[NodeStart]) -> None:
+        super().__init__(tuple(starts))
+        self.block = min(start.block for start in starts)
 
 
 class Past:
@@ -67,16 +82,19 @@ class Past:
         self.header: Entry | None = None
         self._blocks = BlockStore(most)
         self._cache: deque[Entry] = deque(maxlen=CACHED_ENTRIES)
-        self._starts: Checkpoints[Sequence[NodeStart]] = Checkpoints(CHECKPOINT_SPACING)
+        self._starts = PackedCheckpoints[_ReplayStart](
+            CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
+        )
         self._views: Checkpoints[ClusterView] = Checkpoints(CHECKPOINT_SPACING)
         self._latest = initial_checkpoints([ReplayNode(name, setting) for name in nodes])
         self._dirty = [False] * len(nodes)  # whether a node had input since its last checkpoint
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
-        self._states: Checkpoints[RunState] = Checkpoints(None)
-        self._last_accept = 0  # as of the newest of `_states`
+        self._states = PackedCheckpoints[Packable["RunState"]](
+            CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
+        )
         self._lock = threading.Lock()
         self._grown = threading.Condition(self._lock)
-        self._starts.add(0, tuple(self._latest))
+        self._starts.add(0, _ReplayStart(self._latest))
 
     # --- writing -------------------------------------------------------------------------
 
@@ -110,16 +128,16 @@ class Past:
     def add_start(self, starts: Sequence[NodeStart]) -> None:
         """Store the node checkpoints from a replay; a recording contains none of its own."""
         with self._lock:
-            self._starts.add(starts[0].checkpoint.seq, starts)
+            self._starts.add(starts[0].checkpoint.seq, _ReplayStart(starts))
 
     def add_state(self, seq: int, state: RunState) -> None:
         """Checkpoint the checker and the network at entry `seq`, for building a `RunCut`."""
         oldest = self.oldest
         with self._lock:
-            self._last_accept = max(self._last_accept, state.network.last_accept)
+            self._states.keep = max(self._states.keep, state.network.last_accept)
             self._states.drop_before(oldest)
-            self._states.add(seq, state)
-            self._states.thin_to(MAX_RUN_STATES, keep=self._last_accept)
+            self._states.add(seq, Packable(state))
+            self._states.thin_to(MAX_RUN_STATES, keep=self._states.keep)
 
     def remember(self, view: ClusterView, seq: int) -> None:
         """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due."""
@@ -135,6 +153,8 @@ class Past:
         """Delete the journal's temporary files."""
         with self._lock:
             self._blocks.close()
+        self._starts.wait()
+        self._states.wait()
 
     def _note_open_turns(self, stamps: Sequence[Stamps]) -> None:
         """Mark nodes with events since their checkpoint; the turn's input may arrive later."""
@@ -154,10 +174,8 @@ class Past:
         if max(seqs) > last and all(
             seq >= last or not dirty for seq, dirty in zip(seqs, self._dirty, strict=True)
         ):
-            self._starts.add(max(seqs), tuple(self._latest))
-        expired = [
-            s for s, start in self._starts if min(p.block for p in start) < self._blocks.first
-        ]
+            self._starts.add(max(seqs), _ReplayStart(self._latest))
+        expired = [seq for seq, start in self._starts if start.block < self._blocks.first]
         if expired:
             self._starts.drop_before(expired[-1] + 1)
 
@@ -253,12 +271,15 @@ class Past:
     def state_before(self, seq: int) -> tuple[int, RunState] | None:
         """Return the last state from `add_state` up to entry `seq`, with its entry's number."""
         with self._lock:
-            return self._states.before(seq)
+            found = self._states.before(seq)
+        return (found[0], found[1].load()) if found else None
 
-    def node_starts(self, index: int) -> list[NodeStart]:
-        """Return the checkpoints of one node, newest first."""
+    def node_starts(self, index: int, seq: int | None = None) -> Iterator[NodeStart]:
+        """Yield the checkpoints of one node, newest first, but those after entry `seq` last."""
         with self._lock:
-            return [starts[index] for _, starts in self._starts][::-1]
+            starts = [*self._starts][::-1]
+        starts.sort(key=lambda start: seq is not None and start[0] > seq)
+        return (start.load()[index] for _, start in starts)
 
     def inputs_after(self, index: int, start: NodeStart) -> Iterator[Input]:
         """Yield one node's inputs after a checkpoint, up to the first missing block."""
@@ -273,7 +294,7 @@ class Past:
             found = self._starts.before(seq)
         if found is None:
             raise Hole(f"event {seq:,} is not in the record any more")
-        return JournalReplay(self, found[1])
+        return JournalReplay(self, found[1].load())
 
     # --- inside --------------------------------------------------------------------------
 

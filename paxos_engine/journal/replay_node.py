@@ -140,6 +140,28 @@ class ReplayDisk:
         return 0
 
 
+@dataclass(slots=True)
+class _Driver:
+    """What a `Node` calls back. Methods of `ReplayNode` would make a reference cycle."""
+
+    name: str
+    run_config: RunConfig
+    first_role: Role | None
+    written_off: tuple[str, ...]
+    incarnation: int = 0
+    events: list[Event] = field(default_factory=list)
+
+    def make_role(self) -> Role:
+        self.incarnation += 1
+        if self.first_role is not None:
+            role, self.first_role = self.first_role, None
+            return role
+        return self.run_config.shape.make(self.name, self.incarnation, self.written_off)
+
+    def publish(self, node: str, *events: Event) -> None:
+        self.events += events
+
+
 class ReplayNode:
     """One node of a replay.
 
@@ -151,19 +173,16 @@ class ReplayNode:
 
     def __init__(self, name: str, run_config: RunConfig, role: Role | None = None) -> None:
         self._run_config = run_config
-        self._first_role = role
         self._name = name
-        self._incarnation = 0
-        self._written_off = run_config.written_off
-        self._events: list[Event] = []
+        self._driver = _Driver(name, run_config, role, run_config.written_off)
         self._inbox: deque[Envelope] = deque()
         self.disk = ReplayDisk(run_config.disk_kind(name))
-        self._transport = run_config.replay_transport(name, self._publish)
+        self._transport = run_config.replay_transport(name, self._driver.publish)
         self.node = Node(
-            self._make_role,
+            self._driver.make_role,
             self.disk,
             self._transport,
-            self._publish,
+            self._driver.publish,
             self.disk.delay,
             run_config.allow_empty,
             run_config.tells_messages,
@@ -183,7 +202,7 @@ class ReplayNode:
         """
         copied = cls(node.name, run_config, clone(node.role))
         copied.node.resume(node)
-        copied._incarnation = node.incarnation
+        copied._driver.incarnation = node.incarnation
         copied.disk.resume(node.disk)
         copied._transport.next_id = next_id
         copied._inbox.extend(inbox)
@@ -212,7 +231,7 @@ class ReplayNode:
             WireError: a payload is malformed.
             TypeError: the role does not support a recorded call.
         """
-        self._events = []
+        self._driver.events = []
         match item:
             case Turn():
                 self._turn(item)
@@ -220,7 +239,7 @@ class ReplayNode:
                 self.node.call(call, now)
             case Order():
                 self._apply_order(item)
-        return self._events
+        return self._driver.events
 
     def _turn(self, turn: Turn) -> None:
         for payload in turn.letters:
@@ -249,15 +268,5 @@ class ReplayNode:
             case "break down":
                 node.break_down(order.text)
             case kind if kind in CRASHES:
-                self._written_off = tuple(order.written_off)
+                self._driver.written_off = tuple(order.written_off)
                 node.crash(kind)
-
-    def _make_role(self) -> Role:
-        self._incarnation += 1
-        if self._first_role is not None:
-            role, self._first_role = self._first_role, None
-            return role
-        return self._run_config.shape.make(self._name, self._incarnation, self._written_off)
-
-    def _publish(self, node: str, *events: Event) -> None:
-        self._events += events

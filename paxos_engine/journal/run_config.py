@@ -10,13 +10,14 @@ import msgspec
 from paxos_engine.cycle import Publish, Transport
 from paxos_engine.journal.codec import JournalError, version_error
 from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.trace.packed import Shared
 from paxos_engine.wire.codec import COALESCE_BYTES, Codec
 from paxos_engine.wire.sender import Sender
 from paxos_engine.wire.sim_transport import SimTransport
 
 
 @dataclass(frozen=True, slots=True)
-class RunConfig:
+class RunConfig(Shared):
     """The configuration needed to replay a run; its field names appear in recordings.
 
     Args:
@@ -84,7 +85,7 @@ class RunConfig:
         if self.coalesce_bytes is None:
             return SimTransport(node, publish, lambda sender, to, envelopes: None)
         publish_messages = publish if self.tells_messages else None
-        return NullSender(node, Codec("", b"", self.coalesce_bytes), publish_messages)
+        return NullSender(node, _ReplayCodec("", b"", self.coalesce_bytes), publish_messages)
 
 
 MAX_NODES: Final = 99
@@ -117,6 +118,13 @@ def wrong_rules(rules: Rules) -> tuple[str, ...]:
     """Return the names of the classes in `rules` that replace the correct ones."""
     used = [(getattr(rules, f.name), getattr(RIGHT, f.name)) for f in fields(Rules)]
     return tuple(one.__name__ for one, right in used if one is not right)
+
+
+class _ReplayCodec(Codec):
+    """A codec that can be packed with its node, although msgpack's encoder cannot."""
+
+    def __reduce__(self) -> tuple[type[Codec], tuple[str, bytes, int]]:
+        return _ReplayCodec, ("", b"", self._coalesce_bytes)
 
 
 class NullSender(Sender):

@@ -11,7 +11,7 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Hashable, Iterable, Mapping
 from copy import copy
 from itertools import islice
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 from msgspec import Struct
 
@@ -28,7 +28,7 @@ from paxos_engine.ladder.rounds import (
     start_row,
     topic_of,
 )
-from paxos_engine.ladder.rows import FaultState, Row, RowMessage, VoteTally
+from paxos_engine.ladder.rows import FaultState, MarkedViolations, Row, RowMessage, VoteTally
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.messages import (
@@ -150,34 +150,11 @@ class Ladder:
         self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
         self._replies: dict[str, RowMessage] = {}  # client -> its last delivered reply
         self._led: set[str] = set()  # leaders that have led
-        self._violations: dict[int, tuple[ev.Entry, ev.Violation]] = {}  # by `seq`; shared
+        self._violations = MarkedViolations()
         self._owns_found = True
         self._broken: set[str] = set()  # the invariants that were marked so far
         self._deferred: deque[tuple[ev.Entry, ev.Violation]] = deque()  # waiting for their rows
         self._times: deque[float] = deque(maxlen=BURST_ROWS)  # start times of the last rows
-        self._handlers: Mapping[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
-            ev.Header: self._on_header,
-            ev.Sent: self._on_sent,
-            **dict.fromkeys((ev.Delivered, ev.Lost, ev.Refused), self._on_message_end),
-            **dict.fromkeys((ev.Duplicated, ev.Delayed), self._on_delay_or_duplicate),
-            ev.Proposed: self._on_proposed,
-            **dict.fromkeys((ev.AcceptedValue, ev.Synced), self._count_votes),
-            ev.Submitted: self._on_submitted,
-            **dict.fromkeys((ev.Answered, ev.SessionOpened), self._on_answered),
-            ev.HeartbeatHeard: self._on_heartbeat,
-            ev.Suspected: self._on_suspected,
-            ev.BecamePrimary: self._on_primary,
-            ev.Yielded: self._on_yielded,
-            ev.FellSilent: self._on_fell_silent,
-            ev.SnapshotMade: self._on_snapshot,
-            ev.GapFound: self._on_gap,
-            ev.Overflowed: self._on_overflow,
-            **dict.fromkeys((ev.Failed, ev.Paused, ev.Crashed), self._on_node_down),
-            **dict.fromkeys((ev.Recovered, ev.Resumed, ev.Restarted), self._on_node_up),
-            ev.FaultsChanged: self._on_faults_changed,
-            ev.Violation: self._on_violation,
-            ev.Skipped: self._on_skipped,
-        }
 
     def copy(self, most: int = MAX_ROWS, *, branch: bool = False) -> Ladder:
         """Return a copy with the last `most` rows. Entries applied to one never change the other.
@@ -224,7 +201,7 @@ class Ladder:
         """Update the rows with one trace entry."""
         handler = self._handlers.get(type(entry.event))
         if handler is not None:
-            handler(entry, entry.event)
+            handler(self, entry, entry.event)
         if self._deferred:
             self._add_deferred(entry.seq)
         if entry.seq in self._violations and self._violations[entry.seq][0] == entry:
@@ -234,7 +211,7 @@ class Ladder:
         """Show a violation found at the last applied entry, once per invariant."""
         if violation.rule not in self._broken:
             if not self._owns_found:
-                self._violations, self._owns_found = {}, True
+                self._violations, self._owns_found = MarkedViolations(), True
             self._violations[entry.seq] = entry, violation
             self._show_violation(entry, violation)
 
@@ -692,3 +669,28 @@ class Ladder:
         self._last_heartbeat.clear()
         self._led.update(self.header.leaders if self.header else ())
         self._add_event_row(entry, "missing", count=event.count, why=event.reason)
+
+    # Bound methods would make a reference cycle, which only a full collection frees.
+    _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {
+        ev.Header: _on_header,
+        ev.Sent: _on_sent,
+        **dict.fromkeys((ev.Delivered, ev.Lost, ev.Refused), _on_message_end),
+        **dict.fromkeys((ev.Duplicated, ev.Delayed), _on_delay_or_duplicate),
+        ev.Proposed: _on_proposed,
+        **dict.fromkeys((ev.AcceptedValue, ev.Synced), _count_votes),
+        ev.Submitted: _on_submitted,
+        **dict.fromkeys((ev.Answered, ev.SessionOpened), _on_answered),
+        ev.HeartbeatHeard: _on_heartbeat,
+        ev.Suspected: _on_suspected,
+        ev.BecamePrimary: _on_primary,
+        ev.Yielded: _on_yielded,
+        ev.FellSilent: _on_fell_silent,
+        ev.SnapshotMade: _on_snapshot,
+        ev.GapFound: _on_gap,
+        ev.Overflowed: _on_overflow,
+        **dict.fromkeys((ev.Failed, ev.Paused, ev.Crashed), _on_node_down),
+        **dict.fromkeys((ev.Recovered, ev.Resumed, ev.Restarted), _on_node_up),
+        ev.FaultsChanged: _on_faults_changed,
+        ev.Violation: _on_violation,
+        ev.Skipped: _on_skipped,
+    }

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
-from typing import Any, Final, NamedTuple
+from functools import lru_cache
+from typing import Any, Final, TypeAlias
+
+from msgspec import Struct
 
 from paxos_engine.ladder.rows import FaultState, Row, RowMessage, Spans, merged
 from paxos_engine.roles.messages import (
@@ -53,6 +56,8 @@ ROW_KINDS: Final[dict[type[Message], str]] = {
 RESPONSE_KINDS: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
 """The row kinds in which the responses of several nodes to one request share a row."""
 
+_Links: TypeAlias = frozenset[tuple[str, str]]
+
 
 def topic_of(message: RowMessage) -> Hashable:
     """Return the message's topic: the key that all messages of one round share."""
@@ -87,7 +92,12 @@ def topic_of(message: RowMessage) -> Hashable:
     return (kind, key) if ROW_KINDS[kind] in RESPONSE_KINDS else (kind, key, message.sender)
 
 
-class Round(NamedTuple):
+@lru_cache(1_024)  # thousands of rounds share the same few sets
+def _with_link(links: _Links, sender: str, to: str) -> _Links:
+    return links | {(sender, to)}
+
+
+class Round(Struct, frozen=True, gc=False):
     """The messages of one topic, and their row, which merged rounds may share.
 
     Args:
@@ -97,7 +107,7 @@ class Round(NamedTuple):
     """
 
     row: int
-    links: frozenset[tuple[str, str]] = frozenset()
+    links: _Links = frozenset()
     last: float = 0.0
 
     def admits(
@@ -130,7 +140,7 @@ class Round(NamedTuple):
         row.told = message.seq
         if len(row.letters) < MAX_MESSAGES_PER_ROW:
             row.letters.append(message)
-        return Round(row.seq, self.links | {(message.sender, message.to)}, message.t)
+        return Round(row.seq, _with_link(self.links, message.sender, message.to), message.t)
 
 
 def start_row(message: RowMessage, fault_state: FaultState) -> Row:

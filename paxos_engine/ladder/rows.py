@@ -13,9 +13,10 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from paxos_engine.roles.events import Violation
+from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.packed import Shared
 
 NOW: Final = 1 << 62
 """A moment after every entry."""
@@ -77,6 +78,10 @@ class FaultState:
 
     down: frozenset[str] = frozenset()
     cut_off: frozenset[str] = frozenset()
+
+
+class MarkedViolations(dict[int, tuple[Entry, Violation]], Shared):
+    """The violations of a run, by `seq`. Copies of a ladder share them, to show later ones too."""
 
 
 class VoteTally(Struct, frozen=True, gc=False):

@@ -15,7 +15,6 @@ from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.durable import durable_records
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.replay import Hole, InputPosition, JournalReplay
-from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.disk import SimulatedDisk
@@ -54,7 +53,7 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
         if past.ends_at(replay.seq):
             replay.apply_silent_inputs()
         nodes = {
-            node.role.name: _node_state(past, index, node, replay.clock_offsets[index])
+            node.role.name: _node_state(past, index, replay)
             for index, node in enumerate(replay.nodes)
         }
     # Recordings round times. A live run and its recording must continue from the same one.
@@ -149,8 +148,9 @@ def _chunks(entries: Iterator[Entry]) -> Iterator[list[Entry]]:
         yield chunk
 
 
-def _node_state(past: Past, index: int, node: ReplayNode, clock_offset: float) -> NodeState:
-    load = cache(durable_records(past, index, node))
+def _node_state(past: Past, index: int, replay: JournalReplay) -> NodeState:
+    node, clock_offset = replay.nodes[index], replay.clock_offsets[index]
+    load = cache(durable_records(past, index, node, replay.seq))
     disk = SimulatedDisk.continuing(node.role.name, node.node.disk, load)
     is_simulated = past.run_config.coalesce_bytes is None  # real nodes share one clock
     clock = SkewedClock(offset=round(clock_offset, 3) if is_simulated else 0.0)

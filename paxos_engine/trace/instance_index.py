@@ -24,6 +24,7 @@ from paxos_engine.roles.events import (
 from paxos_engine.trace.decisions import PROCESS_CRASH
 from paxos_engine.trace.json_codec import TraceFormatError, from_line
 from paxos_engine.trace.matrix import NO_INSTANCE, Matrix
+from paxos_engine.trace.packed import Shared
 from paxos_engine.trace.pinned_file import PinnedFile
 
 INSTANCES_PER_BLOCK: Final = 256
@@ -46,7 +47,7 @@ _EVENT_MARKERS: Final = tuple(
 )
 
 
-class InstanceIndex:
+class InstanceIndex(Shared):
     """Maps blocks of instances to byte ranges of a recording, and caches loaded blocks.
 
     One thread may add while another reads: each range is a tuple that is replaced atomically.

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.attributes import copy_attributes
@@ -122,45 +122,6 @@ class ClusterView(HistoryView):
         self.is_skipped_exact = True  # False after a hole of unknown size
         self.skipped_at = -1  # the number of the last `Skipped` entry
         self.violation: ev.Violation | None = None
-        self._handlers: dict[type[ev.Event], Callable[[ev.Entry, Any], None]] = {
-            **dict.fromkeys(COUNT_ONLY_EVENTS, self._count),
-            ev.Header: self._header,
-            ev.Sent: self._sent,
-            ev.Delivered: self._message_fate,
-            ev.Lost: self._message_fate,
-            ev.Refused: self._message_fate,
-            ev.Duplicated: self._message_fate,
-            ev.Delayed: self._message_fate,
-            ev.Prepared: self._prepared,
-            ev.Promised: self._promised,
-            ev.Proposed: self._proposed,
-            ev.AcceptedValue: self._accepted,
-            ev.Synced: self._synced,
-            ev.Learned: self._learned,
-            ev.Applied: self._applied,
-            ev.SnapshotMade: self._snapshot_made,
-            ev.Dropped: self._dropped,
-            ev.GapFound: self._gap_found,
-            ev.GapFilled: self._gap_filled,
-            ev.Submitted: self._submitted,
-            ev.Retried: self._retried,
-            ev.Answered: self._answered,
-            ev.Suspected: self._suspected,
-            ev.FellSilent: self._fell_silent,
-            ev.BecamePrimary: self._became_primary,
-            ev.Yielded: self._yielded,
-            ev.HeartbeatHeard: self._heartbeat,
-            ev.Failed: self._failed,
-            ev.Recovered: self._recovered,
-            ev.Crashed: self._crashed,
-            ev.Restarted: self._restarted,
-            ev.Paused: self._failed,
-            ev.Resumed: self._recovered,
-            ev.FaultsChanged: self._faults_changed,
-            ev.WrittenOff: self._leaders_written_off,
-            ev.Skipped: self._skipped,
-            ev.Violation: self._violated,
-        }
 
     # --- updates -------------------------------------------------------------------------
 
@@ -177,7 +138,7 @@ class ClusterView(HistoryView):
         if handler is not None and (
             entry.node in self.nodes or type(entry.event) in ANY_NODE_EVENTS
         ):
-            handler(entry, entry.event)
+            handler(self, entry, entry.event)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Apply entries in order; lines that a recording lacks count as skipped."""
@@ -191,9 +152,7 @@ class ClusterView(HistoryView):
     def copy(self) -> ClusterView:
         """Return an independent copy, for use as a checkpoint."""
         clone = ClusterView(self._load_older)
-        handlers = clone._handlers
         copy_attributes(clone, self)
-        clone._handlers = handlers
         clone.nodes = {name: node.copy() for name, node in self.nodes.items()}
         clone.matrix, clone.messages = self.matrix.copy(), self.messages.copy()
         clone._gaps = self._gaps.copy()
@@ -527,3 +486,44 @@ class ClusterView(HistoryView):
 
     def _violated(self, entry: ev.Entry, event: ev.Violation) -> None:
         self.violation = self.violation or event
+
+    # Bound methods would make a reference cycle, which only a full collection frees.
+    _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {
+        **dict.fromkeys(COUNT_ONLY_EVENTS, _count),
+        ev.Header: _header,
+        ev.Sent: _sent,
+        ev.Delivered: _message_fate,
+        ev.Lost: _message_fate,
+        ev.Refused: _message_fate,
+        ev.Duplicated: _message_fate,
+        ev.Delayed: _message_fate,
+        ev.Prepared: _prepared,
+        ev.Promised: _promised,
+        ev.Proposed: _proposed,
+        ev.AcceptedValue: _accepted,
+        ev.Synced: _synced,
+        ev.Learned: _learned,
+        ev.Applied: _applied,
+        ev.SnapshotMade: _snapshot_made,
+        ev.Dropped: _dropped,
+        ev.GapFound: _gap_found,
+        ev.GapFilled: _gap_filled,
+        ev.Submitted: _submitted,
+        ev.Retried: _retried,
+        ev.Answered: _answered,
+        ev.Suspected: _suspected,
+        ev.FellSilent: _fell_silent,
+        ev.BecamePrimary: _became_primary,
+        ev.Yielded: _yielded,
+        ev.HeartbeatHeard: _heartbeat,
+        ev.Failed: _failed,
+        ev.Recovered: _recovered,
+        ev.Crashed: _crashed,
+        ev.Restarted: _restarted,
+        ev.Paused: _failed,
+        ev.Resumed: _recovered,
+        ev.FaultsChanged: _faults_changed,
+        ev.WrittenOff: _leaders_written_off,
+        ev.Skipped: _skipped,
+        ev.Violation: _violated,
+    }

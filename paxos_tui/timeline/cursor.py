@@ -7,6 +7,7 @@ verdict is known for every position. Explanations take their evidence from the e
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from operator import itemgetter
@@ -108,11 +109,13 @@ class Cursor:
         self.follows = follows
         self.target: SeekTarget | None = None
         self.missed = ""  # the label of a seek target that was not found
-        first = next(iter(index.checkpoints))[1]
-        self._place, self._view, self._ladder = first.place, first.view.copy(), first.ladder.copy()
+        self._place: Place
+        self._view: ClusterView
+        self._ladder: Ladder
+        self._near_due: int
+        self._restore(next(iter(index.checkpoints))[1])
         self._cache = EntryCache(source)
         self._near: Checkpoints[ViewCheckpoint] = Checkpoints(NEAR_SPACING)
-        self._near_due = NEAR_SPACING
         self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
         self._target_line: int | None = None  # None until the target is resolved
 
@@ -330,7 +333,11 @@ class Cursor:
         _, best = max([c for c in found if c is not None], key=itemgetter(0))
         if self._place.line <= line and self._place.line >= best.place.line:
             return
-        self._place, self._view, self._ladder = best.place, best.view.copy(), best.ladder.copy()
+        self._restore(best)
+
+    def _restore(self, checkpoint: ViewCheckpoint) -> None:
+        view, ladder = checkpoint.load()
+        self._place, self._view, self._ladder = checkpoint.place, view.copy(), ladder.copy()
         self._near_due = self._place.line + NEAR_SPACING
 
     def _violation_line(self, rule: str) -> int | None:
@@ -384,11 +391,13 @@ def gather_evidence(cursor: Cursor, instance: int | None = None) -> tuple[Eviden
     index, last = cursor.index, cursor.place.line
     first = max(cursor.source.start.line, last - EVIDENCE_ENTRIES)
     if instance is not None:
-        first = min(first, index.first_line_of.get(instance, first))
+        first = min(first, index.first_line_of.get(instance) or first)
     found = index.checkpoints.before(first)
     start = found[1].place if found is not None else cursor.source.start
-    reader, entries = cursor.source.read(start), [start.entry]
+    # An old checkpoint may lie far before `first`.
+    reader, recent = cursor.source.read(start), deque([start.entry], 2 * EVIDENCE_ENTRIES)
     end = min(last, first + EVIDENCE_ENTRIES)
     while (entry := next(reader, None)) is not None and reader.line <= end:
-        entries.append(entry)
+        recent.append(entry)
+    entries = [*recent]
     return Evidence(cursor.view, entries), entries

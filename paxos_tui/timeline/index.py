@@ -22,9 +22,12 @@ from paxos_engine import (
     instance_of,
     is_turn,
 )
-from paxos_engine.journal.checkpoints import Checkpoints
+from paxos_engine.journal.checkpoints import PackedCheckpoints
+from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
+from paxos_engine.trace.packed import Packable
 from paxos_tui.live_cluster import ObservedCluster
+from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.sources import LiveSource, Source
 
 INSTANCES_KEPT: Final = 2_000
@@ -37,6 +40,12 @@ ROWS_KEPT: Final = 300
 CHECKPOINT_SPACING: Final = 2_048
 """Entries between two checkpoints near the end; further back they lie further apart."""
 
+MAX_UNPACKED: Final = 3
+"""The newest checkpoints, which are not packed."""
+
+RECORDED_PACKING_TIME_RATIO: Final = 5
+"""A run that is read at full speed may spend more of the time on packing than a live one."""
+
 CHECKPOINT_TIME_RATIO: Final = 50
 """A live console spends at most 1/N of its time on checkpoints."""
 
@@ -47,12 +56,19 @@ MAX_BACKLOG: Final = 400_000
 """Entries buffered for the console. If it lags further, it skips entries and shows the count."""
 
 
-class ViewCheckpoint(NamedTuple):
+class ViewState(NamedTuple):
     """The view and ladder at one position. Copy both before applying entries to them."""
 
-    place: Place
     view: ClusterView
     ladder: Ladder
+
+
+class ViewCheckpoint(Packable[ViewState]):
+    """A copy of a view and a ladder, and the position that they have reached."""
+
+    def __init__(self, place: Place, view: ClusterView, ladder: Ladder) -> None:
+        super().__init__(ViewState(view, ladder))
+        self.place = place
 
 
 class TraceIndex:
@@ -61,16 +77,21 @@ class TraceIndex:
     Args:
         start: the position of the header.
         view: an empty view to apply the entries to.
+        packing_time_ratio: packing checkpoints takes at most one part in this many of the time.
     """
 
-    def __init__(self, start: Place, view: ClusterView) -> None:
+    def __init__(
+        self, start: Place, view: ClusterView, packing_time_ratio: int = RECORDED_PACKING_TIME_RATIO
+    ) -> None:
         self.place = start
         self.view = view
         self.view.messages = MessageLog(MESSAGES_KEPT)
         self.ladder = Ladder()
-        self.checkpoints: Checkpoints[ViewCheckpoint] = Checkpoints(CHECKPOINT_SPACING)
+        self.checkpoints = PackedCheckpoints[ViewCheckpoint](
+            CHECKPOINT_SPACING, MAX_UNPACKED, packing_time_ratio
+        )
         self.milestones = array("Q")  # lines of notable events and deciding votes
-        self.first_line_of: dict[int, int] = {}  # instance -> the first line about it
+        self.first_line_of = FirstLines()
         self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation
         self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
         self.unchecked_from: int | None = None  # first line at which checking is incomplete
@@ -120,7 +141,7 @@ class TraceIndex:
             self.milestones.append(line)
         instance = instance_of(entry)
         if instance is not None:
-            self.first_line_of.setdefault(instance, line)
+            self.first_line_of.add(instance, line)
 
     def save_checkpoint(self) -> None:
         """Save a checkpoint at the current position."""
@@ -219,7 +240,7 @@ class LiveIndex(TraceIndex):
         self.lag = 0.0  # seconds by which the view lags the cluster
         self.postpones_checkpoints = False  # a checkpoint would delay a key
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
-        super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT))
+        super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT), PACKING_TIME_RATIO)
 
     @property
     def unchecked(self) -> str:

@@ -8,6 +8,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from paxos_engine import ClusterView, Entry, Header, Place, Violation
+from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.index import CHECKPOINT_SPACING, INSTANCES_KEPT, TraceIndex, ViewCheckpoint
 from paxos_tui.timeline.sources import SourceReader, SparseReader
 
@@ -60,13 +61,13 @@ class IndexSnapshot(NamedTuple):
 
     checkpoints: list[ViewCheckpoint]
     milestones: array[int]
-    first_line_of: dict[int, int]
+    first_line_of: FirstLines
 
     @classmethod
     def of(cls, index: TraceIndex) -> IndexSnapshot:
         """Return a snapshot that another thread may read while `index` grows."""
         checkpoints = [each for line, each in index.checkpoints if line == each.place.entry.seq + 1]
-        return cls(checkpoints, index.milestones[:], {**index.first_line_of})
+        return cls(checkpoints, index.milestones[:], index.first_line_of.copy())
 
 
 class LabIndex(TraceIndex):
@@ -82,6 +83,7 @@ class LabIndex(TraceIndex):
         super().__init__(
             source.start, ClusterView(past="are seen by going back", kept=INSTANCES_KEPT)
         )
+        self.checkpoints.keep = source.begins + 1  # where every branch begins
         self._source = source
         self._entries: Iterator[Entry] | None = None
         self._violations: dict[int, list[Violation]] = {}
@@ -95,11 +97,11 @@ class LabIndex(TraceIndex):
             return
         for checkpoint in usable:
             self.checkpoints.add(checkpoint.place.line, checkpoint)
-        self.place, view, ladder = usable[-1]
+        self.place, (view, ladder) = usable[-1].place, usable[-1].load()
         self.view, self.ladder, self._t = view.copy(), ladder.copy(branch=True), view.now
         last = self.place.line
         self.milestones.extend(line for line in known.milestones if line <= last)
-        self.first_line_of = {at: line for at, line in known.first_line_of.items() if line <= last}
+        self.first_line_of = known.first_line_of.copy(last)
         self._checkpoint_due = last + CHECKPOINT_SPACING
 
     @property

@@ -69,7 +69,7 @@ def run(config: ClusterConfig, commands: int) -> tuple[list[Entry], Past]:
 
 def starts(past: Past) -> list[tuple[int, tuple[NodeStart, ...]]]:
     """Return the checkpoints from which the run can be replayed."""
-    return [*past._starts]
+    return [(seq, tuple(start.load())) for seq, start in past._starts]
 
 
 def first_difference(

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.journal.block_store import BlockStore
 from paxos_engine.journal.checkpoints import THINNING_RATIO, Checkpoints
+from paxos_engine.trace.block_store import BlockStore
 
 
 def test_blocks_come_back_and_the_oldest_make_room() -> None:

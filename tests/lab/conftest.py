@@ -13,4 +13,6 @@ def many_checkpoints(monkeypatch):
     monkeypatch.setattr("paxos_engine.runtime.journal_writer.CHECKPOINT_SPACING", 100)
     monkeypatch.setattr("paxos_engine.runtime.journal_writer.POLL_SECONDS", 0.01)
     monkeypatch.setattr("paxos_engine.journal.past.CHECKPOINT_SPACING", 100)
+    monkeypatch.setattr("paxos_engine.journal.past.PACKING_TIME_RATIO", 0)
+    monkeypatch.setattr("paxos_engine.journal.checkpoints.PACKED_SPACING_RATIO", 2)
     monkeypatch.setattr("paxos_engine.checks.watch.POLL_SECONDS", 0.01)

@@ -233,7 +233,7 @@ def test_a_moment_is_no_later_than_its_last_event_whenever_one_looked() -> None:
     timeline.cursor.index.view.advance(1_000.0)
     timeline.cursor.index.save_checkpoint()
     last = [checkpoint for _, checkpoint in timeline.cursor.index.checkpoints][-1]
-    assert last.view.now == last.place.entry.t
+    assert last.load().view.now == last.place.entry.t
 
 
 def go_to(timeline: LiveTimeline, seq: int) -> None:

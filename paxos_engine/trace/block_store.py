@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import tempfile
 import weakref
+from array import array
 from collections import deque
 from collections.abc import Iterable
-from typing import IO, Final, NamedTuple
+from typing import IO, Final
 
 SEGMENT_COUNT: Final = 8
 """The number of segment files that share the space; the oldest is dropped as a unit."""
 
-
-class _BlockLocation(NamedTuple):
-    file: IO[bytes]
-    start: int
-    length: int
+LOST: Final = -1
+"""The length of a block that could not be written."""
 
 
 def _close(files: Iterable[tuple[IO[bytes], int]]) -> None:
@@ -37,12 +35,13 @@ class BlockStore:
         self._max_bytes = max_bytes
         self._total_bytes = 0
         self._files: deque[tuple[IO[bytes], int]] = deque()  # each with its first block
-        self._locations: deque[_BlockLocation | None] = deque()  # None for a block that was lost
+        self._offsets = array("q")  # arrays, because an idle day has a million blocks
+        self._lengths = array("i")
         self._end = 0
         weakref.finalize(self, _close, self._files)
 
     def __len__(self) -> int:
-        return self.first + len(self._locations)
+        return self.first + len(self._lengths)
 
     def append(self, block: bytes) -> None:
         """Append a block, dropping the oldest segments if necessary.
@@ -50,13 +49,15 @@ class BlockStore:
         Raises:
             OSError: it could not be written. It keeps its number, so that readers notice the loss.
         """
-        location = None
+        offset, length = 0, LOST
         try:
-            location = self._write(block)
+            offset, length = self._write(block), len(block)
         finally:
-            self._locations.append(location)
+            self._offsets.append(offset)
+            self._lengths.append(length)
 
-    def _write(self, block: bytes) -> _BlockLocation:
+    def _write(self, block: bytes) -> int:
+        """Write a block to the newest segment, and return its offset there."""
         if not self._files or (
             self._end and self._end + len(block) > self._max_bytes // SEGMENT_COUNT
         ):
@@ -71,27 +72,27 @@ class BlockStore:
             written += file.write(block[written:])
         self._end += written
         self._total_bytes += written
-        return _BlockLocation(file, start, written)
+        return start
 
     def read(self, number: int) -> bytes:
         """Return a block. LookupError if it was dropped or lost, or is not there yet."""
         index = number - self.first
-        location = self._locations[index] if 0 <= index < len(self._locations) else None
-        if location is None:
+        if not 0 <= index < len(self._lengths) or self._lengths[index] == LOST:
             raise LookupError(f"no block {number}")
-        location.file.seek(location.start)
-        return location.file.read(location.length)
+        file = next(file for file, first in reversed(self._files) if first <= number)
+        file.seek(self._offsets[index])
+        return file.read(self._lengths[index])
 
     def close(self) -> None:
         """Close and delete the files; idempotent."""
         _close(self._files)
-        self._locations.clear()
+        del self._offsets[:], self._lengths[:]
 
     def _drop_oldest(self) -> None:
         file, _ = self._files.popleft()
         file.close()
         _, first = self._files[0]
-        for _ in range(first - self.first):
-            if location := self._locations.popleft():
-                self._total_bytes -= location.length
+        count = first - self.first
+        self._total_bytes -= sum(length for length in self._lengths[:count] if length != LOST)
+        del self._offsets[:count], self._lengths[:count]
         self.first = first

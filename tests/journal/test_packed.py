@@ -1,0 +1,91 @@
+"""Old checkpoints are packed or dropped, and a packed one works like the original."""
+
+from __future__ import annotations
+
+import gc
+import threading
+import weakref
+
+import pytest
+
+from paxos_engine import SafetyChecker
+from paxos_engine.checks.run_state import NetworkState, RunState
+from paxos_engine.journal.checkpoints import PACKED_SPACING_RATIO, PackedCheckpoints
+from paxos_engine.journal.replay import JournalReplay
+from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.trace.packed import Packable, Shared
+from tests.journal.journaled_runs import simulate
+
+
+def filled(count: int, keep: int = -1) -> PackedCheckpoints[Packable[int]]:
+    checkpoints = PackedCheckpoints[Packable[int]](1, 2, 0)
+    checkpoints.keep = keep
+    for place in range(count):
+        checkpoints.add(place, Packable(place))
+        checkpoints.wait()
+    return checkpoints
+
+
+def test_all_but_the_newest_are_packed_or_dropped() -> None:
+    gap = PACKED_SPACING_RATIO
+    found = [(at, each.load(), each.is_packed) for at, each in filled(2 * gap + 5)]
+    old, new = (0, gap, 2 * gap), (2 * gap + 3, 2 * gap + 4)
+    assert found == [(at, at, at in old) for at in (*old, *new)]
+
+
+def test_the_checkpoint_to_keep_is_neither_dropped_nor_thinned_out() -> None:
+    assert 3 in dict(filled(400, keep=3))
+
+
+def test_code_and_shared_objects_keep_their_identity() -> None:
+    value = [Shared(), lambda: None, type("Local", (), {}), ["data"]]
+    packable = Packable(value)
+    packable.pack()
+    assert packable.load() == value
+    assert [new is old for new, old in zip(packable.load(), value, strict=True)].index(False) == 3
+
+
+def test_a_checkpoint_that_cannot_be_packed_is_logged_and_stays(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    checkpoints, lock = PackedCheckpoints[Packable[object]](1, 0, 0), threading.Lock()
+    checkpoints.add(0, Packable(lock))
+    checkpoints.wait()
+    assert dict(checkpoints)[0].load() is lock
+    assert "could not be packed" in caplog.text
+
+
+def test_packed_nodes_and_checkers_continue_as_the_run_did() -> None:
+    entries, past = simulate(generate_plan(2))
+    replay = past.replay_from(0)
+    starts = next(s for e in replay if e.seq > 300 and (s := replay.checkpoint()))
+    seen, rest = entries[: replay.seq + 1], entries[replay.seq + 1 :]
+    state = RunState(SafetyChecker.of(entries[0].event), NetworkState())
+    state.network.observe_all(seen)
+    assert not any([*map(state.checker.observe, seen)])
+    packable = Packable((starts, state))
+    packable.pack()
+    nodes, (checker, network) = packable.load()
+    assert [*JournalReplay(past, nodes)] == rest
+    assert network == state.network
+    assert not any([*map(checker.observe, rest)])
+    assert checker.checked
+    assert checker.agreed > state.checker.agreed
+
+
+@pytest.mark.parametrize("name", ["L1", "A1", "C1"])
+def test_copies_of_nodes_and_checkers_are_freed_without_the_collector(name: str) -> None:
+    protocol = ProtocolConfig()
+    gc.disable()
+    try:
+        packable = Packable(ReplayNode(name, RunConfig(protocol)).copy())
+        copies = [packable.load().role, SafetyChecker(protocol.quorums).copy().agreement]
+        references = [*map(weakref.ref, copies)]
+        del copies
+        packable.pack()
+        assert [reference() for reference in references] == [None, None]
+    finally:
+        gc.enable()
