@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import os
 import time
 from collections.abc import Iterable, Sequence
@@ -16,6 +15,7 @@ from textual.screen import Screen
 from textual.theme import Theme
 from textual.widgets import Input
 
+from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
@@ -45,9 +45,6 @@ from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
 """Time slice for indexing new events. A key ends it early."""
-
-GC_THRESHOLDS: Final = (10_000, 100, 20)
-"""Like `relax_collector`, but with a smaller young generation: a key waits for each collection."""
 
 MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
@@ -116,6 +113,7 @@ class PaxosApp(PaintingApp):
         self._fps = fps
         self._notice = notice
         self._frame_rate = FrameRateLimiter()
+        self._garbage = garbage.GarbageCollector()
         self._last_frame = time.monotonic()
         self._violation_shown = False
         self._catching_up = False
@@ -154,6 +152,8 @@ class PaxosApp(PaintingApp):
         self.call_after_refresh(self.frame)
         if self._fps:
             self.set_interval(1 / self._fps, self._on_frame_timer)
+        if not self.is_headless:
+            self.set_interval(garbage.POLL_SECONDS, self._garbage.poll)
 
     def on_unmount(self) -> None:
         """Stop the cluster."""
@@ -170,7 +170,7 @@ class PaxosApp(PaintingApp):
         Return the exit code. A recording error is printed to standard error, because the screen is
         gone by then, and makes the exit code 1. After a bug, it is 70: see `report_crash`.
         """
-        gc.set_threshold(*GC_THRESHOLDS)
+        garbage.configure_process()
         with deferred_log():
             return self.shutdown.run(mouse=mouse, exit_message=self._exit_message)
 
@@ -224,6 +224,8 @@ class PaxosApp(PaintingApp):
 
     async def on_event(self, event: events.Event) -> None:
         """Queue keyboard input in order, and give it priority over background repaints."""
+        if isinstance(event, events.Key | events.MouseDown):
+            self._garbage.note_input()
         if isinstance(event, events.Key):
             self._frame_rate.record_key()
             self.call_after_refresh(self._on_key_painted)

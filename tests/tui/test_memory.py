@@ -1,0 +1,123 @@
+"""A console that runs for long frees its checkpoints without the garbage collector."""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Iterator
+
+import pytest
+from rich.segment import Segment
+from textual.strip import Strip
+
+from paxos_engine import ClusterView, Ladder, MessageLog
+from paxos_tui.console import garbage
+from paxos_tui.timeline import index
+from paxos_tui.timeline.first_lines import PAGE_SIZE, FirstLines
+from paxos_tui.timeline.sources import MemorySource
+from paxos_tui.timeline.timeline import RecordedTimeline
+from tests.bundled_scenarios import played
+from tests.trace.test_copies import contents
+
+NAME = "S02"
+SPACING = 4
+
+
+@pytest.fixture
+def no_collector() -> Iterator[None]:
+    gc.disable()
+    yield
+    gc.enable()
+
+
+def alive(kind: type) -> int:
+    return sum(type(each) is kind for each in gc.get_objects())
+
+
+def indexed(monkeypatch: pytest.MonkeyPatch, name: str, *, wrong: bool = False) -> RecordedTimeline:
+    """Return the timeline of a scenario, with a checkpoint every few events."""
+    monkeypatch.setattr(index, "CHECKPOINT_SPACING", SPACING)
+    monkeypatch.setattr("paxos_engine.journal.throttle.Throttle.may", True)
+    timeline = RecordedTimeline(MemorySource(played(name, wrong).entries), name)
+    while not timeline.cursor.is_indexed:
+        timeline.cursor.index.advance(SPACING)
+        timeline.cursor.index.checkpoints.wait()
+    return timeline
+
+
+@pytest.mark.usefixtures("no_collector")
+def test_few_views_are_alive_after_many_checkpoints(monkeypatch: pytest.MonkeyPatch) -> None:
+    played(NAME, False)
+    views, ladders = alive(ClusterView), alive(Ladder)
+    timeline = indexed(monkeypatch, NAME)
+    assert timeline.cursor.count > 50 * SPACING
+    expected = index.MAX_UNPACKED + 2  # and those of the index and the cursor
+    assert (alive(ClusterView) - views, alive(Ladder) - ladders) == (expected, expected)
+    del timeline
+    assert (alive(ClusterView), alive(Ladder)) == (views, ladders)
+
+
+@pytest.mark.parametrize("wrong", [False, True])
+def test_a_packed_checkpoint_continues_as_the_run_did(
+    monkeypatch: pytest.MonkeyPatch, wrong: bool
+) -> None:
+    timeline, entries = indexed(monkeypatch, NAME, wrong=wrong), played(NAME, wrong).entries
+    whole = ClusterView(past="are seen by going back", kept=index.INSTANCES_KEPT)
+    whole.messages = MessageLog(index.MESSAGES_KEPT)
+    whole.apply_all(entries)
+    packed = [each for _, each in timeline.cursor.index.checkpoints if each.is_packed]
+    assert len(packed) > 3
+    assert bool(timeline.cursor.index.violation) == wrong
+    for checkpoint in packed:
+        view, ladder = checkpoint.load()
+        view.apply_all(entries[checkpoint.place.line :])
+        ladder.apply_all(entries[checkpoint.place.line :])
+        assert contents(view) == contents(whole)
+        assert ladder.rungs == timeline.cursor.index.ladder.rungs, "with violations found later"
+
+
+def test_first_lines_keeps_the_first_and_a_copy_forgets_later_ones() -> None:
+    lines, instances = FirstLines(), (1, PAGE_SIZE, 2, 10**15)
+    for line, instance in enumerate([*instances, *instances], 2):
+        lines.add(instance, line)
+    early = lines.copy(3)
+    early.add(3, 4)
+    assert [*map(lines.get, (*instances, 3))] == [2, 3, 4, 5, None]
+    assert [*map(early.get, (*instances, 3))] == [2, 3, None, None, 4]
+
+
+@pytest.mark.usefixtures("no_collector")
+def test_a_painted_line_is_freed_without_the_collector(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Strip, "divide", Strip.divide)  # restores it afterwards
+    monkeypatch.setattr(gc, "set_threshold", lambda *thresholds: None)
+    garbage.configure_process()
+    before, line = alive(Strip), Strip([Segment("abcd")])
+    assert [part.text for part in line.divide([4, 9])] == ["abcd"]
+    assert [part.text for part in line.divide(iter([1, 4]))] == ["a", "bcd"]
+    del line
+    assert alive(Strip) == before
+
+
+@pytest.mark.parametrize(
+    ("quiet_seconds", "size", "is_full"),
+    [
+        (None, garbage.MIN_UNATTENDED_BLOCKS - 1, False),
+        (None, garbage.MIN_UNATTENDED_BLOCKS, True),
+        (garbage.QUIET_SECONDS, 120, False),
+        (garbage.QUIET_SECONDS, 130, True),
+        (0, 130, False),
+        (0, 200, True),
+    ],
+)
+def test_a_full_collection_needs_growth_and_waits_for_a_pause_of_the_user(
+    monkeypatch: pytest.MonkeyPatch, quiet_seconds: float | None, size: int, is_full: bool
+) -> None:
+    generations: list[int] = []
+    monkeypatch.setattr(gc, "collect", lambda generation=2: generations.append(generation))
+    now, heap = 0.0, 100
+    collector = garbage.GarbageCollector(lambda: now, lambda: heap)
+    if quiet_seconds is not None:
+        collector.note_input()
+    now, heap = quiet_seconds or 0.0, size
+    collector.poll()
+    collector.poll()
+    assert generations == [2 if is_full else 1, 1]
