@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
-from benchmarks import cluster, console, headline, latency, throughput
+from benchmarks import cluster, console, console_memory, headline, latency, throughput
 from benchmarks.harness import Spread
 from benchmarks.headline import Metric, cluster_metric
 from benchmarks.report import Results, format_spread, markdown, number
@@ -65,6 +65,11 @@ PROCESS_TAKEOVER: Final = Metric(
     "takeover after SIGKILL", "cluster", cluster.TAKEOVER, cluster.OURS, "heartbeat intervals"
 )
 
+
+def _uptime(row: str, unit: str) -> Metric:
+    return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
+
+
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 4, console.IDLE),
     Aim(headline.FIRST_PAINT, "at most", 1.5, "bare app"),
@@ -76,6 +81,11 @@ AIMS: Final = (
     Aim(PROCESS_RATE, "at least", 1, cluster.ONE_PROCESS),
     Aim(PROCESS_MEMORY, "at most", 1.1),
     Aim(PROCESS_TAKEOVER, "at most", 3),
+    Aim(_uptime(console_memory.WORKLOAD, console_memory.PEAK), "at most", 200),
+    Aim(_uptime(console_memory.WORKLOAD, console_memory.GROWTH), "at most", 10),
+    Aim(_uptime(console_memory.WORKLOAD, console_memory.PAUSE), "at most", 100),
+    Aim(_uptime(console_memory.IDLE, console_memory.PEAK), "at most", 80),
+    Aim(_uptime(console_memory.IDLE, console_memory.PAUSE), "at most", 100),
 )
 
 

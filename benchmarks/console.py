@@ -125,7 +125,7 @@ def key_to_paint(
         screen.wait_for(ready)
         screen.drain(2.0)
         if load:
-            calibrate_load(partial(_set_workload, screen), load)
+            calibrate_load(partial(set_workload, screen), load)
         activity = screen.watch(seconds, EVENTS if load else None)
         screen.press(open_with)
         screen.drain(1.0)
@@ -175,7 +175,7 @@ def _is_saturated(tried: Mapping[int, float], load: int, target: int) -> bool:
     )
 
 
-def _set_workload(screen: terminal.Terminal, commands: int) -> float:
+def set_workload(screen: terminal.Terminal, commands: int) -> float:
     """Set the workload to `commands` per second, and return the events per second."""
     screen.press("W")
     screen.wait_for(RATE_PROMPT)

@@ -14,7 +14,7 @@ from benchmarks.scale import Scale
 from benchmarks.systems import Case
 
 BENCHMARKS: Final = ("latency", "throughput", "simulator", "recordings", "console")
-"""The benchmarks that run by default. They cover every aim but those of `cluster`."""
+"""The default benchmarks. They cover every aim but those of `cluster` and `uptime`."""
 
 
 @dataclass(frozen=True, slots=True)

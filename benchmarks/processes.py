@@ -26,7 +26,7 @@ from paxos_engine.distributed.status import ClusterStatus, cluster_status
 @contextmanager
 def deploy(options: Options) -> Iterator[Deployed]:
     """Run the default cluster of `init`, with `options`."""
-    with _running(options) as (spec, connection, supervisor):
+    with running(options) as (spec, connection, supervisor):
         by_name = _pids(_status(spec))
         kinds = {"leader": spec.leaders, "acceptor": spec.acceptors, "client": spec.clients}
         pids = {kind: [by_name[name] for name in names] for kind, names in kinds.items()}
@@ -37,7 +37,7 @@ def deploy(options: Options) -> Iterator[Deployed]:
 def takeover() -> dict[str, float]:
     """Kill the primary, and return the time until the next command is answered."""
     options = Options()
-    with _running(options) as (spec, connection, _):
+    with running(options) as (spec, connection, _):
         time.sleep(2 + random.random())  # past the start, and anywhere between two heartbeats
         status = _status(spec)
         assert status.primary is not None
@@ -48,7 +48,7 @@ def takeover() -> dict[str, float]:
 
 
 @contextmanager
-def _running(options: Options) -> Iterator[tuple[ClusterSpec, Connection, int]]:
+def running(options: Options) -> Iterator[tuple[ClusterSpec, Connection, int]]:
     """Yield a cluster that has answered a command, a connection, and the supervisor's pid."""
     relax_collector()
     with ExitStack() as stack:

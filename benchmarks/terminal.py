@@ -104,10 +104,12 @@ class Terminal:
         share = (self._cpu() - before) / (time.perf_counter() - start)
         return Activity(share, rate_of_change(readings) if number else 0.0)
 
-    def memory(self) -> int:
-        """Return the program's resident set size in bytes."""
+    def memory(self, field: str = "VmRSS") -> int:
+        """Return the program's resident set size in bytes, or with "VmHWM" its peak."""
+        if self._program.poll() is not None:
+            raise RuntimeError(f"the program ended with exit code {self._program.returncode}")
         text = Path(f"/proc/{self._program.pid}/status").read_text(encoding="ascii")
-        line = next(line for line in text.splitlines() if line.startswith("VmRSS"))
+        line = next(line for line in text.splitlines() if line.startswith(field))
         return int(line.split()[1]) * 1024
 
     def _cpu(self) -> float:
