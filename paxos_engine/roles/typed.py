@@ -7,6 +7,7 @@ again. So letter case, spaces and quotes are handled here, before a value is sub
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import Final
 
 from paxos_engine.roles.client import check_value
@@ -25,7 +26,7 @@ _QUOTES: Final = {
 _PADDING: Final = re.compile(r"[\s\ufeff\u200b\u2060]*")
 """White space, and the invisible characters that come along with copied text."""
 
-_SECOND_COMMAND: Final = re.compile(rf";\s*(?:{'|'.join(USAGE)})\s", re.IGNORECASE)
+_SECOND_COMMAND: Final = re.compile(rf"[;\r\n][^\S\r\n]*(?:{'|'.join(USAGE)})\s", re.IGNORECASE)
 
 
 def parse_value(text: str) -> str:
@@ -46,6 +47,20 @@ def parse_value(text: str) -> str:
         value = " ".join([verb, *_arguments(verb, rest)])
     check_value(value)
     return value
+
+
+def parse_words(words: Sequence[str]) -> str:
+    """Return the value for words from which a shell has removed the quotes; see `parse_value`.
+
+    The first word may hold several, as in `"set colour" blue`. Each further one is one argument.
+    """
+    first, *rest = words
+    verb, *given = _strip(first).split() or [""]
+    names = USAGE.get(verb.lower(), "").split()[1 + len(given) :]
+    for index, (name, word) in enumerate(zip(names, rest, strict=False)):
+        if name != "CONTENT" or index == len(rest) - 1:  # CONTENT of several words is joined
+            rest[index] = _requote(word.rstrip("\r\n"))
+    return parse_value(" ".join([first, *rest]))
 
 
 def is_store_command(value: str | bytes) -> bool:
@@ -93,6 +108,14 @@ def _content(text: str) -> str:
     if content == text and _SECOND_COMMAND.search(text):
         raise ValueError("submit one command at a time, or put CONTENT in quotes")
     return content
+
+
+def _requote(word: str) -> str:
+    """Put back the quotes that a word must have had to be empty or to contain white space."""
+    if word and (word.split() == [word] or _unquote(word) != word):
+        return word
+    opening = next((each for each, closing in _QUOTES.items() if closing not in word), '"')
+    return f"{opening}{word}{_QUOTES[opening]}"
 
 
 def _unquote(text: str) -> str:

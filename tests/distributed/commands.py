@@ -10,9 +10,9 @@ from click.testing import CliRunner, Result
 from paxos_tui.cli import cli
 
 
-def run(*arguments: object) -> Result:
+def run(*arguments: object, stdin: bytes | None = None) -> Result:
     with mock.patch("logging.basicConfig"):
-        return CliRunner().invoke(cli, [*map(str, arguments)], standalone_mode=False)
+        return CliRunner().invoke(cli, [*map(str, arguments)], stdin, standalone_mode=False)
 
 
 def mistake(*arguments: object) -> str:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import random
+import shlex
+from collections.abc import Callable
+from typing import Any
 
 import pytest
 
 from paxos_engine.roles.machine import KeyValueStore
-from paxos_engine.roles.typed import is_store_command, parse_value
+from paxos_engine.roles.typed import is_store_command, parse_value, parse_words
 
 
 @pytest.mark.parametrize(
@@ -49,6 +52,7 @@ def test_other_text_is_kept(value: str) -> None:
         ("set x=1", "CONTENT is missing: write set KEY CONTENT"),
         ("set x = 1", "leave out the ="),
         ("set x 1; incr x", "one command at a time"),
+        ("set x 1\r\n incr x", "one command at a time"),
         ("INCR n 5", "too many words: write incr KEY"),
         pytest.param(f"a{' ' * 100_000}b", "60,000", id="long"),
     ],
@@ -56,6 +60,36 @@ def test_other_text_is_kept(value: str) -> None:
 def test_text_that_the_store_would_misread_is_refused(typed: str, reason: str) -> None:
     with pytest.raises(ValueError, match=reason):
         parse_value(typed)
+
+
+def reading(parse: Callable[[Any], str], text: str | list[str]) -> str:
+    try:
+        return parse(text)
+    except ValueError as error:
+        return f"refused: {error}"
+
+
+def test_words_from_a_shell_are_read_as_the_same_line_in_the_console() -> None:
+    rng = random.Random(1)
+    words = ["k", "-5", '"my key"', "'a\tb'", '""', '" a"', '"a "', '"x; get y"', "'a \"b\" c'"]
+    for _ in range(1_000):
+        verb, count = rng.choice([("SET", 2), ("get", 1), ("del", 1), ("incr", 1), ("cas", 3)])
+        line = " ".join([verb, *rng.choices(words, k=rng.randint(0, count))])
+        assert reading(parse_words, shlex.split(line)) == reading(parse_value, line), line
+
+
+@pytest.mark.parametrize(
+    ("words", "value"),
+    [
+        (["set k", "a  b"], "set k a  b"),
+        (["set", "k", "a b", "c"], "set k a b c"),
+        (["set", "k", '"a b"'], "set k a b"),
+        (["get", "k\r"], "get k"),
+        (["hello", "big world"], "hello big world"),
+    ],
+)
+def test_other_groupings_of_words_are_joined(words: list[str], value: str) -> None:
+    assert parse_words(words) == value
 
 
 def test_the_store_understands_every_accepted_command() -> None:
