@@ -24,6 +24,7 @@ import zmq
 from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
 from paxos_engine.distributed.history_service import HistoryService, ReadHistory, is_leading
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.log_format import log_to_stderr, printable
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.pump import ZmqPump
 from paxos_engine.distributed.rpc import RpcClient, RpcServer
@@ -47,8 +48,6 @@ from paxos_engine.wire.pump import PortInUse
 
 REPORT_SECONDS: Final = 0.1
 """The time between two status reports to the supervisor, and between a primary's beacons."""
-
-LOG_FORMAT: Final = "%(asctime)s %(levelname)s %(message)s"
 
 _ID_BITS: Final = 48
 _ID_BITS_PER_INCARNATION: Final = 36
@@ -253,8 +252,7 @@ def can_send(channel: Connection) -> bool:
 
 def _describe(error: BaseException) -> str:
     expected = isinstance(error, ConfigError | StorageError | PortInUse)
-    text = str(error) if expected else error_text(error)
-    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+    return printable(str(error) if expected else error_text(error))
 
 
 def main(name: str, descriptor: int) -> int:
@@ -263,7 +261,7 @@ def main(name: str, descriptor: int) -> int:
         # A node that is stuck in the user's code would never notice that its channel has closed.
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     os.set_inheritable(descriptor, False)
-    logging.basicConfig(format=LOG_FORMAT)
+    log_to_stderr()
     relax_collector()
     channel = Connection(descriptor)
     try:

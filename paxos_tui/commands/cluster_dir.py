@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 import click
 
 from paxos_engine import ConfigError, StorageError
+from paxos_engine.distributed.log_format import printable
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -45,4 +46,4 @@ def one_line_errors(*also: type[Exception]) -> Iterator[None]:
     try:
         yield
     except expected as error:
-        raise click.ClickException(str(error)) from error
+        raise click.ClickException(printable(str(error))) from error

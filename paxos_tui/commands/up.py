@@ -33,11 +33,11 @@ def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: 
     A process that dies is restarted. Ctrl-C or SIGTERM stops them all, with exit code 0.
     """
     from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.node_process import LOG_FORMAT
+    from paxos_engine.distributed.log_format import log_to_stderr
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.supervisor import NodeFailure, Supervisor
 
-    logging.basicConfig(level=logging.INFO, format=LOG_FORMAT)
+    log_to_stderr(logging.INFO)
     with one_line_errors(NodeFailure):
         spec = load_spec(directory)
         supervisor = Supervisor(spec, load_key(spec.directory), node_names(names))

@@ -1,0 +1,28 @@
+"""The log of `up` and its nodes. Exceptions quote values, which must not control the terminal."""
+
+from __future__ import annotations
+
+import logging
+
+
+def printable(text: str) -> str:
+    """Return `text` as one line, with backslash escapes for what is not printable."""
+    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+
+
+class LogFormatter(logging.Formatter):
+    """Escapes each record and indents its further lines, so that none passes for a record."""
+
+    def __init__(self) -> None:
+        super().__init__("%(asctime)s %(levelname)s %(message)s")
+
+    def format(self, record: logging.LogRecord) -> str:
+        """Return the text of a record, with its traceback if it has one."""
+        return "\n  ".join(map(printable, super().format(record).split("\n")))
+
+
+def log_to_stderr(level: int = logging.WARNING) -> None:
+    """Send this process's log to standard error."""
+    handler = logging.StreamHandler()
+    handler.setFormatter(LogFormatter())
+    logging.basicConfig(level=level, handlers=[handler])
