@@ -32,6 +32,7 @@ from paxos_engine.distributed.spec import (
     read_small_file,
 )
 from paxos_engine.roles.machine import StateMachineError
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
 from paxos_engine.storage.disk import StorageError
@@ -89,6 +90,7 @@ def create_successor(directory: Path, source: Path, **options: Any) -> Successor
 def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> ClusterSpec:
     given = {name: value for name, value in options.items() if value not in (None, "", ())}
     before = old.spec
+    phases = {name: given.pop(name, 0) for name in ("phase1", "phase2")}  # 0 if not given
     inherited: dict[str, Any] = {}
     if "hosts" not in given:  # new hosts decide the numbers of nodes, as in any init
         inherited = {"leaders": len(old.leaders), "acceptors": len(old.quorums.acceptors)}
@@ -96,9 +98,9 @@ def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> Cluster
             inherited |= {
                 "clients": len(before.clients),
                 "hosts": [*dict.fromkeys(address.host for address in before.nodes.values())],
-                "base_port": min(address.port for address in before.nodes.values()),
             }
     if before is not None:
+        inherited["base_port"] = min(address.port for address in before.nodes.values())
         inherited["machine"] = before.machine
         inherited["options"] = msgspec.structs.replace(before.options, written_off=())
     elif "machine" not in given:
@@ -106,9 +108,18 @@ def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> Cluster
     spec = plan_cluster(directory, **inherited | given)
     if before and {*spec.nodes} == {*before.nodes} and not {"hosts", "base_port"} & {*given}:
         spec = replace(spec, nodes=before.nodes)
-    if spec.acceptors == old.quorums.acceptors and not (spec.phase1 or spec.phase2):
-        spec = replace(spec, phase1=old.quorums.phase1, phase2=old.quorums.phase2)
-    return replace(spec, predecessor=old.id)
+    return replace(_with_quorums(spec, old.quorums, **phases), predecessor=old.id)
+
+
+def _with_quorums(spec: ClusterSpec, old: Quorums, phase1: int, phase2: int) -> ClusterSpec:
+    """Set the quorum sizes. One that is 0 is inherited, unless the number of acceptors changes."""
+    if spec.acceptors != old.acceptors or (phase1 and phase2):
+        return replace(spec, phase1=phase1, phase2=phase2)
+    try:
+        return replace(spec, phase1=phase1 or old.phase1, phase2=phase2 or old.phase2)
+    except ConfigError as error:
+        kept = f"--phase2 {old.phase2}" if phase1 else f"--phase1 {old.phase1}"
+        raise ConfigError(f"{error}; {kept} is inherited from the old cluster") from error
 
 
 def _resume(spec: ClusterSpec) -> ClusterSpec:

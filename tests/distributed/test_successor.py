@@ -199,6 +199,27 @@ def test_settings_are_inherited_unless_given(tmp_path: Path) -> None:
     assert third.protocol.quorums.phase2 == 3
 
 
+@pytest.mark.parametrize(
+    ("given", "sizes"),
+    [({"phase1": 2}, (2, 3)), ({"phase1": 1}, (1, 3)), ({"phase2": 2}, (2, 2))],
+)
+def test_each_quorum_size_is_inherited_by_itself(
+    tmp_path: Path, given: dict[str, int], sizes: tuple[int, int]
+) -> None:
+    old = increment(tmp_path / "old", 1, phase1=2, phase2=3)
+    assert "--phase1 2 is inherited" in refusal(tmp_path / "new", old, "--phase2", "1")
+    new = create_successor(tmp_path / "new", old, **given).spec
+    assert (new.phase1, new.phase2) == sizes
+
+
+def test_other_hosts_keep_the_ports_and_quorums(tmp_path: Path) -> None:
+    old = increment(tmp_path / "old", 1, phase1=3, phase2=1)
+    first = create_successor(tmp_path / "first", old).spec
+    second = create_successor(tmp_path / "second", first.directory, hosts=["127.0.0.2"]).spec
+    assert second.nodes["L1"] == ("127.0.0.2", first.nodes["L1"].port)
+    assert (second.phase1, second.phase2) == (3, 1)
+
+
 def test_a_host_that_lacks_its_new_disks_gets_no_empty_ones(tmp_path: Path) -> None:
     create_successor(tmp_path / "new", increment(tmp_path / "old", 1))
     elsewhere = replace(load_spec(tmp_path / "new"), directory=tmp_path / "elsewhere")
