@@ -5,6 +5,9 @@ from __future__ import annotations
 import ipaddress
 import re
 import socket
+import threading
+import time
+from collections.abc import Iterable
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.runtime.config import ConfigError
@@ -16,6 +19,9 @@ PORT_KINDS: Final[tuple[PortKind, ...]] = ("peer", "control", "service")
 """The consecutive ports of a node, starting at the one in its address."""
 
 MAX_PORT: Final = 65_536 - len(PORT_KINDS)
+
+RESOLVE_SECONDS: Final = 1.0
+"""How long an error message waits for the name server."""
 
 _HOST_NAME: Final = re.compile(r"(?![\d.]+$)(?:\w[\w-]{0,62}\.)*\w[\w-]{0,62}\.?", re.ASCII)
 _ADDRESS: Final = re.compile(r"(\[.*\]|[^:]*):([0-9]{1,9})")
@@ -65,10 +71,53 @@ def is_ip_address(host: str) -> bool:
 def is_local(host: str) -> bool:
     """Return whether `host` is an address or name of this machine."""
     try:
-        Address(host, 0).try_bind()
+        address = Address(host, 0).resolve()
+        address.try_bind()
+        # With `ip_nonlocal_bind` any address can be bound, so ask the routing table too.
+        # Connecting a UDP socket sends nothing.
+        family, *_, where = socket.getaddrinfo(address.host, 9, type=socket.SOCK_DGRAM)[0]
+        with socket.socket(family, socket.SOCK_DGRAM) as probe:
+            if family == socket.AF_INET:  # IPv4 has no route from a foreign address
+                probe.bind((address.host, 0))
+            probe.connect(where)  # IPv6 makes a local destination its own source
+            return bool(probe.getsockname()[0] == probe.getpeername()[0])
     except OSError:
         return False
-    return True
+
+
+def unresolved_names(hosts: Iterable[str], timeout: float = RESOLVE_SECONDS) -> dict[str, str]:
+    """Return a message for each of `hosts` whose lookup fails within `timeout` seconds."""
+    names = [host for host in dict.fromkeys(hosts) if not is_ip_address(host)]
+    problems: dict[str, str] = {}
+
+    def look_up(name: str) -> None:
+        try:
+            Address(name, 0).resolve()
+        except OSError as error:
+            problems[name] = unresolved_text(name, error)
+
+    deadline = time.monotonic() + timeout
+    threads = [threading.Thread(target=look_up, args=[name], daemon=True) for name in names]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join(max(0.0, deadline - time.monotonic()))
+    return {name: problems[name] for name in names if name in problems}
+
+
+def unresolved_text(name: str, error: OSError) -> str:
+    """Return the message for a failed lookup."""
+    return f"the name {name} does not resolve ({error.strerror or error})"
+
+
+def silence_hint(hosts: Iterable[str]) -> str:
+    """Return the likely reason why no node on `hosts` answers."""
+    distinct = dict.fromkeys(hosts)
+    problems = unresolved_names(distinct)
+    hints = [*problems.values()][:1]
+    if len(problems) < len(distinct):
+        hints.append("is paxos-tui up running, with the same key?")
+    return "; ".join(hints)
 
 
 def parse_host(text: str) -> str:

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 import zmq
 
+from paxos_engine.distributed.address import silence_hint
 from paxos_engine.distributed.control import (
     Control,
     EventsReply,
@@ -98,10 +99,8 @@ class Collector:
             for link in self.links.values():
                 if link.status is not None and link.status.status == "refused":
                     raise ConfigError(link.status.reason)
-            hosts = ", ".join(dict.fromkeys(each.host for each in self._spec.nodes.values()))
-            raise ConnectionError(
-                f"no node answers at {hosts}: is paxos-tui up running, with the same key?"
-            )
+            hosts = dict.fromkeys(each.host for each in self._spec.nodes.values())
+            raise ConnectionError(f"no node answers at {', '.join(hosts)}: {silence_hint(hosts)}")
 
     def exchange(self, timeout: float) -> None:
         """Send the reads that are due, and handle the replies that come in `timeout` seconds."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import secrets
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -56,6 +57,24 @@ def plan_cluster(
     nodes = {name: Address(host, next(ports)) for name, host in placement.items()}
     cluster_id = secrets.token_hex(8)
     return ClusterSpec(directory, cluster_id, nodes, phase1, phase2, machine, options or Options())
+
+
+def host_tolerance(spec: ClusterSpec) -> tuple[int, str]:
+    """Return how many hosts may fail, whichever they are, and what one more would cost."""
+    quorums = spec.protocol.quorums
+    limits = []
+    for nodes, needed, loss in (
+        (spec.acceptors, max(quorums.phase1, quorums.phase2), "too few acceptors are left"),
+        (spec.leaders, 1, "no leader is left"),
+        (spec.clients, 1, "no client node is left"),
+    ):
+        left, failed = len(nodes), []
+        for host, count in Counter(spec.nodes[name].host for name in nodes).most_common():
+            if left >= needed:
+                left -= count
+                failed.append(host)
+        limits.append((len(failed) - 1, f"without {' and '.join(failed)}, {loss}"))
+    return min(limits, key=lambda limit: limit[0])
 
 
 def free_ports(count: int) -> int:

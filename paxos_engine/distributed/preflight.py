@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import ipaddress
 import logging
 from collections.abc import Sequence
 from typing import Final
 
-from paxos_engine.distributed.address import PORT_KINDS, Address, is_local
+from paxos_engine.distributed.address import PORT_KINDS, Address, is_local, unresolved_text
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, read_small_file
@@ -36,10 +37,22 @@ def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
     for name in names:
         if name not in spec.nodes:
             raise ConfigError(f"there is no node {name!r}: choose from {', '.join(spec.nodes)}")
+    hosts = dict.fromkeys(spec.nodes[name].host for name in names or spec.nodes)
+    local, unresolved = set(), []
+    for host in hosts:
+        try:
+            if is_local(Address(host, 0).resolve().host):
+                local.add(host)
+        except OSError as error:
+            unresolved.append(unresolved_text(host, error))
+    if unresolved and (names or not local):
+        raise ConfigError(
+            f"{unresolved[0]}: make it resolve, or edit {spec.directory / CLUSTER_FILE}"
+        )
     if names:
         return [*names]
-    hosts = dict.fromkeys(address.host for address in spec.nodes.values())
-    local = {host for host in hosts if is_local(host)}
+    for problem in unresolved:
+        _log.warning("%s, so its nodes are neither started nor reached", problem)
     if not local:
         raise ConfigError(
             f"no node has an address of this machine: run this on {' or '.join(hosts)},"
@@ -51,6 +64,8 @@ def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
 def check_addresses(spec: ClusterSpec, names: Sequence[str]) -> None:
     """Refuse ports that cannot be bound, and warn of hosts that other machines cannot reach."""
     for name in names:
+        if not is_local(spec.nodes[name].host):
+            raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
         for address in map(spec.nodes[name].for_port, PORT_KINDS):
             try:
                 address.try_bind()

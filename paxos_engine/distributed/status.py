@@ -12,8 +12,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+import msgspec
 import zmq
 
+from paxos_engine.distributed.address import unresolved_names
 from paxos_engine.distributed.control import GetSettings, GetStatus, NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
@@ -120,8 +122,19 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
                 status = replace(status, reason=reason)
                 out_of_time = out_of_time and began > confirm_by
             if status.can_choose or out_of_time or all(n.status == "refused" for n in nodes):
-                return status
+                return _with_unresolved_names(spec, status)
             time.sleep(RETRY_SECONDS)
+
+
+def _with_unresolved_names(spec: ClusterSpec, status: ClusterStatus) -> ClusterStatus:
+    """Give the reason for each node that is unreachable because its host name does not resolve."""
+    silent = {n.name: spec.nodes[n.name].host for n in status.nodes if n.status == "unreachable"}
+    problems = unresolved_names(silent.values())
+    reasons = {name: problems[host] for name, host in silent.items() if host in problems}
+    nodes = [msgspec.structs.replace(n, reason=reasons.get(n.name, n.reason)) for n in status.nodes]
+    if len(reasons) == len(nodes):
+        status = replace(status, reason=f"no node answers; {next(iter(problems.values()))}")
+    return replace(status, nodes=nodes)
 
 
 def _missing_contact(

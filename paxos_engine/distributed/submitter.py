@@ -17,6 +17,7 @@ from typing import Final
 
 import zmq
 
+from paxos_engine.distributed.address import silence_hint
 from paxos_engine.distributed.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import RpcClient, RpcError
@@ -141,9 +142,8 @@ class Submitter:
         if refusal := self._refusal():
             raise ConfigError(refusal)
         nodes = ", ".join(f"{name} at {self._spec.nodes[name]}" for name in self._spec.clients)
-        raise ConnectionError(
-            f"no client node answers ({nodes}): is paxos-tui up running, with the same key?"
-        )
+        hint = silence_hint(self._spec.nodes[name].host for name in self._spec.clients)
+        raise ConnectionError(f"no client node answers ({nodes}): {hint}")
 
     def submit(self, value: str | bytes, callback: OutcomeCallback) -> None:
         """Queue a value; `callback` is called once, with its outcome."""

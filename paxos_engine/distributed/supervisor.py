@@ -12,6 +12,7 @@ from typing import Final
 import zmq
 
 from paxos_engine.distributed import preflight
+from paxos_engine.distributed.address import unresolved_names
 from paxos_engine.distributed.child import Child
 from paxos_engine.distributed.control import (
     Control,
@@ -195,11 +196,10 @@ class _ChangeLog:
         for peer, at in since.items():
             if now - at >= UNREACHABLE_SECONDS and peer not in self._logged_unreachable:
                 self._logged_unreachable.add(peer)
-                _log.warning(
-                    "cannot reach %s at %s: it is down, cut off, or has another key",
-                    peer,
-                    self._spec.nodes[peer],
-                )
+                address = self._spec.nodes[peer]
+                problems = unresolved_names([address.host], TICK_MILLISECONDS / 1000)
+                reason = problems.get(address.host, "it is down, cut off, or has another key")
+                _log.warning("cannot reach %s at %s: %s", peer, address, reason)
         if all(node.status == "up" for node in nodes):  # a node that is down reports no peers
             for peer in sorted(self._logged_unreachable - since.keys()):
                 self._logged_unreachable.remove(peer)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from paxos_engine.trace.wording import counted
 from paxos_tui.commands.cluster_dir import directory_argument, one_line_errors
 from paxos_tui.commands.options import quorum_options
 from paxos_tui.commands.repeats import merge_lists
@@ -100,7 +101,17 @@ def _init_successor(directory: Path, source: Path, **options: Any) -> None:
 
 
 def _print_summary(spec: ClusterSpec) -> None:
+    from paxos_engine.distributed.create import LOOPBACK, host_tolerance
+
     click.echo(f"Wrote cluster.toml and cluster.key in {spec.directory}.")
     for name, address in spec.nodes.items():
         click.echo(f"  {name:4}{address}")
-    click.echo(f"{spec.config.explain()}.")
+    hosts = {address.host for address in spec.nodes.values()}
+    if hosts == {LOOPBACK}:
+        click.echo(f"{spec.config.explain()}.")
+        return
+    quorums = spec.protocol.quorums
+    acceptors = counted(len(spec.acceptors), "acceptor")
+    click.echo(f"{acceptors}: {quorums.phase1} must promise, {quorums.phase2} must accept.")
+    spare, cost = host_tolerance(spec)
+    click.echo(f"{counted(spare, 'machine')} of {len(hosts)} may fail: {cost}.")
