@@ -77,6 +77,13 @@ class Site:
         supervisor.wait()
         wait_for(lambda: all(map(has_ended, nodes)))
 
+    def isolate(self, host: Host, loss: int = 0) -> None:
+        """Cut a host off from the other two. The operator still reaches all three."""
+        others = [each for each in self.hosts if each != host]
+        host.drop(loss, others)
+        for other in others:
+            other.drop(loss, [host])
+
     def run(self, command: str, *arguments: str) -> dict[str, Any]:
         """Run `status` or `submit` as the operator, and expect success."""
         words = (*PROGRAM, command, self.directory, *arguments, "--json", "--timeout", 2 * TIMEOUT)
@@ -116,9 +123,7 @@ def fault(site: Site, kind: str, rng: random.Random) -> Iterator[None]:
     leading = others.pop(int(primary[1:]) - 1)
     match kind:
         case "isolate":  # programs still reach the old primary, so a stale read would show
-            leading.drop(USUAL_LOSS, others)
-            for host in others:
-                host.drop(USUAL_LOSS, [leading])
+            site.isolate(leading, USUAL_LOSS)
         case "one way":
             leading.drop(USUAL_LOSS, [rng.choice(others)])
         case "loss":
@@ -173,6 +178,66 @@ def test_answers_are_linearizable_through_loss_cut_links_and_kills(
     read = next(operation for operation in answered if operation.command.startswith("get"))
     assert not linearizable([*history, replace(read, result="never written")])
     assert not [log for log in tmp_path.glob("*.log") if "Traceback" in log.read_text()]
+
+
+@pytest.mark.parametrize("distance", [0, 1], ids=["with the primary", "with a follower"])
+def test_programs_that_reach_every_host_avoid_the_one_that_is_cut_off(
+    site: Site, distance: int
+) -> None:
+    counts = itertools.count(1)
+
+    def start_program() -> subprocess.Popen[str]:
+        words = (*PROGRAM, "submit", site.directory, "-", "--timeout", TIMEOUT)
+        return site.spawn(site.operator, *words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+    def increment(programs: list[subprocess.Popen[str]]) -> None:
+        for program in programs:
+            print("incr n", file=program.stdin, flush=True)
+            assert program.stdout.readline() == f"{next(counts)}\n"
+
+    def unreachable_from(name: str) -> list[str]:
+        return next(n["unreachable"] for n in site.run("status")["nodes"] if n["name"] == name)
+
+    programs = [start_program() for _ in range(4)]
+    increment(programs)
+    primary, _ = site.wait_until_healthy()
+    number = (int(primary[1:]) - 1 + distance) % len(site.hosts) + 1
+    site.isolate(site.hosts[number - 1])
+    wait_for(lambda: unreachable_from(f"L{number}"))
+    programs += [start_program() for _ in range(4)]
+    increment(programs)
+
+    for host in site.hosts:
+        host.drop()
+    wait_for(lambda: not unreachable_from(f"C{number}"))
+    for host in site.hosts:  # only the host that was cut off is left to the programs
+        host.drop(0, [] if host == site.hosts[number - 1] else [site.operator])
+    increment([start_program()])
+
+
+def test_up_runs_only_its_own_nodes_where_any_address_can_be_bound(tmp_path: Path) -> None:
+    addresses = {"192.0.2.1": True, "192.0.2.9": True, "192.0.2.2": False, "192.0.2.255": False}
+    script = (
+        "import sys; from paxos_engine.distributed.address import is_local;"
+        " print(*map(is_local, sys.argv[1:]))"
+    )
+    with network(1) as (_, [host]):
+        host.ip("address add 192.0.2.9/24 dev eth0")
+        families = ["ipv4"]
+        if Path("/proc/sys/net/ipv6").exists():
+            families.append("ipv6")
+            host.ip("address add 2001:db8::1/64 dev eth0 nodad")
+            addresses |= {"2001:db8::1": True, "2001:db8::2": False, "2001:db8:1::1": False}
+        for family in families:
+            setting = f"echo 1 > /proc/sys/net/{family}/ip_nonlocal_bind"
+            subprocess.run(host.command("sh", "-c", setting), check=True)
+        found = subprocess.check_output(host.command(sys.executable, "-c", script, *addresses))
+        assert found.decode().split() == [*map(str, addresses.values())]
+
+        assert call("init", str(tmp_path), "--hosts", "192.0.2.1,192.0.2.2").returncode == 0
+        up = host.command(*PROGRAM, "up", tmp_path, "A2", "--new")
+        refused = subprocess.run(up, capture_output=True, check=False, timeout=TIMEOUT)
+        assert b"not an address of this machine" in refused.stderr
 
 
 def test_a_successor_replaces_a_lost_machine(site: Site, tmp_path: Path) -> None:

@@ -22,7 +22,7 @@ from msgspec.structs import asdict, replace
 from paxos_engine import OutcomeUnknown
 from paxos_engine.checks.linearization_search import Operation
 from paxos_engine.distributed.address import Address
-from paxos_engine.distributed.connection import Connection
+from paxos_engine.distributed.connection import Connection, EagerConnection
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import load_spec
 
@@ -38,7 +38,7 @@ def connect(directory: Path, name: str) -> Connection:
     spec = load_spec(directory)
     others = {*spec.clients} - {name} if name in spec.clients else ()
     unreachable = {each: Address("127.0.0.1", spec.nodes[each].port) for each in others}
-    return Connection(
+    return (EagerConnection if others else Connection)(
         dataclasses.replace(spec, nodes={**spec.nodes, **unreachable}), load_key(directory), 60
     )
 
