@@ -23,6 +23,7 @@ from paxos_engine.scenarios import (
 )
 from paxos_engine.scenarios.shipped import scenarios_by_topic
 from paxos_tui.commands.files import source
+from paxos_tui.prose import readable
 from paxos_tui.text import counted
 
 WIDTH: Final = 100
@@ -84,7 +85,7 @@ def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
     """
     performance = run_and_record(scenario, wrong, record)
     for line in report_lines(performance):
-        click.echo(line)
+        click.echo(readable(line))
     return performance.good
 
 

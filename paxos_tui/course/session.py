@@ -15,7 +15,7 @@ from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.scenarios.model import Prediction
 from paxos_tui.course.progress import CourseProgress
-from paxos_tui.text import visible
+from paxos_tui.prose import readable
 from paxos_tui.timeline.lab import LabTimeline
 
 
@@ -66,7 +66,7 @@ class LessonTimeline(LabTimeline):
     def notes(self) -> list[str]:
         """Status notes, including trouble with the progress file."""
         problem = self.session.progress.problem if self.is_reading else ""
-        return [visible(problem, full=True), *super().notes] if problem else super().notes
+        return [readable(problem), *super().notes] if problem else super().notes
 
     @property
     def transcript(self) -> list[tuple[int, str]]:

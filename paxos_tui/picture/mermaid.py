@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -12,6 +11,7 @@ from paxos_engine.ladder.labels import LabelPart, row_label
 from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.plain import nodes_of
+from paxos_tui.prose import wrap_prose
 from paxos_tui.text import visible
 
 ENTITIES: Final = {
@@ -78,7 +78,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
 
 def _narration(notes: Sequence[str], nodes: Sequence[str]) -> Iterator[str]:
     for note in notes:
-        text = "<br/>".join(map(_escaped, textwrap.wrap(note, NOTE_WIDTH)))
+        text = "<br/>".join(map(_with_entities, wrap_prose(note, NOTE_WIDTH)))
         yield f"    Note over {_id(nodes[0])},{_id(nodes[-1])}: {text}"
 
 
@@ -124,4 +124,8 @@ def _one_per_link(row: Row, header: Header) -> list[RowMessage]:
 
 
 def _escaped(text: str) -> str:
-    return "".join(ENTITIES.get(character, character) for character in visible(text))
+    return _with_entities(visible(text))
+
+
+def _with_entities(text: str) -> str:
+    return "".join(ENTITIES.get(character, character) for character in text)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Collection, Iterable, Iterator
 from itertools import chain, islice
 from typing import Final
@@ -14,7 +13,7 @@ from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.parts import ASCII, GLYPHS, Canvas, Glyphs, text_of
 from paxos_tui.picture.rows import draw, draw_message
-from paxos_tui.text import visible
+from paxos_tui.prose import wrap_prose
 
 BUFFERED_ROWS: Final = 1_000
 """A row is considered final once this many newer rows exist."""
@@ -87,4 +86,4 @@ def lines(
 
 def _quoted(notes: Iterable[str], width: int) -> Iterator[str]:
     for note in notes:
-        yield from (f"> {line}" for line in textwrap.wrap(visible(note, full=True), width - 2))
+        yield from (f"> {line}" for line in wrap_prose(note, width - 2))

@@ -14,7 +14,8 @@ from textual.widgets import Static
 
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.paint import Painter
-from paxos_tui.text import counted, visible
+from paxos_tui.prose import readable
+from paxos_tui.text import counted
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import Timeline
 
@@ -36,9 +37,9 @@ class AboutText(Painter, Static):
             _describe_scenario(story) if story is not None else _describe_run(self._timeline)
         )
         for head, lines in paragraphs:
-            text.append(f"{head}\n", self.paint("head"))
+            text.append(f"{readable(head)}\n", self.paint("head"))
             for line, paint in lines:
-                text.append(f"{visible(line, full=True)}\n", self.paint(paint))
+                text.append(f"{readable(line)}\n", self.paint(paint))
             text.append("\n")
         self.update(text)
 

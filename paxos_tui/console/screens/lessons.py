@@ -18,9 +18,10 @@ from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.course.progress import CourseProgress
-from paxos_tui.text import fit, visible
+from paxos_tui.prose import prose_width, readable
 
 TITLE_WIDTH: Final = 36
+MAX_QUESTION_WIDTH: Final = 300
 
 FINISHED: Final = (
     "You have finished the course. Next, try paxos-tui lab for your own experiments, or paxos-tui"
@@ -41,12 +42,13 @@ class LessonsScreen(ClosesOnce, ModalScreen[Lesson | None]):
         self._lessons, self._progress = course.lessons, progress
         self._list = FilterableOptionList(*map(self._label, course.lessons), compact=True)
         self._list.highlighted = offered.number - 1
-        self._question = QuotedText(visible(offered.scenario.question))
+        self._question = QuotedText(readable(offered.scenario.question, MAX_QUESTION_WIDTH))
 
     def _label(self, lesson: Lesson) -> Text:
-        title = fit(visible(lesson.scenario.title), TITLE_WIDTH)
+        title = readable(lesson.scenario.title, TITLE_WIDTH)
+        gap = " " * (TITLE_WIDTH - prose_width(title))
         status = self._progress.status(lesson)
-        return Text(f"{lesson.number:3}  {title} {'' if status == 'new' else status}")
+        return Text(f"{lesson.number:3}  {title}{gap} {'' if status == 'new' else status}")
 
     def compose(self) -> ComposeResult:
         """Show the list, and below it what the highlighted lesson is about."""
@@ -61,7 +63,8 @@ class LessonsScreen(ClosesOnce, ModalScreen[Lesson | None]):
 
     @on(OptionList.OptionHighlighted)
     def _show_question(self) -> None:
-        self._question.update(visible(self._lessons[self._list.highlighted or 0].scenario.question))
+        question = self._lessons[self._list.highlighted or 0].scenario.question
+        self._question.update(readable(question, MAX_QUESTION_WIDTH))
 
     @on(OptionList.OptionSelected)
     def _pick(self, event: OptionList.OptionSelected) -> None:

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from rich.cells import cell_len
-from rich.text import Text
 from textual import events
 
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
-from paxos_tui.text import Quoted, visible
+from paxos_tui.prose import prose_width, readable, wrap_prose
+from paxos_tui.text import Quoted
 
 if TYPE_CHECKING:
     from paxos_tui.course.session import LessonSession, Paragraph
@@ -52,13 +51,13 @@ class LessonPane(Drawn):
         if (paragraphs, width) != self._content:
             self._content, self._top = (paragraphs, width), 0
             self._lines = [
-                paragraph._replace(text=line.plain)
+                paragraph._replace(text=line)
                 for paragraph in paragraphs
-                for line in Text(visible(paragraph.text, full=True)).wrap(self.app.console, width)
+                for line in wrap_prose(paragraph.text, width)
             ]
         prompt = f" {'enter: more' if self.has_more else session.prompt} "
-        title = visible(session.lesson.scenario.title, width - len(prompt) - 1)
-        gap = " " * (width - cell_len(title) - len(prompt))
+        title = readable(session.lesson.scenario.title, width - len(prompt) - 1)
+        gap = " " * (width - prose_width(title) - len(prompt))
         self._heading = (Part(title, "primary"), Part(gap), Part(prompt, "title"))
         self.styles.height = 1 + min(self._max_lines, len(self._lines))
         self.refresh_changed()

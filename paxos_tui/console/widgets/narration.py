@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import textwrap
 from typing import Final
 
 from rich.cells import cell_len
 
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
-from paxos_tui.text import Quoted, fit, visible
+from paxos_tui.prose import readable, wrap_prose
+from paxos_tui.text import Quoted
 from paxos_tui.timeline.timeline import Timeline
 
 MIN_WIDTH: Final = 20
@@ -47,7 +47,7 @@ class NarrationPane(Drawn):
             count += f"  J plays the next: {following}"
         width, is_over = max(MIN_WIDTH, self.size.width - 2), timeline.is_at_end
         max_lines = DEFAULT_LINES
-        title = fit(visible(story.title), max(1, width - cell_len(count))).rstrip()
+        title = readable(story.title, max(1, width - cell_len(count)))
         paint, outcome = "strong", ""
         if is_over:
             height, answer = self.screen.size.height, f"The answer: {story.scenario.answer}"
@@ -59,10 +59,11 @@ class NarrationPane(Drawn):
                     MAX_LINES if height >= TALL_SCREEN else DEFAULT_LINES,
                 )
             outcome = f"{story.outcome} Press i for more."
-        body = [Part(line, paint) for line in _wrapped(text, width, max_lines - 1 - bool(outcome))]
+        lines = wrap_prose(text, width, max_lines - 1 - bool(outcome))
+        body = [Part(line, paint) for line in lines]
         if outcome:
             good = "up" if story.performance.good and not story.performance.wrong_rule else "fault"
-            body.append(Part(fit(visible(outcome), width).rstrip(), good))
+            body.append(Part(readable(outcome, width), good))
         self._lines = [
             (Part("┃ ", "primary"), Part(Quoted(title), "primary"), Part(count, "dim")),
             *((Part("┃ ", "primary"), Part(Quoted(text), paint)) for text, paint in body),
@@ -82,9 +83,3 @@ class NarrationPane(Drawn):
     def on_mount(self) -> None:
         """Start with no lines."""
         self._lines = []
-
-
-def _wrapped(text: str, width: int, max_lines: int) -> list[str]:
-    return textwrap.wrap(
-        visible(text, full=True), width, max_lines=max(1, max_lines), placeholder=" …"
-    )
