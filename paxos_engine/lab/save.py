@@ -18,7 +18,7 @@ from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
 from paxos_engine.lab.narration import describe_move
 from paxos_engine.roles.events import Entry
-from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Setup
+from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
@@ -26,6 +26,9 @@ from paxos_engine.simulation.past_cut import CHUNK, Progress
 from paxos_engine.trace.recorder import RecorderError, TraceWriter
 
 RECORDING_SUFFIX: Final = ".jsonl.zst"
+
+_TITLE: Final = "A branch from the lab"
+_QUESTION: Final = "Where do these moves lead?"
 
 
 class SavedBranch(NamedTuple):
@@ -71,6 +74,11 @@ def save_branch(
     return [*files]
 
 
+def is_saved_branch(scenario: Scenario) -> bool:
+    """Return whether a scenario still has the title or the question that `save_branch` gave it."""
+    return scenario.title == _TITLE or scenario.question == _QUESTION
+
+
 def _write(
     path: Path, content: str | Iterable[Entry], total: int, progress: Progress | None
 ) -> None:
@@ -101,8 +109,8 @@ def _scenario_text(path: Path, start: Setup, branch: SavedBranch) -> str:
     outcome = f'They violate "{branch.violates}".' if branch.violates else "The run stays safe."
     lines = [
         f"id = {_toml(path.stem.strip() or 'lab')}",
-        'title = "A branch from the lab"',
-        'question = "Where do these moves lead?"',
+        f"title = {_toml(_TITLE)}",
+        f"question = {_toml(_QUESTION)}",
         f"answer = {_toml(outcome)}",
         "",
         "[start]",

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import os
 import re
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.lab.save import is_saved_branch
 from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 
 BUILT_IN: Final = Path(__file__).with_name("course")
@@ -17,11 +21,15 @@ MAX_LESSONS: Final = 500
 
 @dataclass(frozen=True, slots=True)
 class Course:
-    """The lessons in a folder, and one line for each file that is no valid lesson."""
+    """The lessons in a folder, and one line for each file that is no valid lesson.
+
+    `skipped` has the scenarios that are not meant as lessons, each with the reason.
+    """
 
     folder: Path
     lessons: tuple[Lesson, ...]
     mistakes: tuple[str, ...]
+    skipped: Mapping[Path, str] = field(default_factory=dict, compare=False)
 
     def find(self, name: str) -> Lesson:
         """Return the lesson with this number or id; raise ScenarioError if there is none."""
@@ -41,21 +49,40 @@ def read_course(path: Path = BUILT_IN) -> Course:
         ScenarioError: the folder cannot be read, or has no lesson files or too many.
     """
     files = _lesson_files(path)
-    lessons: dict[str, Lesson] = {}
-    mistakes = []
-    for number, file in enumerate(files, 1):
+    scenarios: dict[Path, Scenario] = {}
+    mistakes: dict[Path, str] = {}
+    for file in files:
         try:
-            scenario = read_scenario(file, pipes=False)
+            scenarios[file] = read_scenario(file, pipes=False)
         except ScenarioError as error:
-            mistakes.append(str(error))
+            mistakes[file] = str(error)
+    skipped = _companions(scenarios) if any(each.puzzle for each in scenarios.values()) else {}
+    lessons: dict[str, Lesson] = {}
+    for number, file in enumerate((each for each in files if each not in skipped), 1):
+        if (scenario := scenarios.get(file)) is None:
             continue
         if scenario.puzzle is None:
-            mistakes.append(f"{file}:1: a lesson needs a [puzzle] table")
+            mistakes[file] = f"{file}:1: a lesson needs a [puzzle] table"
         elif other := lessons.get(scenario.id.lower()):
-            mistakes.append(f"{file}:1: id: {other.scenario.file} has the same id")
+            mistakes[file] = f"{file}:1: id: {other.scenario.file} has the same id"
         else:
             lessons[scenario.id.lower()] = Lesson(number, scenario, scenario.puzzle)
-    return Course(files[0].parent, tuple(lessons.values()), tuple(mistakes))
+    in_order = tuple(mistakes[file] for file in files if file in mistakes)
+    return Course(files[0].parent, tuple(lessons.values()), in_order, skipped)
+
+
+def _companions(scenarios: Mapping[Path, Scenario]) -> dict[Path, str]:
+    """Return the files that lack a puzzle on purpose, each with the reason."""
+    sources = {
+        os.path.realpath(file.parent / each.start.source) for file, each in scenarios.items()
+    }
+    found = {}
+    for file, scenario in scenarios.items():
+        if scenario.puzzle is None and is_saved_branch(scenario):
+            found[file] = "it is a saved branch"
+        elif scenario.puzzle is None and os.path.realpath(file) in sources:
+            found[file] = "another file starts from it"
+    return found
 
 
 def _lesson_files(path: Path) -> list[Path]:

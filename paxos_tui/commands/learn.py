@@ -14,7 +14,7 @@ from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios import ScenarioError
 from paxos_engine.trace.wording import counted
 from paxos_tui.course.progress import CourseProgress
-from paxos_tui.text import visible
+from paxos_tui.prose import readable
 
 
 def select(arguments: Sequence[str], *, tolerant: bool) -> tuple[Course, Lesson | None]:
@@ -38,7 +38,7 @@ def select(arguments: Sequence[str], *, tolerant: bool) -> tuple[Course, Lesson 
                 lesson.verify()
         return course, course.find(names[0]) if names else None
     except ScenarioError as error:
-        raise click.ClickException(visible(str(error), full=True)) from error
+        raise click.ClickException(readable(str(error))) from error
 
 
 def _is_path(name: str) -> bool:
@@ -53,7 +53,7 @@ def list_lessons(course: Course, lessons: Sequence[Lesson], *, as_json: bool) ->
     """Print each lesson with its status."""
     progress = CourseProgress(course)
     if progress.problem:
-        click.echo(f"paxos-tui: {visible(progress.problem, full=True)}", err=True)
+        click.echo(f"paxos-tui: {readable(progress.problem)}", err=True)
     rows = [
         {
             "number": lesson.number,
@@ -72,7 +72,7 @@ def list_lessons(course: Course, lessons: Sequence[Lesson], *, as_json: bool) ->
     width = max(len(lesson.scenario.id) for lesson in lessons)
     for row in rows:
         line = f"{row['number']:2}  {row['id']:{width}}  {row['status']:7}  {row['title']}"
-        click.echo(visible(line, full=True))
+        click.echo(readable(line))
 
 
 def check_lessons(course: Course, lessons: Sequence[Lesson]) -> int:
@@ -89,6 +89,8 @@ def check_lessons(course: Course, lessons: Sequence[Lesson]) -> int:
             lines.append(f"ok   {lesson.scenario.id}: solved in {moves}")
             good += 1
     for line in lines:
-        click.echo(visible(line, full=True))
+        click.echo(readable(line))
+    for file, reason in course.skipped.items():
+        click.echo(readable(f"skip {file}: {reason}"))
     click.echo(f"{good} of {counted(len(lines), 'lesson')} passed")
     return 2 if course.mistakes else int(good < len(lines))

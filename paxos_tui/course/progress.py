@@ -1,11 +1,22 @@
-"""Remembers which lessons are done, in the user's state directory."""
+"""Remembers which lessons are done, in the user's state directory.
+
+`progress.json` has the results by course folder and lesson id. `fingerprints.json` has the same
+keys and says which lesson each id meant, so that a lesson is recognised in another folder.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import errno
 import json
+import os
+import re
 import tempfile
+from hashlib import sha256
+from itertools import count
 from pathlib import Path
 from typing import Final, Literal, TypeAlias
+from urllib.parse import unquote
 
 import msgspec
 from platformdirs import user_state_path
@@ -17,9 +28,18 @@ from paxos_engine.tomlfile import read_text_file
 Status: TypeAlias = Literal["new", "watched", "solved"]
 """A lesson is "watched" if the program played its solution."""
 
-_Saved: TypeAlias = dict[str, dict[str, Status]]
+_Results: TypeAlias = dict[str, dict[str, Status]]
+_Fingerprints: TypeAlias = dict[str, dict[str, str]]
 
 FILE_NAME: Final = "progress.json"
+FINGERPRINTS_NAME: Final = "fingerprints.json"
+
+_BUILT_IN_KEY: Final = "built-in"
+_STATUSES: Final[tuple[Status, ...]] = ("new", "watched", "solved")
+
+_STRING: Final = r'"(?:[^"\\\n]|\\.){0,4096}+"'
+_ENTRY: Final = re.compile(rf"(?<!\\)({_STRING})\s*+:\s*+(\{{|{_STRING})|\}}")
+"""Matches the start of a course, a lesson with its status, or the end of a course."""
 
 
 class CourseProgress:
@@ -33,8 +53,17 @@ class CourseProgress:
         self.path = user_state_path("paxos-tui") / FILE_NAME
         self.problem = ""
         self._lessons = course.lessons
-        self._key = "built-in" if course.folder == BUILT_IN else course.folder.resolve().as_uri()
-        self._statuses = self._read().get(self._key, {})
+        self._key = _BUILT_IN_KEY if course.folder == BUILT_IN else course.folder.resolve().as_uri()
+        self._fingerprints = {each.scenario.id: _fingerprint(each) for each in course.lessons}
+        self._statuses: dict[str, Status] = {}
+        try:
+            results, is_damaged = _read_results(self.path)
+        except OSError as error:
+            self.problem = f"Your progress cannot be read ({error.strerror}): {self.path}"
+            return
+        if is_damaged:
+            self.problem = f"Your progress file is damaged, so results may be missing: {self.path}"
+        self._merge(results, self._read_fingerprints())
 
     def status(self, lesson: Lesson) -> Status:
         """Return how far the user got with `lesson`."""
@@ -47,33 +76,103 @@ class CourseProgress:
         )
 
     def record(self, lesson: Lesson, status: Status) -> None:
-        """Save a result. A solved lesson stays solved."""
-        saved = self._read()  # another console may have written since
-        merged = saved.setdefault(self._key, {})
-        for name, result in (*self._statuses.items(), (lesson.scenario.id, status)):
-            if merged.get(name) != "solved":
-                merged[name] = result
-        self._statuses, self.problem = merged, ""
+        """Save a result. A solved lesson stays solved, and a damaged file is kept as a copy."""
+        self._raise_to(lesson.scenario.id, status)
+        self.problem = ""
         try:
-            self._write(saved)
+            results, is_damaged = _read_results(self.path)  # another console may have written since
+            fingerprints = self._read_fingerprints()
+            self._merge(results, fingerprints)
+            if is_damaged:
+                self.problem = f"Your progress file was damaged. A copy is in {self._keep_copy()}"
+            _write(self.path, results | {self._key: self._statuses})
+            if self._key != _BUILT_IN_KEY:
+                fingerprints.setdefault(self._key, {}).update(self._fingerprints)
+                _write(self.path.with_name(FINGERPRINTS_NAME), fingerprints)
         except OSError as error:
             self.problem = f"Your progress cannot be saved ({error.strerror}): {self.path}"
 
-    def _read(self) -> _Saved:
-        try:
-            return msgspec.json.decode(read_text_file(self.path), type=_Saved)
-        except FileNotFoundError:
-            pass
-        except OSError as error:
-            self.problem = f"Your progress cannot be read ({error.strerror}): {self.path}"
-        except (ValueError, msgspec.DecodeError):
-            self.problem = f"Your progress starts over, because its file is damaged: {self.path}"
+    def _raise_to(self, name: str, status: Status) -> None:
+        self._statuses[name] = max(status, self._statuses.get(name, "new"), key=_STATUSES.index)
+
+    def _merge(self, results: _Results, fingerprints: _Fingerprints) -> None:
+        """Add the saved results of this folder, and of the same lessons in other folders."""
+        for key, statuses in results.items():
+            known = fingerprints.get(key, {})
+            has_moved = self._was_moved_from(key, set(statuses))
+            for name, status in statuses.items():
+                is_same = (
+                    known[name] == self._fingerprints.get(name) if name in known else has_moved
+                )
+                if key == self._key or (is_same and name in self._fingerprints):
+                    self._raise_to(name, status)
+
+    def _was_moved_from(self, key: str, names: set[str]) -> bool:
+        """Guess whether the course was in the folder `key`, for results without fingerprints."""
+        if _BUILT_IN_KEY in (key, self._key):
+            return False
+        folder = unquote(key.removeprefix("file://"), errors="surrogateescape")
+        has_same_name = key.rpartition("/")[2] == self._key.rpartition("/")[2]
+        return (has_same_name or names <= self._fingerprints.keys()) and not os.path.exists(folder)
+
+    def _read_fingerprints(self) -> _Fingerprints:
+        with contextlib.suppress(OSError, ValueError, msgspec.DecodeError):
+            text = read_text_file(self.path.with_name(FINGERPRINTS_NAME), pipes=False)
+            return msgspec.json.decode(text, type=_Fingerprints)
         return {}
 
-    def _write(self, saved: _Saved) -> None:
-        """Replace the file in one step, so that a crash cannot leave half of it."""
-        self.path.parent.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=self.path.parent) as folder:
-            draft = Path(folder, FILE_NAME)
-            draft.write_text(json.dumps(saved, indent=2) + "\n", encoding="utf-8")
-            draft.replace(self.path)
+    def _keep_copy(self) -> Path:
+        """Rename the damaged file, without replacing an earlier copy."""
+        names = (self.path.with_name(f"progress-damaged-{number}.json") for number in count(1))
+        return self.path.rename(next(name for name in names if not os.path.lexists(name)))
+
+
+def _fingerprint(lesson: Lesson) -> str:
+    """Identify a lesson by what it asks, so that its hints and pages may change."""
+    texts = (lesson.scenario.title, lesson.scenario.question, lesson.puzzle.task)
+    return sha256(json.dumps(texts).encode()).hexdigest()[:16]
+
+
+def _read_results(path: Path) -> tuple[_Results, bool]:
+    """Return the results in a file, and whether it is damaged. Raises OSError."""
+    try:
+        text = read_text_file(path, pipes=False)
+    except (FileNotFoundError, NotADirectoryError):
+        return {}, False
+    except OSError as error:
+        if isinstance(error.__cause__, UnicodeDecodeError):
+            return _salvage(error.__cause__.object.decode(errors="replace")), True
+        if error.errno == errno.EFBIG:
+            return {}, True
+        raise
+    try:
+        return msgspec.json.decode(text, type=_Results), False
+    except (ValueError, msgspec.DecodeError):
+        return _salvage(text), True
+
+
+def _salvage(text: str) -> _Results:
+    """Return the entries of a damaged file that are still whole."""
+    results: _Results = {}
+    courses: list[str] = []  # the keys of the open braces
+    for entry in _ENTRY.finditer(text):
+        if entry[0] == "}":
+            del courses[-1:]
+            continue
+        with contextlib.suppress(ValueError, msgspec.DecodeError):
+            name = msgspec.json.decode(entry[1], type=str)
+            if entry[2] == "{":
+                courses.append(name)
+            elif courses:
+                status = _STATUSES[_STATUSES.index(entry[2].strip('" ').lower())]
+                results.setdefault(courses[-1], {})[name] = status
+    return results
+
+
+def _write(path: Path, content: object) -> None:
+    """Replace a file in one step, so that a crash cannot leave half of it."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=path.parent) as folder:
+        draft = Path(folder, path.name)
+        draft.write_text(json.dumps(content, indent=2) + "\n", encoding="utf-8")
+        draft.replace(path)
