@@ -536,15 +536,16 @@ class Lab:
 
     def switch_rules(self, wrong_rule: str) -> list[str]:
         """Make the same moves under other rules, as a branch; return those that were impossible."""
-        parse_line(f"rules {wrong_rule or 'right'}")
+        switch = parse_line(f"rules {wrong_rule or 'right'}")
+        assert isinstance(switch, SwitchRules)
         kept = (
             [line for line in actions_of(move) if not isinstance(parse_line(line), SwitchRules)]
             for move in self.moves
         )
         moves = ["\n".join(lines) for lines in kept if lines]
         self._store_end()
-        is_original = self._world.rules_called(wrong_rule) == self._origin.cut.config.rules
-        self._restart_under("" if is_original else wrong_rule or "right")
+        is_original = self._world.rules_called(switch.name) == self._origin.cut.config.rules
+        self._restart_under("" if is_original else switch.name or "right")
         self._find_branch()
         return [moves[position] for position in self.replay(moves)]
 

@@ -268,6 +268,8 @@ class _ScenarioRunner:
         if after is None and (at is None or self._is_at_cut):
             self._apply_opening_rules()
         stopped = stopped or self._play_steps((after or 0) if at is None else after)
+        if self._is_too_long and not self._is_at_cut:
+            stopped = f"{scenario.id} was ended after {self._max_entries:,} events"
         if stopped:
             raise LabError(stopped)
         if at is not None and not 0 <= at <= self._world.count:
@@ -373,7 +375,7 @@ class _ScenarioRunner:
             return f"step {number} (line {step.line}) never happened: {_timeout_text(step)}"
         if step.do and step.when is None:
             self._cursor = len(self._entries)
-        actions = (action for action in step.do if not self._is_at_cut)
+        actions = (action for action in step.do if not (self._is_at_cut or self._is_too_long))
         error = next(filter(None, map(self._world.execute, actions)), "")
         if isinstance(self._world, LabWorld):
             self._wrong_rule = self._world.wrong_rule or self._wrong_rule

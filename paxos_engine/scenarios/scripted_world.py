@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import Final
 
@@ -30,6 +31,9 @@ from paxos_engine.simulation.world import Sink, World
 
 NEVER: Final = 1e9
 """A timeout, in seconds, that is long enough to disable a timer."""
+
+MAX_COPIES: Final = 10_000
+"""Extra copies of messages that may be held. Each `double` can make twice as many."""
 
 NO_TIMERS: Final = Timing(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER)
 
@@ -207,17 +211,35 @@ class ScriptedWorld(World):
         )
         if is_once and len(matching) < max(1, len(pattern.ids)):
             return "no such message is held"
+        if action.verb == "double":
+            return self._double(matching)
+        self._unhold(matching)
         for envelope in matching:
-            if action.verb == "double":
-                self._publish(envelope.to, Duplicated(envelope.id, envelope.sender, "duplicate"))
-                self._held.insert(self._held.index(envelope), envelope)
-                continue
-            self._held.remove(envelope)
             if action.verb in ("drop", "lose"):
                 self._publish(envelope.to, Lost(envelope.id, envelope.sender, "drop"))
             else:
                 self._dispatch(envelope.sender, envelope.to, [envelope])
         return ""
+
+    def _double(self, envelopes: list[Envelope]) -> str:
+        copies = len(self._held) - len({each.id for each in self._held}) + len(envelopes)
+        if copies > MAX_COPIES:
+            return f"{copies:,} copies of messages would be held; the limit is {MAX_COPIES:,}"
+        extra = Counter(each.id for each in envelopes)
+        self._held = [each for held in self._held for each in [held] * (1 + extra.pop(held.id, 0))]
+        for envelope in envelopes:
+            self._publish(envelope.to, Duplicated(envelope.id, envelope.sender, "duplicate"))
+        return ""
+
+    def _unhold(self, envelopes: list[Envelope]) -> None:
+        """Remove the first held copy for each of `envelopes`."""
+        wanted = Counter(each.id for each in envelopes)
+        held, self._held = self._held, []
+        for envelope in held:
+            if wanted[envelope.id]:
+                wanted[envelope.id] -= 1
+            else:
+                self._held.append(envelope)
 
     def _prefer_leader(self, client: str, leader: str) -> None:
         self.node(client).call(Call("ask first", (leader,)), self.now)
