@@ -105,6 +105,7 @@ class AgreementChecker(InvariantCheck):
     def __init__(self, quorums: Quorums) -> None:
         self.violation: Violation | None = None
         self.unchecked = ""
+        self._skipped = 0  # the entries that `unchecked` counts
         self.on_decided: Callable[[Decided], Violation | None] = lambda decided: None
         self._quorums = quorums
         self._acceptors = frozenset(quorums.acceptors)
@@ -179,11 +180,17 @@ class AgreementChecker(InvariantCheck):
             # With an empty disk, the acceptor can vote in compacted instances again.
             self._dropped.pop(entry.node, None)
         elif type(event) is Skipped:
-            self.miss(event.summary)
+            self._skip(event)
         found = None
         for vote in self._votes.observe(entry):
             found = self._count(entry.node, vote) or found
         return found
+
+    def _skip(self, event: Skipped) -> None:
+        if not event.reason and (self._skipped or not self.unchecked):
+            self._skipped += event.count
+            self.unchecked = Skipped(self._skipped).summary
+        self.miss(event.summary)
 
     def miss(self, reason: str) -> None:
         """Note that entries are missing here, and why."""

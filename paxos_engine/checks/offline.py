@@ -130,6 +130,8 @@ def check_recording(
     judgement.agreed = checker.agreed
     judgement.left_out, judgement.damage = recording.left_out, recording.damage
     judgement.why_unchecked = str(recording.damage) if recording.damage else checker.unchecked
+    if recording.unknown_messages:
+        judgement.why_unchecked += f"; it has {recording.unknown_messages}"
     judgement.violations = checker.violations
     if not (judgement.violations or judgement.why_unchecked):
         _check_linearizability(clients, judgement)

@@ -19,6 +19,7 @@ from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.trace.value_text import brief
+from paxos_engine.trace.wording import counted
 
 QUORUM_PROMISED: Final = "a quorum promises before a value is proposed"
 DEMANDED: Final = "what is proposed is what the promises demand"
@@ -222,7 +223,7 @@ class ProposalValueCheck(InvariantCheck):
         why = f": {justification.defect}" if justification.defect else ""
         text = (
             f"{entry.node} proposes {brief(event.value)} for #{event.instance} under"
-            f" {event.number} after only {len(covering)} complete promises,"
+            f" {event.number} after only {counted(len(covering), 'complete promise')},"
             f" {self._quorums.phase1} needed{why}"
         )
         return Violation(QUORUM_PROMISED, (*sorted(justification.evidence), entry.seq), text)

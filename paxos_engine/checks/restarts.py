@@ -21,6 +21,7 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.values import ZERO
+from paxos_engine.trace.wording import counted
 
 SURVIVES: Final = "what is durable survives a restart"
 NOT_INVENTED: Final = "a restart invents nothing"
@@ -108,7 +109,8 @@ class RestartCheck(InvariantCheck):
 
 def _check_mark(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
     if event.mark < disk.mark:
-        text = f"{entry.node} restarts with {event.mark} records, but had synced {disk.mark}"
+        records = counted(event.mark, "record")
+        text = f"{entry.node} restarts with {records}, but had synced {disk.mark}"
         return Violation(SURVIVES, (disk.mark_seq, entry.seq), text)
     return None
 
@@ -117,17 +119,15 @@ def _check_votes(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Viol
     is_acceptor = event.promised is not None
     mark_unknown = state.compaction_in_doubt or state.wiped
     if is_acceptor and event.mark > state.written and not mark_unknown:
-        text = f"{entry.node} restarts with {event.mark} records, but had written {state.written}"
+        records = counted(event.mark, "record")
+        text = f"{entry.node} restarts with {records}, but had written {state.written}"
         return Violation(NOT_INVENTED, (entry.seq,), text)
-    votes = state.votes_up_to(event.mark)
+    votes, instances = state.votes_up_to(event.mark), counted(event.accepted, "instance")
     if event.accepted < votes:
-        text = f"{entry.node} restarts with votes in {event.accepted} instances, but had {votes}"
+        text = f"{entry.node} restarts with votes in {instances}, but had {votes}"
         return Violation(SURVIVES, (entry.seq,), text)
     if event.accepted > votes and not (state.inherited or state.compaction_in_doubt):
-        text = (
-            f"{entry.node} restarts with votes in {event.accepted} instances, but had voted in"
-            f" {votes} only"
-        )
+        text = f"{entry.node} restarts with votes in {instances}, but had voted in {votes} only"
         return Violation(NOT_INVENTED, (entry.seq,), text)
     return None
 

@@ -229,6 +229,8 @@ def _loss_notes(lab: Lab, envelopes: Sequence[Envelope], wanted: int) -> list[st
     count = sum(each.id in lost for each in envelopes)
     if count == wanted:
         return []
+    if wanted == 1:
+        return ["The message did not come up again, so it could not be lost."]
     return [f"Only {count} of the {wanted} messages came up again and could be lost."]
 
 

@@ -47,6 +47,7 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import NoOp, ProposalNumber
 from paxos_engine.trace.decisions import VoteCounter
 from paxos_engine.trace.value_text import words
+from paxos_engine.trace.wording import counted
 
 MAX_ROWS: Final = 4_000
 """The number of rows kept; older rows are rebuilt by seeking back."""
@@ -559,13 +560,13 @@ class Ladder:
             self._add_event_row(
                 entry,
                 "sends heartbeats to leaders again",
-                why=f"{len(event.heard)} acceptors answer",
+                why=counted(len(event.heard), "acceptor", "answer"),
             )
         else:
             self._add_event_row(
                 entry,
                 "has lost its quorum",
-                why=f"hears {heard}, needs {event.needed} acceptors",
+                why=f"hears {heard}, needs {counted(event.needed, 'acceptor')}",
             )
 
     def _on_snapshot(self, entry: ev.Entry, event: ev.SnapshotMade) -> None:

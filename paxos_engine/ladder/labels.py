@@ -11,7 +11,9 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 from paxos_engine.ladder.rounds import requested_keys
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_engine.roles.messages import AcceptedReport, Prepare, PreVoteReply, Promise, Redirect
+from paxos_engine.trace.event_text import LOSSES
 from paxos_engine.trace.value_text import words
+from paxos_engine.trace.wording import counted
 
 Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
 """The semantic category of a label part, which selects its style."""
@@ -33,9 +35,6 @@ class LabelPart(NamedTuple):
 
 MAX_LISTED: Final = 4
 """The maximum number of values that a label lists individually."""
-
-LOSS_REASONS: Final = {"loss": "the network dropped it", "drop": "the script dropped it"}
-"""The label text for loss reasons whose one-word name is not self-explanatory."""
 
 DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
 
@@ -105,7 +104,7 @@ def message_label(letter: RowMessage, at: int = NOW, now: float | None = None) -
             parts.append(LabelPart(DELAYS.get(letter.why, f"delayed by {letter.why}"), "why"))
     elif fate == "lost":
         down = letter.why in DOWN_REASONS
-        why = f"{letter.to} is down" if down else LOSS_REASONS.get(letter.why, letter.why)
+        why = f"{letter.to} is down" if down else LOSSES.get(letter.why, letter.why)
         parts.append(LabelPart(f"lost: {why}", "wrong"))
     else:
         parts.append(LabelPart(f"refused: {letter.why}", "wrong"))
@@ -300,7 +299,7 @@ def _accepted(row: Row, messages: list[RowMessage], acceptors: int, at: int) -> 
         yield LabelPart("not on disk yet", "why")
     elif len(counts) == 1:  # else some of its instances have more votes than others
         count = max(counts)
-        text = f"{count} of {acceptors}" if acceptors else f"{count} votes"
+        text = f"{count} of {acceptors}" if acceptors else counted(count, "vote")
         # In a narrow row the count gives way, so that CHOSEN is never cut.
         crowded = chosen and (
             all_lost or row.second or len(format_instances(row)) > len("#2 to #6")
@@ -472,9 +471,12 @@ def _event(row: Row) -> Iterator[LabelPart]:
             yield _chosen(row, 1)
             yield LabelPart(f"{row.node} goes down before it can tell anybody", "wrong")
         case "missing":
-            yield LabelPart(row.why or f"{row.count:,} events are missing here", "wrong")
+            yield LabelPart(
+                row.why or f"{counted(row.count, 'event is', plural='events are')} missing here",
+                "wrong",
+            )
         case "overflows":
-            yield LabelPart(f"{row.node} loses {row.count:,} datagrams", "wrong")
+            yield LabelPart(f"{row.node} loses {counted(row.count, 'datagram')}", "wrong")
             yield LabelPart(row.why, "why")
         case "misses":
             yield LabelPart(f"{row.node} is missing", "what")

@@ -512,7 +512,9 @@ class Skipped(Event, frozen=True):
     @property
     def summary(self) -> str:
         """Why the trace is incomplete, in one line."""
-        return self.reason or f"{self.count} entries of the trace were missed"
+        if self.count == 1:
+            return self.reason or "1 entry of the trace was missed"
+        return self.reason or f"{self.count:,} entries of the trace were missed"
 
 
 class TurnsTaken(Event, frozen=True):

@@ -29,6 +29,7 @@ from paxos_engine.simulation.coverage import Coverage, CoverageCollector
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
 from paxos_engine.simulation.world import Sink, World
+from paxos_engine.trace.wording import counted
 
 CLIENT_HISTORY_EVENTS: Final = frozenset({Submitted, Answered, Applied, Crashed, Restarted})
 """All that `ClientHistory` needs of a complete trace whose nodes begin with empty disks.
@@ -151,7 +152,8 @@ def describe_unfinished(world: World) -> str:
         client = world.node(name).role
         assert isinstance(client, PaxosClient)
         if client.unanswered:
-            return f"{client.unanswered} commands of {name} have no answer"
+            verb = "has" if client.unanswered == 1 else "have"
+            return f"{counted(client.unanswered, 'command')} of {name} {verb} no answer"
     submitted = sum(ask.t <= world.now for ask in world.plan.asks)
     if submitted < len(world.plan.asks):
         return "not everything has been asked yet"

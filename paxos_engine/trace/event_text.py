@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Final
 
 from msgspec.structs import asdict
@@ -10,7 +10,6 @@ from msgspec.structs import asdict
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO
-from paxos_engine.trace.messagelog import MessageLog
 from paxos_engine.trace.value_text import brief, value_text
 from paxos_engine.trace.wording import counted, listed
 
@@ -85,33 +84,28 @@ GAP_VALUES: Final = {
 """What filled a gap, by the outcome in the event."""
 
 
-def tell(event: ev.Event, about: int | None = None) -> str:
+def tell(
+    event: ev.Event,
+    about: int | None = None,
+    body_of: Callable[[str], msg.Message | None] | None = None,
+) -> str:
     """Describe `event` in one line, to follow the name of its node.
 
     Args:
         event: the event.
         about: the instance of interest; a long list of reported votes is reduced to it.
+        body_of: looks up a message by its id, so that the line can name its kind.
     """
-    text = (
-        _protocol_text(event, about)
-        or _log_text(event)
-        or _environment_text(event)
-        or ev.describe(event)
-    )
-    return " ".join(text.splitlines())
-
-
-def event_sentence(event: ev.Event, messages: MessageLog | None = None) -> str:
-    """Like `tell`, but word every kind of event. With `messages`, name a message by its kind."""
     name = f"{event.name} over" if getattr(event, "over", False) else event.name
-    template = SENTENCES.get(name)
-    if template is None:
-        return tell(event)
-    fields = asdict(event) | _worded_fields(event)
-    if "message" in fields:
-        body = messages.body_of(fields["message"]) if messages is not None else None
-        fields["message"] = message_name(body) if body is not None else "a message"
-    return " ".join(template.format_map(fields).splitlines())
+    if template := SENTENCES.get(name):
+        fields = asdict(event) | _worded_fields(event)
+        if "message" in fields:
+            body = body_of(fields["message"]) if body_of is not None else None
+            fields["message"] = message_name(body) if body is not None else "a message"
+        text = template.format_map(fields)
+    else:
+        text = _protocol_text(event, about) or _log_text(event) or _environment_text(event)
+    return " ".join((text or ev.describe(event)).splitlines())
 
 
 def decision_text(event: ev.Event) -> str:
@@ -243,8 +237,6 @@ def _environment_text(event: ev.Event) -> str:
                 f"starts with {counted(len(acceptors), 'acceptor')}: phase 1 needs {quorum[0]},"
                 f" and phase 2 needs {quorum[1]}"
             )
-        case ev.Delivered(_, from_):
-            return f"receives a message from {from_}"
         case ev.Synced(mark):
             return f"has synced {counted(mark, 'record')} to disk so far"
         case ev.Crashed(exit_reason=reason) if reason:

@@ -54,7 +54,11 @@ class UnknownEvent(TraceFormatError):
 
 
 class UnknownMessage(UnknownEvent):
-    """A `sent` entry has an unknown message kind."""
+    """A `sent` entry has a message of the unknown `kind`, which is given in quotes."""
+
+    def __init__(self, kind: str, seq: int) -> None:
+        super().__init__(f"unknown kind of message {kind}", seq)
+        self.kind = kind
 
 
 class _Field(NamedTuple):
@@ -146,7 +150,7 @@ def _message(raw: dict[str, Any], seq: int) -> Message:
     name = _text(raw["kind"])
     kind = _BY_KIND.get(name)
     if kind is None:
-        raise UnknownMessage(f"unknown kind of message {name!r:.60}", seq)
+        raise UnknownMessage(f"{name!r:.60}", seq)
     message: Message = kind(**_read_fields(kind, name, raw))
     return message
 

@@ -64,6 +64,8 @@ class EntryReader:
         self._may_jump = isinstance(last.event, Header | Skipped)
         self._missing = 0
         self._skipped = 0  # all entries that are missing so far, announced or not
+        self._unknown_messages = 0  # they count as skipped too
+        self._unknown_kind = ""  # of the first
         self._late_by = 0  # entries between the header and the first line after it
         self._entries = self._read()
 
@@ -83,13 +85,23 @@ class EntryReader:
         return f"{subject} missing before line {self.line:,}"
 
     @property
+    def unknown_messages(self) -> str:
+        """The messages of unknown kinds so far, as a phrase; empty if there are none."""
+        if not self._unknown_messages:
+            return ""
+        messages = counted(self._unknown_messages, "message")
+        return f"{messages} of a kind that this version does not know, such as {self._unknown_kind}"
+
+    @property
     def omissions(self) -> list[str]:
         """The missing parts found so far, as phrases that follow the name of the file."""
         found = []
         if self.damage:
             found.append(f"is {self.damage}; the rest was not read")
-        if self._skipped:
-            found.append(f"lacks {counted(self._skipped, 'event')}")
+        if lacking := self._skipped - self._unknown_messages:
+            found.append(f"lacks {counted(lacking, 'event')}")
+        if self.unknown_messages:
+            found.append(f"has {self.unknown_messages}")
         if self.left_out:
             found.append(f"has {counted(self.left_out, 'event')} that this version does not know")
         return found
@@ -131,6 +143,8 @@ class EntryReader:
             seq = entry.seq
         except UnknownMessage as error:
             seq = error.seq
+            self._unknown_messages += 1
+            self._unknown_kind = self._unknown_kind or error.kind
             entry = Entry(seq, self._last.t, "trace", Skipped(1))
         except UnknownEvent as error:
             seq = error.seq

@@ -8,6 +8,7 @@ from typing import Any, Final
 from paxos_engine.ladder.network import sides
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
+from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import instance_of
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.command import explain_command
@@ -35,7 +36,8 @@ def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
         return found
     if entry.node in evidence.view.nodes and evidence.view.nodes[entry.node].role != "client":
         return explain_node(evidence, entry.node)
-    return Explanation(because("event", [entry], node=entry.node, what=ev.describe(entry.event)))
+    what = tell(entry.event, body_of=evidence.view.messages.body_of)
+    return Explanation(because("event", [entry], node=entry.node, what=what))
 
 
 def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:

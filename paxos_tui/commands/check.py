@@ -120,7 +120,7 @@ def _violated(judgement: Judgement) -> Iterator[str]:
         names = dict.fromkeys(violation.rule for violation in others)
         named = "; ".join([*names][:MAX_OTHER_RULES])
         more = "; ..." if len(names) > MAX_OTHER_RULES else ""
-        yield from _wrapped(f"{len(others):,} more violations later: {named}{more}.")
+        yield from _wrapped(f"{counted(len(others), 'more violation')} later: {named}{more}.")
 
 
 def _wrapped(text: str, indent: str = "") -> list[str]:

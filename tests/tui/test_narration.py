@@ -10,7 +10,7 @@ from paxos_engine import MessageLog
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept
-from paxos_engine.trace.event_text import event_sentence
+from paxos_engine.trace.event_text import tell
 from paxos_tui.picture.plain import rows_of
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
@@ -58,7 +58,7 @@ def test_the_event_line_names_messages_by_their_kind() -> None:
     for entry in played("S05", False).entries:
         if isinstance(entry.event, ev.Sent):
             log.sent(entry.seq, entry.t, entry.node, entry.event)
-        lines.append(f"{entry.node} {event_sentence(entry.event, log)}")
+        lines.append(f"{entry.node} {tell(entry.event, body_of=log.body_of)}")
     assert "A5 has not received a prepare from L3 yet: it is held back" in lines
     assert not [line for line in lines if re.search(r"[ALC]\d\.\d|0\.L0", line)]
 

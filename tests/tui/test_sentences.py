@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine import Command, Event, ProposalNumber
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.event_text import event_sentence
+from paxos_engine.trace.event_text import tell
 from paxos_tui.text import shorten_sentence
 from tests.tui.driving import recorded
 from tests.tui.record_traces import STATES
@@ -52,7 +52,7 @@ EVENTS = (
 
 @pytest.mark.parametrize(("event", "said"), EVENTS)
 def test_an_event_is_told_in_words(event: Event, said: str) -> None:
-    assert event_sentence(event) == said
+    assert tell(event) == said
 
 
 @pytest.mark.parametrize(
@@ -73,4 +73,4 @@ def test_where_there_is_little_room_a_sentence_ends_sooner(room: int, told: str)
 def test_no_event_of_a_recording_is_told_by_its_fields(state: str) -> None:
     for entry in recorded(state):
         name = re.escape(entry.event.name)
-        assert not re.match(rf"{name}( \w+=|$)", event_sentence(entry.event)), entry.event
+        assert not re.match(rf"{name}( \w+=|$)", tell(entry.event)), entry.event

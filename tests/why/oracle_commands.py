@@ -14,6 +14,7 @@ from paxos_engine.roles.messages import (
     Redirect,
 )
 from paxos_engine.roles.values import ProposalNumber, commands_of
+from paxos_engine.trace.event_text import tell
 from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.oracle_nodes import leads_since
 from tests.why.trace_prefix import Choice, TracePrefix
@@ -396,8 +397,9 @@ def _begins(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("event")
 def _event(moment: TracePrefix, given: SentenceFields) -> bool:
     """Return whether the trace contains the event, of whatever type."""
+    sent = {event.message: event.body for _, event in moment.all(ev.Sent)}
     return any(
-        entry.node == given["node"] and ev.describe(event) == given["what"]
+        entry.node == given["node"] and given["what"] in (tell(event), tell(event, None, sent.get))
         for kind in ev.ALL_EVENTS
         for entry, event in moment.all(kind)
     )

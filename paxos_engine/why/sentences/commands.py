@@ -123,5 +123,5 @@ SENTENCES: Final = {
         "The cluster starts. Leaders: {leaders}. Acceptors: {acceptors}. A value is chosen when"
         " {needed} of them accept it."
     ),
-    "event": "{node}: {what}.",
+    "event": "{node} {what}.",
 }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.trace.event_text import event_sentence
+from paxos_engine.trace.event_text import tell
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part, width_of
 from paxos_tui.text import shorten_sentence, visible
@@ -37,7 +37,7 @@ class Progress(Line):
         head = [Part(state, "primary" if playing else "strong"), Part(count)]
         free = width - width_of([*head, Part(foot)])
         bar = progress_bar(timeline.position, timeline.count, min(MAX_BAR, free - EVENT_WIDTH))
-        event = event_sentence(entry.event, timeline.view.messages)
+        event = tell(entry.event, body_of=timeline.view.messages.body_of)
         event_text = shorten_sentence(f"{entry.node} {event}", free - width_of(bar))
         self.set_parts([*head, *bar, Part(foot, "plain"), Part(visible(event_text), "dim")])
 
