@@ -24,6 +24,9 @@ THINNING_RATIO: Final = 5
 PACKED_SPACING_RATIO: Final = 8
 """How many times further apart packed checkpoints lie than the newest ones."""
 
+_packing: Final = threading.Lock()
+"""Packing needs about as much memory as the checkpoint, so only one is packed at a time."""
+
 _log = logging.getLogger(__name__)
 
 
@@ -157,7 +160,8 @@ class PackedCheckpoints(Checkpoints[P]):
             previous.join()
         self._throttle.begin()
         try:
-            checkpoint.pack()
+            with _packing:
+                checkpoint.pack()
         except Exception:  # it stays usable, and a traceback would land on the screen
             _log.exception("a checkpoint could not be packed")
         self._throttle.end()

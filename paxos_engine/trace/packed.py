@@ -1,7 +1,7 @@
 """Holds a value that no longer changes, first as objects and later as compressed bytes.
 
-A checkpoint of a busy run has some 100,000 objects. Packed, it takes a twentieth of the memory, and
-the garbage collector does not have to visit it. The bytes never leave this process.
+A checkpoint of a busy run has some 100,000 objects. Packed, it takes some hundred kilobytes of a
+temporary file, which has no name and which only this process reads.
 """
 
 from __future__ import annotations
@@ -11,6 +11,8 @@ import pickle
 import zlib
 from types import FunctionType
 from typing import Any, Final, Generic, NamedTuple, TypeVar
+
+from paxos_engine.trace.spill import SpilledBytes
 
 T = TypeVar("T")
 
@@ -24,7 +26,7 @@ class Shared:
 
 
 class _Pickle(NamedTuple):
-    data: bytes
+    data: SpilledBytes
     shared: list[object]
 
 
@@ -58,7 +60,7 @@ class Packable(Generic[T]):
             output = _Compressor()
             pickler = _Pickler(output)
             pickler.dump(value)
-            self._content = _Pickle(output.finish(), pickler.shared)
+            self._content = _Pickle(SpilledBytes(output.finish()), pickler.shared)
 
 
 class _Compressor:
@@ -98,7 +100,7 @@ _NOT_PICKLED: Final = (Shared, type, FunctionType, BaseException)
 
 class _Unpickler(pickle.Unpickler):
     def __init__(self, content: _Pickle) -> None:
-        super().__init__(io.BytesIO(zlib.decompress(content.data)))
+        super().__init__(io.BytesIO(zlib.decompress(content.data.read())))
         self._shared = content.shared
 
     def find_class(self, module: str, name: str) -> Any:

@@ -1,0 +1,72 @@
+"""Byte strings that live in a temporary file instead of memory.
+
+All of them share one file, because a long run has more than a process may open.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tempfile
+import weakref
+from itertools import count
+from typing import Final
+
+CHUNK_BYTES: Final = 16 << 10
+
+
+class _SpillFile:
+    """An anonymous file of chunks. It needs no lock: each change is one atomic operation."""
+
+    def __init__(self) -> None:
+        self.file = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115 - lives as long as `self`
+        weakref.finalize(self, self.file.close)
+        self._free: list[int] = []
+        self._unused = count(0, CHUNK_BYTES)
+
+    def allocate(self) -> int:
+        try:
+            return self._free.pop()
+        except IndexError:
+            return next(self._unused)
+
+    def release(self, offsets: list[int]) -> None:
+        self._free.extend(offsets)
+
+
+_open_files: Final[weakref.WeakValueDictionary[int, _SpillFile]] = weakref.WeakValueDictionary()
+"""By process id, because a forked process must not write to its parent's file."""
+
+
+class SpilledBytes:
+    """Bytes in the temporary file, whose space is reused once this object is dropped.
+
+    What does not fill a chunk stays in memory, and so does what cannot be written.
+    """
+
+    def __init__(self, data: bytes) -> None:
+        self._offsets: list[int] = []
+        if len(data) >= CHUNK_BYTES:
+            with contextlib.suppress(OSError):
+                self._write(memoryview(data))
+        self._rest = data[len(self._offsets) * CHUNK_BYTES :]
+
+    def read(self) -> bytes:
+        """Return the bytes."""
+        chunks = [os.pread(self._spill.file.fileno(), CHUNK_BYTES, at) for at in self._offsets]
+        return b"".join([*chunks, self._rest])
+
+    def _write(self, data: memoryview) -> None:
+        spill = self._spill = _open_files.get(os.getpid()) or _SpillFile()
+        _open_files[os.getpid()] = spill
+        weakref.finalize(self, spill.release, self._offsets)
+        for end in range(CHUNK_BYTES, len(data) + 1, CHUNK_BYTES):
+            offset, written = spill.allocate(), 0
+            try:
+                written = os.pwrite(spill.file.fileno(), data[end - CHUNK_BYTES : end], offset)
+            finally:
+                if written < CHUNK_BYTES:
+                    spill.release([offset])
+            if written < CHUNK_BYTES:
+                return
+            self._offsets.append(offset)
