@@ -17,7 +17,7 @@ from paxos_engine.roles.events import Delivered, Entry, Sent, Violation
 
 SENT_FIRST: Final = "every delivery has a sending"
 
-GENERATION_SIZE: Final = 50_000
+GENERATION_SIZE: Final = 20_000
 """Messages per generation; the current and the previous generation are kept."""
 
 
