@@ -7,6 +7,7 @@ are reference cycles, so they are collected once the user pauses.
 
 from __future__ import annotations
 
+import ctypes
 import gc
 import sys
 import time
@@ -29,6 +30,12 @@ MAX_GROWTH: Final = 2.0
 
 MIN_UNATTENDED_BLOCKS: Final = 3_000_000
 """The heap size, some 250 MB, below which growth without any input is not taken for garbage."""
+
+MALLOC_OPTIONS: Final = {-8: 1, -3: 256 << 10}
+"""For glibc: one arena (`M_ARENA_MAX`), and large blocks outside it (`M_MMAP_THRESHOLD`).
+
+Otherwise each thread keeps the space that its largest copy of a table has ever taken.
+"""
 
 
 class GarbageCollector:
@@ -70,9 +77,12 @@ class GarbageCollector:
 
 
 def configure_process() -> None:
-    """Leave full collections to a `GarbageCollector`, and keep painted lines from needing them."""
+    """Leave full collections to a `GarbageCollector`, and let memory be reused without them."""
     gc.set_threshold(*GC_THRESHOLDS)
     Strip.divide = _divide_without_cycle  # type: ignore[method-assign]
+    if sys.platform == "linux" and (mallopt := getattr(ctypes.CDLL(None), "mallopt", None)):
+        for option, value in MALLOC_OPTIONS.items():
+            mallopt(option, value)
 
 
 _divide: Final = Strip.divide

@@ -89,6 +89,7 @@ def test_first_lines_keeps_the_first_and_a_copy_forgets_later_ones() -> None:
 def test_a_painted_line_is_freed_without_the_collector(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Strip, "divide", Strip.divide)  # restores it afterwards
     monkeypatch.setattr(gc, "set_threshold", lambda *thresholds: None)
+    monkeypatch.setattr(garbage, "MALLOC_OPTIONS", {})
     garbage.configure_process()
     before, line = alive(Strip), Strip([Segment("abcd")])
     assert [part.text for part in line.divide([4, 9])] == ["abcd"]
