@@ -14,7 +14,12 @@ from typing import TYPE_CHECKING
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.submissions import FutureCallback
-from paxos_engine.runtime.subscription import BaseSubscription, ChosenCommand, StateReached
+from paxos_engine.runtime.subscription import (
+    BaseSubscription,
+    ChosenCommand,
+    FromInstance,
+    StateReached,
+)
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.keys import ClusterKey
@@ -109,22 +114,31 @@ class Connection:
         self,
         callback: Callable[[ChosenCommand | StateReached], None] | None = None,
         *,
-        from_instance: int = 1,
+        from_instance: FromInstance = 1,
     ) -> BaseSubscription:
         """Return the chosen commands of all programs in order, as `Cluster.subscribe` does.
 
         When a leader is lost, the subscription continues at another, without a gap or a repeat.
+
+        Raises:
+            ConnectionError: `from_instance` is "now", and no primary answered in time.
         """
         from paxos_engine.distributed.remote_subscription import RemoteSubscription
 
         self._refuse_fork()
         with self._lock:
             subscription = RemoteSubscription(
-                self._spec, self._key, from_instance, callback, self._monitor
+                self._spec,
+                self._key,
+                from_instance,
+                callback,
+                self._monitor,
+                self._submitter.last_instance,
             )
             self._subscriptions.add(subscription)
         if self._closed:
             subscription.close()
+        subscription.wait_for_start(self._timeout)
         return subscription
 
     def close(self) -> None:

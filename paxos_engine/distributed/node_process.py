@@ -21,8 +21,14 @@ from typing import Final
 import msgspec
 import zmq
 
+from paxos_engine.distributed.client_limits import FileReserve
 from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
-from paxos_engine.distributed.history_service import HistoryService, ReadHistory, is_leading
+from paxos_engine.distributed.history_service import (
+    MAX_QUEUED_PAGES,
+    HistoryService,
+    ReadHistory,
+    is_leading,
+)
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
 from paxos_engine.distributed.node_store import NodeStore
@@ -30,6 +36,7 @@ from paxos_engine.distributed.pump import ZmqPump
 from paxos_engine.distributed.rpc import RpcClient, RpcServer
 from paxos_engine.distributed.services import Contact, Submit, SubmitService
 from paxos_engine.distributed.session_renewal import RenewingClient
+from paxos_engine.distributed.snapshot_pauses import SnapshotPauses
 from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.faults.plan import FaultPlan, FaultRules
@@ -66,16 +73,23 @@ class Launch(msgspec.Struct):
     seen: dict[str, bytes]
 
 
-class _EventsFirstDevice(SystemDevice):
-    """Flushes events before each WAL write: a vote must not survive a kill that its event loses."""
+class _NodeDevice(SystemDevice):
+    """Flushes events before each WAL write: a vote must not survive a kill that its event loses.
 
-    def __init__(self, flush_events: Callable[[], None]) -> None:
+    It also takes its descriptors back from clients, if they have used them all.
+    """
+
+    def __init__(self, flush_events: Callable[[], None], reserve: FileReserve) -> None:
         super().__init__()
+        self._reserve = reserve
         self._flush_events = flush_events
 
     def write(self, descriptor: int, data: bytes | memoryview, offset: int) -> None:
         self._flush_events()
         super().write(descriptor, data, offset)
+
+    def _open(self, path: Path, flags: int) -> int:
+        return self._reserve.open_file(partial(super()._open, path, flags))
 
 
 class NodeProcess:
@@ -95,7 +109,7 @@ class NodeProcess:
         self._stopping = False
         self._faults = FaultPlan()
         self._unreachable: tuple[str, ...] = ()
-        self._blocked: tuple[str, ...] = ()
+        self._pauses: SnapshotPauses | None = None
         self._service: SubmitService | HistoryService | None = None
         events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
         self._events = resources.enter_context(contextlib.closing(events))
@@ -106,10 +120,10 @@ class NodeProcess:
         if name in spec.leaders:
             protocol = replace(protocol, rules=Rules(machine=spec.load_machine()))
         store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
-        disk = store.open_disk(
-            accept_damaged_tail=launch.accept_damaged_tail, device=_EventsFirstDevice(events.flush)
-        )
         listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
+        self._reserve = listeners.reserve
+        device = _NodeDevice(events.flush, self._reserve)
+        disk = store.open_disk(accept_damaged_tail=launch.accept_damaged_tail, device=device)
         self._pump = ZmqPump(
             name, spec, launch.key, listeners, events.publish, events.flush, known_disks=launch.seen
         )
@@ -131,8 +145,9 @@ class NodeProcess:
                 for leader in spec.leaders
             ]
             self._service = SubmitService(server, running, self._contact, leaders)
-        elif name in spec.leaders:
-            server = RpcServer(listeners, spec, name, "service", ReadHistory)
+        elif isinstance(running.role, PaxosLeader):
+            self._pauses = SnapshotPauses(running.role, self._pump, self._clock)
+            server = RpcServer(listeners, spec, name, "service", ReadHistory, MAX_QUEUED_PAGES)
             self._service = HistoryService(server, running, self._clock)
             events.publish("cluster", WrittenOff(spec.options.written_off, "cluster.toml"))
         # Traced even without faults: a plan ends with the supervisor that held it.
@@ -155,6 +170,8 @@ class NodeProcess:
             now = self._clock()
             turn_at = running.next_turn(now)
             wait = (report_at if turn_at is None else min(report_at, turn_at)) - now
+            if isinstance(service, HistoryService) and service.has_backlog:
+                wait = 0
             ready = dict(poller.poll(max(0, math.ceil(wait * 1000))))
             if self._channel.fileno() in ready:
                 order = self._channel.recv_bytes()
@@ -162,7 +179,7 @@ class NodeProcess:
                 report_at = 0.0
             if service is not None and service.server.socket in ready:
                 service.server.serve(service.handle)
-            running.turn()
+            self._turn()
             self._events.flush()
             if peer := self._pump.disks.disputed_by:
                 raise StorageError(
@@ -174,16 +191,25 @@ class NodeProcess:
             if self._clock() >= report_at and running.node.error is None:
                 if isinstance(service, SubmitService):
                     service.renewal.tick(self._clock())
+                self._reserve.tick()
                 self._report()
                 report_at = self._clock() + REPORT_SECONDS
         if running.node.error is not None:
             raise running.node.error
 
+    def _turn(self) -> None:
+        if self._pauses is None:
+            self._running.turn()
+            return
+        self._pauses.before_turn()
+        self._running.turn()
+        self._pauses.after_turn()
+
     def _clock(self) -> float:
         return time.monotonic() - self._started_at
 
     def _contact(self) -> Contact:
-        leaders = {*self._spec.leaders}.difference(self._unreachable, self._blocked)
+        leaders = {*self._spec.leaders}.difference(self._unreachable, self._pump.blocked)
         since = time.monotonic() - self._spec.options.election_timeout - 2 * REPORT_SECONDS
         if any(self._pump.beacon_at.get(leader, since) > since for leader in leaders):
             return "primary"
@@ -205,7 +231,9 @@ class NodeProcess:
                     groups=tuple(map(frozenset, order.plan["groups"])),
                     cuts=frozenset((sender, to) for sender, to in order.plan["cuts"]),
                 )
-                self._blocked = tuple(n for n in self._spec.nodes if rules.blocked(self._name, n))
+                self._pump.blocked = tuple(
+                    n for n in self._spec.nodes if rules.blocked(self._name, n)
+                )
                 self._events.publish("network", FaultsChanged(order.plan, order.reason))
             case Control("pause"):
                 running.pause()
@@ -236,11 +264,11 @@ class NodeProcess:
             seen=self._pump.disks.known,
             refusal=refusal,
             size_error=str(log.size_error or "") if log else "",
-            blocked=self._blocked,
+            blocked=self._pump.blocked,
             heard_at=contacts.heard_at,
         )
         if status.leading:
-            self._pump.send_beacon(n for n in self._spec.clients if n not in self._blocked)
+            self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))
 

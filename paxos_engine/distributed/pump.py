@@ -23,6 +23,9 @@ from paxos_engine.wire.sender import PublishEvent
 MAX_PEER_MESSAGE_BYTES: Final = MAX_HEADER_BYTES + MAX_DATAGRAM + 64
 """The disk ids, a datagram and the overhead of CURVE."""
 
+_PAUSE_NOTICE: Final = b"\0pause "
+"""Begins a frame without disk ids or a datagram. A 1 or 0 and the sender's name follow."""
+
 _BEACON: Final = b"\0primary "
 """Starts the frame in which a primary announces itself. No datagram starts with a zero."""
 
@@ -54,11 +57,13 @@ class ZmqPump(FaultInjectingSender):
         # CURVE authenticates the sender, so the datagram's own MAC needs no secret.
         super().__init__(name, Codec(spec.fingerprint, key.public), publish)
         self.bytes_sent = 0
+        self.blocked: tuple[str, ...] = ()  # the nodes that the fault plan cuts off
         self.disks = DiskIds(name, spec.leaders + spec.acceptors, known_disks)
         self.heard_at: dict[str, float] = {}  # by peer
         self.beacon_at: dict[str, float] = {}  # when each leader last announced that it leads
         self.refusal = ""  # why the last datagram was refused, if any was
         self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
+        self.on_pause: Callable[[str, bool], None] = lambda peer, begins: None
         self._flush_events = flush_events
         self._beacon_prefix = _BEACON + spec.fingerprint.encode()
         self._outbox: list[tuple[str, bytes, range]] = []
@@ -83,6 +88,16 @@ class ZmqPump(FaultInjectingSender):
         """
         for client in clients:
             self._peers[client].send(self.disks.header + self._beacon_prefix + self.name.encode())
+
+    def reaches(self, peer: str) -> bool:
+        """Return whether something can be sent to `peer` now."""
+        return self._peers[peer].check()
+
+    def announce_pause(self, peers: Sequence[str], *, begins: bool) -> None:
+        """Tell `peers` at once that a pause begins or has ended; see `SnapshotPauses`."""
+        for peer in peers:
+            if peer not in self.blocked:
+                self._peers[peer].send(b"%b%d%b" % (_PAUSE_NOTICE, begins, self.name.encode()))
 
     def receive_all(self, limit: int) -> list[Envelope]:
         """Drain the socket without blocking, up to about `limit` messages."""
@@ -116,6 +131,11 @@ class ZmqPump(FaultInjectingSender):
             peer.socket.close()
 
     def _decode(self, frame: bytes) -> list[Envelope]:
+        if frame.startswith(_PAUSE_NOTICE):
+            notice = frame.removeprefix(_PAUSE_NOTICE).decode(errors="replace")
+            if notice[1:] in self._peers:
+                self.on_pause(notice[1:], notice.startswith("1"))
+            return []
         header, data = split_header(frame)
         if data.startswith(self._beacon_prefix):
             leader = data.removeprefix(self._beacon_prefix).decode(errors="replace")

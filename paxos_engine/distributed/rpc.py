@@ -12,12 +12,15 @@ import msgspec
 import zmq
 
 from paxos_engine.distributed.address import PortKind
+from paxos_engine.distributed.client_limits import ClientLimit
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
 from paxos_engine.distributed.transport import (
     MAX_MESSAGE_BYTES,
+    MAX_QUEUED_REPLIES,
     Dialer,
     Listeners,
+    caller_context,
     drain,
     is_readable,
 )
@@ -40,6 +43,10 @@ class RpcError(Exception):
     """A node refused a request; the message is one line."""
 
 
+class TooManyClients(RpcError):
+    """A node has no room for another client."""
+
+
 class _Request(msgspec.Struct, array_like=True):
     id: int
     fingerprint: str
@@ -54,11 +61,12 @@ class Response(msgspec.Struct, array_like=True):
     body: msgspec.Raw
     error: str = ""
     settings: dict[str, str] | None = None
+    is_full: bool = False
 
     def result(self, reply_type: type[T]) -> T:
         """Return the decoded reply; RpcError if the request was refused."""
         if self.error:
-            raise RpcError(self.error)
+            raise (TooManyClients if self.is_full else RpcError)(self.error)
         return _decode(self.body, reply_type)
 
 
@@ -73,10 +81,19 @@ class RpcServer:
     """Listens on the control or service port of a node, for requests of `request_type`."""
 
     def __init__(
-        self, listeners: Listeners, spec: ClusterSpec, node: str, port: PortKind, request_type: Any
+        self,
+        listeners: Listeners,
+        spec: ClusterSpec,
+        node: str,
+        port: PortKind,
+        request_type: Any,
+        max_queued: int = MAX_QUEUED_REPLIES,
     ) -> None:
         address = spec.nodes[node].for_port(port)
-        self.socket = listeners.listen(zmq.ROUTER, node, address, MAX_MESSAGE_BYTES)
+        self.socket = listeners.listen(zmq.ROUTER, node, address, MAX_MESSAGE_BYTES, max_queued)
+        listeners.reserve.client_ports.add(address.port)
+        # The control port has no limit: `status` must work when the service port is full.
+        self._limit = ClientLimit(node, listeners.reserve) if port == "service" else None
         self._spec = spec
         self._node = node
         self._decoder = msgspec.msgpack.Decoder(request_type)
@@ -86,13 +103,18 @@ class RpcServer:
         for _ in range(MAX_REQUESTS_PER_TURN):
             if not is_readable(self.socket):
                 return
-            connection, data, *_ = self.socket.recv_multipart()
+            sender = self.socket.recv(copy=False)
+            connection, (data, *_) = sender.bytes, self.socket.recv_multipart()
             caller = Caller(connection, 0)
             try:
                 request = msgspec.msgpack.decode(data, type=_Request)
                 caller = Caller(connection, request.id)
                 if (request.fingerprint, request.node) != (self._spec.fingerprint, self._node):
                     self._send(caller, None, "the cluster files differ", self._spec.settings)
+                elif self._limit and (
+                    reason := self._limit.refusal(connection, _descriptor(sender))
+                ):
+                    self._send(caller, None, reason, is_full=True)
                 elif (reply := handle(caller, self._decoder.decode(request.body))) is not None:
                     self._send(caller, reply)
             except _DECODE_ERRORS:
@@ -105,10 +127,15 @@ class RpcServer:
         self._send(caller, reply)
 
     def _send(
-        self, caller: Caller, reply: object, error: str = "", settings: dict[str, str] | None = None
+        self,
+        caller: Caller,
+        reply: object,
+        error: str = "",
+        settings: dict[str, str] | None = None,
+        is_full: bool = False,
     ) -> None:
         body = msgspec.Raw(msgspec.msgpack.encode(reply))
-        response = msgspec.msgpack.encode(Response(caller.request, body, error, settings))
+        response = msgspec.msgpack.encode(Response(caller.request, body, error, settings, is_full))
         self.socket.send(caller.connection, zmq.SNDMORE)
         self.socket.send(response)
 
@@ -122,7 +149,7 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         self.node = node
         self._spec = spec
         address = spec.nodes[node].for_port(port)
-        self._dialer = Dialer(zmq.Context.instance(), zmq.DEALER, key, address)
+        self._dialer = Dialer(caller_context(), zmq.DEALER, key, address)
         self.socket = self._dialer.socket
         self._ids = itertools.count(1)
 
@@ -178,6 +205,11 @@ def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:
         f"{node} runs with a different cluster.toml ({difference}): use the same file everywhere,"
         " and restart after a change"
     )
+
+
+def _descriptor(frame: zmq.Frame) -> int:
+    """Return the file descriptor on which `frame` arrived."""
+    return int(frame.get(zmq.SRCFD))
 
 
 def _decode(data: bytes | msgspec.Raw, expected: type[T]) -> T:

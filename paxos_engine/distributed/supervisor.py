@@ -57,6 +57,7 @@ class Supervisor:
         self._spec, self._key = spec, key
         self._children: dict[Child, RpcServer] = {}
         self._stopping = False
+        self._listeners: Listeners | None = None
 
     def stop(self) -> None:
         """Make `run` stop the nodes and return; safe in a signal handler or another thread."""
@@ -87,6 +88,7 @@ class Supervisor:
             seen = preflight.check_peers(spec, key, self.names)
             preflight.prepare_disks(spec, stores, seen, new=new)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
+            self._listeners = listeners
             resources.callback(self._stop_children)
             for store in stores:
                 server = RpcServer(listeners, spec, store.name, "control", ControlRequest)
@@ -125,6 +127,8 @@ class Supervisor:
 
     def _serve(self) -> list[NodeStatus]:
         """Handle reports and requests for at most one tick; return the status of each node."""
+        assert self._listeners is not None
+        self._listeners.reserve.tick()
         poller = zmq.Poller()
         for child, server in self._children.items():
             poller.register(server.socket, READABLE)

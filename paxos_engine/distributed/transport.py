@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import functools
 import hmac
 import math
 import os
@@ -15,6 +16,7 @@ from typing import Final, TypeAlias
 import zmq
 
 from paxos_engine.distributed.address import Address, is_ip_address
+from paxos_engine.distributed.client_limits import FileReserve
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.wire.pump import PortInUse
 
@@ -31,6 +33,9 @@ MAX_QUEUED: Final = 512
 
 MAX_QUEUED_REPLIES: Final = 4096
 """More replies than a program can be waiting for, so that none is dropped."""
+
+MAX_CALLER_SOCKETS: Final = 16_384
+"""ZeroMQ's default of 1,023 would run out before the leaders refuse a subscription."""
 
 REDIAL_SECONDS: Final = 10.0
 """How long a connection may be down before its host name is resolved again."""
@@ -68,6 +73,7 @@ class Listeners:
     def __init__(self, key: ClusterKey) -> None:
         from zmq.auth.thread import ThreadAuthenticator  # noqa: PLC0415 - slow; callers skip it
 
+        self.reserve = FileReserve()
         self.context: zmq.Context[Socket] = zmq.Context()
         self._key = key
         self._sockets: list[Socket] = []
@@ -79,13 +85,20 @@ class Listeners:
         """Tell the authenticator whether to admit a caller that has proved to own `public_key`."""
         return hmac.compare_digest(public_key, self._key.public)
 
-    def listen(self, kind: int, node: str, address: Address, max_bytes: int) -> Socket:
+    def listen(
+        self,
+        kind: int,
+        node: str,
+        address: Address,
+        max_bytes: int,
+        max_queued: int = MAX_QUEUED_REPLIES,
+    ) -> Socket:
         """Return a bound socket for messages up to `max_bytes`; PortInUse if binding fails."""
         socket = _new_socket(self.context, kind, self._key, max_bytes)
         self._sockets.append(socket)
         socket.curve_server = True
         socket.zap_domain = b"paxos"
-        socket.sndhwm = MAX_QUEUED_REPLIES
+        socket.sndhwm = max_queued
         try:
             resolved = address.resolve()
             socket.ipv6 = ":" in resolved.host
@@ -155,6 +168,18 @@ class Dialer:
         with contextlib.suppress(OSError):  # the owner reports the peer as unreachable
             self._resolved, delay = self.address.resolve(), REDIAL_SECONDS
         self._redial_at = time.monotonic() + delay
+
+
+def caller_context() -> zmq.Context[Socket]:
+    """Return this process's context for outgoing requests."""
+    return _caller_context(os.getpid())
+
+
+@functools.cache
+def _caller_context(pid: int) -> zmq.Context[Socket]:
+    context: zmq.Context[Socket] = zmq.Context()
+    context.set(zmq.MAX_SOCKETS, MAX_CALLER_SOCKETS)
+    return context
 
 
 def is_readable(socket: Socket) -> bool:

@@ -36,7 +36,12 @@ from paxos_engine.runtime.observers import Observers
 from paxos_engine.runtime.openfiles import allow_open_files, files_needed
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.submissions import CLIENT, Submissions
-from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
+from paxos_engine.runtime.subscription import (
+    ChosenCommand,
+    FromInstance,
+    StateReached,
+    Subscription,
+)
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.trace.decisions import DecisionDetector
@@ -207,9 +212,11 @@ class Cluster:
         self,
         callback: Callable[[ChosenCommand | StateReached], None] | None = None,
         *,
-        from_instance: int = 1,
+        from_instance: FromInstance = 1,
     ) -> Subscription:
         """Return the chosen commands in order, from `from_instance` on; see `Subscription`.
+
+        With "now", it leaves out the commands that have been applied so far.
 
         Raises:
             RuntimeError: the cluster runs in another process, which this one was forked from.
@@ -427,6 +434,9 @@ class Cluster:
         if self._journal_writer is not None:
             self._journal_writer.start()
         try:
+            for running in self._running.values():
+                running.begin()
+            self._histories.on_restored()
             for loop in self._loops:
                 loop.start()
         except Exception as error:
@@ -468,7 +478,7 @@ class Cluster:
         return self._give_up(now)
 
     def _after_leader_turn(self, name: str) -> None:
-        self._histories.notify()
+        self._histories.notify(name)
         self._failures.check_leader(self._histories.leader(name))
 
     def _node(self, name: str) -> RunningNode:

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import threading
+import weakref
 from collections.abc import Callable, Iterable
 
 from paxos_engine.roles.effects import Role
@@ -11,7 +13,12 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
 from paxos_engine.runtime.failures import ClusterFailed
-from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
+from paxos_engine.runtime.subscription import (
+    ChosenCommand,
+    FromInstance,
+    StateReached,
+    Subscription,
+)
 
 
 class LeaderLogs:
@@ -25,7 +32,11 @@ class LeaderLogs:
     def __init__(self, leaders: Iterable[str], role_of: Callable[[str], Role]) -> None:
         self._leaders = tuple(leaders)
         self._role_of = role_of
-        self._subscriptions: list[Subscription] = []
+        # Weak, so that a dropped subscription costs nothing. A callback's thread keeps its own.
+        self._references: tuple[weakref.ref[Subscription], ...] = ()
+        self._applied = dict.fromkeys(self._leaders, 0)  # unlike a log, this survives a crash
+        self._restored = False
+        self._lock = threading.Lock()
         self._closed = False
         self._make_error: Callable[[], ClusterFailed] | None = None
 
@@ -51,24 +62,37 @@ class LeaderLogs:
         ]
 
     def subscribe(
-        self, from_instance: int, callback: Callable[[ChosenCommand | StateReached], None] | None
+        self,
+        from_instance: FromInstance,
+        callback: Callable[[ChosenCommand | StateReached], None] | None,
     ) -> Subscription:
         """Create a subscription that follows the longest log; see `Subscription`."""
         subscription = Subscription(self._logs, from_instance, callback)
-        self._subscriptions.append(subscription)
+        with self._lock:
+            self._references = tuple(map(weakref.ref, [*self._subscriptions, subscription]))
+            if self._restored:
+                subscription._set_present(self._present())
         if self._closed:
             subscription.close()
         elif self._make_error is not None:
             subscription._finish(self._make_error)
         return subscription
 
+    def on_restored(self) -> None:
+        """Note that the leaders have read their disks, which tells where "now" is."""
+        with self._lock:
+            self._restored = True
+            for subscription in self._subscriptions:
+                subscription._set_present(self._present())
+
     @property
     def in_callback(self) -> bool:
         """Whether the current thread is the callback thread of a subscription."""
         return any(subscription.is_calling for subscription in self._subscriptions)
 
-    def notify(self) -> None:
-        """Wake all subscriptions, because a log may have grown."""
+    def notify(self, leader: str) -> None:
+        """Wake all subscriptions, because the log of `leader` may have grown."""
+        self._applied[leader] = max(self._applied[leader], self.log(leader).applied_up_to)
         for subscription in self._subscriptions:
             subscription.notify()
 
@@ -85,6 +109,13 @@ class LeaderLogs:
             subscription._finish(self._make_error)
         for subscription in self._subscriptions:
             subscription._join()
+
+    @property
+    def _subscriptions(self) -> list[Subscription]:
+        return [each for reference in self._references if (each := reference()) is not None]
+
+    def _present(self) -> int:
+        return 1 + max(*self._applied.values(), *(log.applied_up_to for log in self._logs()))
 
     def _logs(self) -> list[ReplicatedLog]:
         return [self.log(name) for name in self._leaders]

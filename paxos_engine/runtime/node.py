@@ -109,6 +109,7 @@ class RunningNode:
         self.on_post: Callable[[], None] = lambda: None  # wakes the loop
         self.on_break: Callable[[Node], None] = lambda node: None  # called once
         self._break_reported = False
+        self._has_begun = False
         self.yield_to_ui: Callable[[], object] = bool  # called between messages
 
     @property
@@ -172,7 +173,10 @@ class RunningNode:
     # --- called by the loop --------------------------------------------------------------
 
     def begin(self) -> None:
-        """Restore the node from its disk; before the first turn."""
+        """Restore the node from its disk; before the first turn. A second call does nothing."""
+        if self._has_begun:
+            return
+        self._has_begun = True
         if self.disk.mark or self.disk.refusal or self._note:
             self.node.restore(self._note, is_first=True)
             if not self._status_changes:  # otherwise a change requested before the start is pending

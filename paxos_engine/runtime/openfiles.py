@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 import resource
@@ -21,6 +22,8 @@ FILES_PER_THREAD: Final = 3
 SPARE_FILES: Final = 24
 """The recording, the journal, and files that are open only briefly."""
 
+_MAX_DESCRIPTOR: Final = 2**31 - 1
+
 
 def files_needed(config: ClusterConfig) -> int:
     """Return the maximum number of file descriptors that a cluster uses."""
@@ -30,6 +33,20 @@ def files_needed(config: ClusterConfig) -> int:
     return (
         nodes * FILES_PER_NODE + threads * FILES_PER_THREAD + disks * FILES_PER_DISK + SPARE_FILES
     )
+
+
+def raise_file_limit(wanted: int) -> int:
+    """Raise the limit towards `wanted`, as far as the system allows; return the limit."""
+    limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if limit == resource.RLIM_INFINITY:
+        return _MAX_DESCRIPTOR
+    if hard_limit != resource.RLIM_INFINITY:
+        wanted = min(wanted, hard_limit)
+    if limit < wanted:
+        with contextlib.suppress(OSError, ValueError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard_limit))
+            return wanted
+    return min(limit, _MAX_DESCRIPTOR)
 
 
 def allow_open_files(more: int) -> None:

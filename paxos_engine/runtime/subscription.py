@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 import logging
+import math
+import sys
 import threading
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
+from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
 from paxos_engine.runtime.failures import ClusterFailed
 
 _log = logging.getLogger(__name__)
+
+FromInstance: TypeAlias = int | Literal["now"]
+"""Where a subscription begins; "now" is after the last command that has been applied."""
+
+_NOT_YET_KNOWN: Final = sys.maxsize
 
 
 class ChosenCommand(NamedTuple):
@@ -33,8 +40,12 @@ class StateReached(NamedTuple):
 class BaseSubscription(ABC):
     """The reader's side of a subscription; subclasses supply the commands in `_advance`."""
 
-    def __init__(self, from_instance: int) -> None:
-        if from_instance < 1:
+    def __init__(self, from_instance: FromInstance) -> None:
+        if from_instance == "now":
+            from_instance = _NOT_YET_KNOWN
+        elif isinstance(from_instance, str):
+            raise ValueError(f'from_instance is {from_instance!r}: give a number or "now"')
+        elif from_instance < 1:
             raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
         self._next = (from_instance, 0)  # instance, and index within its batch
         self._changed = threading.Condition()
@@ -132,7 +143,7 @@ class Subscription(BaseSubscription):
     def __init__(
         self,
         logs: Callable[[], list[ReplicatedLog]],
-        from_instance: int = 1,
+        from_instance: FromInstance = 1,
         callback: Callable[[ChosenCommand | StateReached], None] | None = None,
     ) -> None:
         super().__init__(from_instance)
@@ -147,6 +158,12 @@ class Subscription(BaseSubscription):
                 self._follow_longest()
                 self._changed.notify_all()
 
+    def _set_present(self, instance: int) -> None:
+        """Begin at `instance`, if this subscription is still waiting to learn where "now" is."""
+        with self._changed:
+            if self._next[0] == _NOT_YET_KNOWN:
+                self._next = (instance, 0)
+
     def _follow_longest(self) -> ReplicatedLog:
         # A crash empties a leader's log. Keeping the old one saves the commands not yet read.
         self._longest = max(*self._logs(), self._longest, key=_length)
@@ -158,10 +175,13 @@ class Subscription(BaseSubscription):
 
 
 def read_next(
-    log: ReplicatedLog, position: tuple[int, int]
+    log: ReplicatedLog, position: tuple[int, int], last: float = math.inf
 ) -> tuple[ChosenCommand | StateReached | None, tuple[int, int]]:
-    """Return the first command from `position` (instance, index) on, and the position after it."""
-    while position[0] <= log.applied_up_to:
+    """Return the first command from `position` (instance, index) on, and the position after it.
+
+    The search ends after the instance `last`.
+    """
+    while position[0] <= log.applied_up_to and position[0] <= last:
         base, rows, skipped = log.tail
         instance, index = position
         if instance <= base and (snapshot := log.snapshot) is not None:

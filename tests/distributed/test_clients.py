@@ -1,0 +1,219 @@
+"""What clients cost a node: subscriptions, their limits, and the reserve of descriptors."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import socket
+import sys
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import psutil
+import pytest
+
+from paxos_engine import ClusterFailed, StateReached, connect
+from paxos_engine.distributed import client_limits, history_service
+from paxos_engine.distributed.client_limits import ClientLimit, FileReserve
+from paxos_engine.distributed.history_service import HistoryPage, HistoryService, ReadHistory
+from paxos_engine.distributed.rpc import Caller
+from paxos_engine.distributed.services import PAGE_BYTES
+from paxos_engine.distributed.spec import Options
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.log import ReplicatedLog
+from paxos_engine.roles.values import NOOP, ProposalNumber
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+
+SLOW_MACHINE = """
+import pathlib, sys, time
+
+class Slow:
+    def apply(self, value):
+        return "ok"
+
+    def snapshot(self):
+        slow = pathlib.Path(__file__).with_name("slow")
+        if slow.exists() and slow.read_text() in sys.argv:
+            time.sleep(1.5)
+            slow.unlink()
+        return b"state"
+
+    def restore(self, snapshot):
+        pass
+"""
+
+
+class Served:
+    """A history service on a log of no-ops, whose clock advances by `step` at each reading."""
+
+    def __init__(self, step: float = 0.0) -> None:
+        self.log, self.now, self.step = ReplicatedLog(), 0.0, step
+        self.replies: list[tuple[Caller, HistoryPage]] = []
+        server = SimpleNamespace(reply=lambda *reply: self.replies.append(reply))
+        running = SimpleNamespace(role=Mock(PaxosLeader, log=self.log), status="paused")
+        self.service = HistoryService(server, running, self.clock)
+
+    def clock(self) -> float:
+        self.now += self.step
+        return self.now
+
+    def grow(self, instances: int, content: str = "") -> None:
+        for _ in range(instances):
+            self.log.learn(self.log.chosen_up_to + 1, ProposalNumber(1, 1), NOOP)
+        list(self.log.apply_ready())
+        if content:
+            self.log.machine.apply(f"set k {content}")
+            self.log.compact(self.log.take_snapshot().applied)
+
+    def read(self, request: ReadHistory) -> HistoryPage:
+        self.service.handle(Caller(b"", 1), request)
+        self.service.send_replies()
+        return self.replies.pop()[1]
+
+
+def test_a_snapshot_is_held_until_its_reader_stops_asking() -> None:
+    served = Served()
+    served.grow(1, "a" * 2 * PAGE_BYTES)
+    assert served.read(ReadHistory(1)).position == (2, 0)
+    served.grow(1, "b" * 2 * PAGE_BYTES)
+    second_part = ReadHistory(1, 0, PAGE_BYTES, 1)
+    assert served.read(second_part).snapshot == b"a" * PAGE_BYTES
+    served.now += history_service.HOLD_SECONDS + 1
+    assert served.read(second_part).position == (3, 0)
+
+
+def test_a_page_searches_a_bounded_number_of_instances() -> None:
+    served = Served()
+    served.grow(2 * history_service.PAGE_INSTANCES)
+    assert served.read(ReadHistory(1)).position == (history_service.PAGE_INSTANCES + 1, 0)
+
+
+def test_subscribers_that_do_not_fit_a_turn_come_first_in_the_next() -> None:
+    served = Served(step=2 * history_service.TURN_SECONDS)
+    served.grow(1)
+    for connection in (b"a", b"b"):
+        served.service.handle(Caller(connection, 1), ReadHistory(1))
+    served.service.send_replies()
+    assert served.service.has_backlog
+    served.service.handle(Caller(b"a", 2), ReadHistory(1))
+    served.service.send_replies()
+    assert [caller.connection for caller, _ in served.replies] == [b"a", b"b"]
+
+
+@pytest.fixture
+def reserve(monkeypatch: pytest.MonkeyPatch) -> FileReserve:
+    monkeypatch.setattr(client_limits, "raise_file_limit", lambda wanted: 1 << 20)
+    monkeypatch.setattr(client_limits, "SWEEP_SECONDS", 0)
+    return FileReserve()
+
+
+@contextlib.contextmanager
+def connected() -> Iterator[tuple[socket.socket, socket.socket]]:
+    with (
+        socket.create_server(("127.0.0.1", 0)) as server,
+        socket.create_connection(server.getsockname(), TIMEOUT) as client,
+        server.accept()[0] as accepted,
+    ):
+        yield client, accepted
+
+
+def test_a_client_beyond_the_limit_is_refused_until_another_leaves(
+    reserve: FileReserve, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(client_limits, "MAX_CLIENTS", 1)
+    limit = ClientLimit("L1", reserve)
+    with connected() as (_, first), connected() as (_, second):
+        assert limit.refusal(b"first", first.fileno()) == ""
+        assert "at most 1 at a time" in limit.refusal(b"second", second.fileno())
+        assert limit.refusal(b"first", first.fileno()) == ""
+        first.close()
+        assert limit.refusal(b"second", second.fileno()) == ""
+
+
+def test_a_file_takes_its_descriptor_from_a_client_and_not_from_a_peer(
+    reserve: FileReserve,
+) -> None:
+    with connected() as (client, of_client), connected() as (peer, of_peer):
+        reserve.descriptors = range(max(of_client.fileno(), of_peer.fileno()) + 1)
+        reserve.client_ports.add(of_client.getsockname()[1])
+        assert reserve.open_file(Mock(side_effect=[OSError(errno.EMFILE, "full"), 7])) == 7
+        assert client.recv(1) == b""
+        of_peer.send(b"x")
+        assert peer.recv(1) == b"x"
+
+
+def test_subscriptions_to_a_cluster_of_processes(tmp_path: Path) -> None:
+    directory = tmp_path / "cluster"
+    directory.mkdir()
+    (directory / "slow_machine.py").write_text(SLOW_MACHINE)
+    options = Options(snapshot_every=5)
+    sizes = {"leaders": 2, "acceptors": 1, "clients": 1}
+    with LocalCluster(directory, machine="slow_machine:Slow", options=options, **sizes) as cluster:
+        check_a_subscription_begins_in_the_present(cluster)
+        check_a_dropped_subscription_ends(cluster)
+        check_a_slow_snapshot_causes_no_takeover(cluster)
+
+
+def check_a_subscription_begins_in_the_present(cluster: LocalCluster) -> None:
+    with connect(cluster.directory) as writer, connect(cluster.directory) as reader:
+        writer.submit("before").result(TIMEOUT)
+        subscription = reader.subscribe(from_instance="now")
+        reply = writer.submit("after").result(TIMEOUT)
+        assert subscription.get(TIMEOUT) == (reply.instance, "after")
+
+
+def check_a_dropped_subscription_ends(cluster: LocalCluster) -> None:
+    with connect(cluster.directory) as program:
+        before = set(threading.enumerate())
+        subscription = program.subscribe()
+        assert subscription.get(TIMEOUT) is not None
+        (thread,) = set(threading.enumerate()) - before
+        del subscription
+        wait_for(lambda: not thread.is_alive())
+
+
+def check_a_slow_snapshot_causes_no_takeover(cluster: LocalCluster) -> None:
+    primary, slow = cluster.wait_until_ready(), cluster.directory / "slow"
+    slow.write_text(primary)
+    with connect(cluster.directory) as program:
+        while slow.exists():
+            program.submit("x").result(TIMEOUT)
+        program.submit("x").result(TIMEOUT)
+    assert cluster.wait_until_ready() == primary
+
+
+@pytest.mark.soak
+@pytest.mark.skipif(sys.platform != "linux", reason="psutil reads limits only on Linux")
+def test_leaders_with_few_descriptors_refuse_subscribers_and_keep_compacting(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    limited = tmp_path / "python"
+    limited.write_text(f'#!/bin/sh\nulimit -n 160\nexec "{sys.executable}" "$@"\n')
+    limited.chmod(0o700)
+    monkeypatch.setattr(sys, "executable", str(limited))
+    with (
+        LocalCluster(tmp_path / "cluster", options=Options(snapshot_every=20)) as cluster,
+        connect(cluster.directory) as program,
+        contextlib.ExitStack() as idle,
+    ):
+        primary = cluster.wait_until_ready()
+        leader = psutil.Process(cluster.status(primary).pid)
+        assert leader.rlimit(psutil.RLIMIT_NOFILE) == (160, 160)
+        files = leader.num_fds()
+        subscriptions = [program.subscribe(from_instance=10**6) for _ in range(140)]
+        with pytest.raises(ClusterFailed, match="too many clients for its 160 open files"):
+            wait_for(lambda: any(each.get(0) for each in subscriptions))
+        address = cluster.spec.nodes[primary].for_port("service")
+        for _ in range(10):
+            for _ in range(60):
+                idle.enter_context(socket.create_connection((address.host, address.port), TIMEOUT))
+            for future in [program.submit("incr n") for _ in range(25)]:
+                future.result(TIMEOUT)
+        assert [cluster.status(name).status for name in cluster.spec.leaders] == ["up", "up"]
+        subscriptions.clear()
+        idle.close()
+        wait_for(lambda: leader.num_fds() <= files + 2)
+        assert isinstance(program.subscribe().get(TIMEOUT), StateReached)

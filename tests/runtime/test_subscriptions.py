@@ -1,0 +1,49 @@
+"""Where a subscription to a `Cluster` begins, and when it is released."""
+
+from __future__ import annotations
+
+import weakref
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig
+from tests.distributed.harness import TIMEOUT, wait_for
+
+
+def test_now_leaves_out_the_history_also_while_every_leader_is_down() -> None:
+    with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
+        cluster.submit("before").result(TIMEOUT)
+        running = cluster.subscribe(from_instance="now")
+        cluster.crash("L1")
+        wait_for(lambda: cluster.applied("L1")[0] == 0)
+        crashed = cluster.subscribe(from_instance="now")
+        cluster.recover("L1")
+        reply = cluster.submit("after").result(TIMEOUT)
+        assert running.get(TIMEOUT) == crashed.get(TIMEOUT) == (reply.instance, "after")
+
+
+def test_now_before_the_start_leaves_out_the_stored_history(tmp_path: Path) -> None:
+    config = ClusterConfig(leaders=1, acceptors=1, data_dir=tmp_path / "data")
+    with Cluster(config) as cluster:
+        cluster.submit("stored").result(TIMEOUT)
+    cluster = Cluster(config)
+    subscription = cluster.subscribe(from_instance="now")
+    future = cluster.submit("new")
+    with cluster:
+        assert subscription.get(TIMEOUT) == (future.result(TIMEOUT).instance, "new")
+
+
+def test_a_dropped_subscription_is_released_unless_it_has_a_callback() -> None:
+    with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
+        seen: list[object] = []
+        cluster.subscribe(seen.append)
+        dropped = weakref.ref(cluster.subscribe())
+        wait_for(lambda: dropped() is None)
+        reply = cluster.submit("x").result(TIMEOUT)
+    assert seen == [(reply.instance, "x")]
+
+
+def test_another_word_than_now_is_refused() -> None:
+    with Cluster(ClusterConfig()) as cluster, pytest.raises(ValueError, match='number or "now"'):
+        cluster.subscribe(from_instance="later")
