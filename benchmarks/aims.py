@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
-from benchmarks import cluster, console, console_memory, headline, latency, throughput
+from benchmarks import cluster, console, console_memory, headline, large_state, latency, throughput
 from benchmarks.harness import Spread
 from benchmarks.headline import Metric, cluster_metric
 from benchmarks.report import Results, format_spread, markdown, number
@@ -70,6 +70,13 @@ def _uptime(row: str, unit: str) -> Metric:
     return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
 
 
+STATE_TAKEOVERS: Final = Metric(
+    "snapshots of 50 MB", "state", large_state.TITLE, "50 MB", large_state.TAKEOVERS
+)
+STATE_MEMORY: Final = Metric(
+    "memory with a state of 50 MB", "state", large_state.TITLE, "50 MB", large_state.PEAK
+)
+
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 4, console.IDLE),
     Aim(headline.FIRST_PAINT, "at most", 1.5, "bare app"),
@@ -86,6 +93,8 @@ AIMS: Final = (
     Aim(_uptime(console_memory.WORKLOAD, console_memory.PAUSE), "at most", 100),
     Aim(_uptime(console_memory.IDLE, console_memory.PEAK), "at most", 80),
     Aim(_uptime(console_memory.IDLE, console_memory.PAUSE), "at most", 100),
+    Aim(STATE_TAKEOVERS, "at most", 0),
+    Aim(STATE_MEMORY, "at most", 4),
 )
 
 

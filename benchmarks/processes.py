@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from typing import Final
 
 from benchmarks import ours
 from benchmarks.deployed import Deployed, takeover_figures
@@ -21,6 +22,9 @@ from paxos_engine.distributed.create import plan_cluster, write_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import ClusterSpec, Options
 from paxos_engine.distributed.status import ClusterStatus, cluster_status
+
+LOG_NAME: Final = "up.log"
+"""The log of `up`, beside the cluster's directory."""
 
 
 @contextmanager
@@ -55,7 +59,7 @@ def running(options: Options) -> Iterator[tuple[ClusterSpec, Connection, int]]:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=Path.cwd())))
         spec = plan_cluster(directory / "cluster", options=options)
         write_cluster(spec)
-        log = stack.enter_context((directory / "up.log").open("wb"))
+        log = stack.enter_context((directory / LOG_NAME).open("wb"))
         command = [sys.executable, "-m", "paxos_tui", "up", str(spec.directory), "--new"]
         up = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log))
         stack.callback(up.terminate)
