@@ -20,7 +20,7 @@ import zmq
 from paxos_engine.distributed.address import silence_hint
 from paxos_engine.distributed.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.rpc import RpcClient, RpcError
+from paxos_engine.distributed.rpc import RpcClient, RpcError, TooManyClients
 from paxos_engine.distributed.services import (
     PAGE_BYTES,
     PAGE_ITEMS,
@@ -79,6 +79,7 @@ class _Link:
     ready: bool = False
     standby: bool = False
     error: str = ""
+    is_full: bool = False  # whether `error` says that the node has too many clients
     heard_at: float = 0.0
     progress_at: float = 0.0
     usable_at: float = 0.0  # when it was last worth waiting for
@@ -140,7 +141,8 @@ class Submitter:
         if any(link.heard_at for link in self._links):
             return
         if refusal := self._refusal():
-            raise ConfigError(refusal)
+            is_full = any(link.is_full for link in self._links)
+            raise (ConnectionError if is_full else ConfigError)(refusal)
         nodes = ", ".join(f"{name} at {self._spec.nodes[name]}" for name in self._spec.clients)
         hint = silence_hint(self._spec.nodes[name].host for name in self._spec.clients)
         raise ConnectionError(f"no client node answers ({nodes}): {hint}")
@@ -215,7 +217,7 @@ class Submitter:
                 return
             reply = response.result(Outcomes)
         except RpcError as error:
-            link.error = str(error)
+            link.error, link.is_full = str(error), isinstance(error, TooManyClients)
             self._abandon(link, link.error)
             if all(each.error for each in self._links):
                 self._contact.set()
