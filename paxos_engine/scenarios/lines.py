@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections import Counter
 from typing import Final, TypeAlias
 
@@ -45,21 +46,22 @@ class LineIndex:
                 self._lines[table] = number
             elif key := _KEY.match(line):
                 self._lines.setdefault((*table, key[1] or key[2]), number)
+        self._starts = [*sorted(self._lines.values()), len(self._text) + 2]
 
-    def line(self, path: KeyPath, fragment: str = "", after: int = 0) -> int:
+    def line(self, path: KeyPath, *fragments: str, after: int = 0) -> int:
         """Return the line number of a key, or of its innermost known enclosing table.
 
         Args:
             path: the key.
-            fragment: text in the key's value; if found, its line is returned instead.
-            after: look for `fragment` only below this line.
+            fragments: text in the key's value; if one is found, its line is returned instead.
+            after: look for `fragments` only below this line.
         """
         while path not in self._lines:
             path = path[:-1]
         line = self._lines[path]
-        if fragment:
-            end = min((n for n in self._lines.values() if n > line), default=len(self._text) + 1)
+        if any(fragments):
+            end = min(self._starts[bisect_right(self._starts, line)], len(self._text) + 1)
             for number in range(max(line, after + 1), end):
-                if fragment in self._text[number - 1]:
+                if any(fragment in self._text[number - 1] for fragment in fragments):
                     return number
         return line

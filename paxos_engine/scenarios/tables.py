@@ -91,8 +91,8 @@ class TomlTable:
         for item in self.texts(key):
             quoted = (f'"{item}"', f"'{item}'")
             previous = lines[-1] if lines else 0
-            found = (self._lines.line((*self._path, key), text, previous) for text in quoted)
-            lines.append(max(previous, *found))
+            found = self._lines.line((*self._path, key), *quoted, after=previous)
+            lines.append(max(previous, found))
         return lines
 
     def number(self, key: str, default: int, minimum: int, maximum: int) -> int:
