@@ -17,6 +17,9 @@ from paxos_tui.text import Quoted, visible
 _CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
 """Controls, line separators, bidi overrides and lone surrogates."""
 
+_LEADING_VOWELS: Final = frozenset("เแโใไເແໂໃໄ")
+"""Thai and Lao vowels that are written before their consonant."""
+
 _CUT_MARK: Final = " …"
 
 
@@ -73,4 +76,6 @@ def _fold(text: str, width: int) -> list[str]:
 def _continues(previous: str, character: str) -> bool:
     """Return whether `character` belongs to the one before it."""
     is_joined = "\N{ZERO WIDTH JOINER}" in (previous, character)
-    return is_joined or unicodedata.category(character).startswith("M")
+    return (
+        is_joined or previous in _LEADING_VOWELS or unicodedata.category(character).startswith("M")
+    )

@@ -471,10 +471,8 @@ def _event(row: Row) -> Iterator[LabelPart]:
             yield _chosen(row, 1)
             yield LabelPart(f"{row.node} goes down before it can tell anybody", "wrong")
         case "missing":
-            yield LabelPart(
-                row.why or f"{counted(row.count, 'event is', plural='events are')} missing here",
-                "wrong",
-            )
+            events = counted(row.count, "event is", plural="events are")
+            yield LabelPart(row.why or f"{events} missing here", "wrong")
         case "overflows":
             yield LabelPart(f"{row.node} loses {counted(row.count, 'datagram')}", "wrong")
             yield LabelPart(row.why, "why")

@@ -31,6 +31,7 @@ def test_wrapping_keeps_every_letter_with_its_marks() -> None:
         lines = wrap_prose(text, width)
         assert "".join(lines).replace(" ", "") == text.replace(" ", "")
         assert not any(unicodedata.category(line[0]).startswith("M") for line in lines)
+        assert not any(line.endswith("เ") for line in lines)
         cut = wrap_prose(text, width, 2)
         assert cut == lines or (len(cut) == 2 and cut[1].endswith("…"))
         assert all(prose_width(line) <= width for line in (*lines, *cut, readable(text, width)))
