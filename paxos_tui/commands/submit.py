@@ -189,8 +189,6 @@ class _Session:
 
 def _input_lines() -> Iterator[str]:
     """Yield each line of standard input as it arrives, with surrogates for undecodable bytes."""
-    if sys.stdin is None:
-        raise click.ClickException("standard input is closed")
     stream: Any = sys.stdin.buffer
     try:
         stream = stream if hasattr(stream, "peek") else io.BufferedReader(stream)
