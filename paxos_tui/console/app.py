@@ -28,7 +28,6 @@ from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
-from paxos_tui.console.screens.work import WorkScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
 from paxos_tui.console.terminal import HangupSafeDriver
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
@@ -71,6 +70,8 @@ class PaxosApp(PaintingApp):
         *(action.binding for action in (*LAB_ACTIONS, *SELECTION_ACTIONS, *ACTIONS)),
     ]
     TITLE = "paxos-tui"
+    # Textual's text selection fails on a widget that was just removed, and Ctrl-C cannot copy it.
+    ALLOW_SELECT = False
     COMMAND_PALETTE_BINDING = "ctrl+p"
     COMMANDS: ClassVar = {PaletteProvider}
 
@@ -224,6 +225,8 @@ class PaxosApp(PaintingApp):
 
     async def on_event(self, event: events.Event) -> None:
         """Queue keyboard input in order, and give it priority over background repaints."""
+        if isinstance(event, events.InputEvent | events.Paste) and not self.screen_stack:
+            return  # the console is closing
         if isinstance(event, events.Key | events.MouseDown):
             self._garbage.note_input()
         if isinstance(event, events.Key):
@@ -246,10 +249,11 @@ class PaxosApp(PaintingApp):
 
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
+        if self.screen_stack[-1:] != [self.main] and name != "look.screenshot":
+            return  # a late click must not change the run under a dialog that is about it
         handler_name, _, method = name.partition(".")
         if self._in_lab and handler_name in self.handlers.in_lab:
-            is_busy = isinstance(self.screen, WorkScreen)  # a click may arrive during a long move
-            if not (is_busy or self.handlers.course.refuses(name)):
+            if not self.handlers.course.refuses(name):
                 getattr(self.handlers.in_lab[handler_name](), method)(*args)
             return
         if handler_name not in self.handlers.usual:

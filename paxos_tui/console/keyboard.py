@@ -46,8 +46,8 @@ class Keyboard:
 
     async def drain(self) -> None:
         """Dispatch queued input, stopping while a dialog is opening or handling its answer."""
-        while self._queue:
-            screen = self._app.screen if self._app.screen_stack else None
+        while self._queue and self._app.screen_stack:
+            screen = self._app.screen
             if isinstance(screen, DialogScreen):
                 if screen.is_busy:
                     return

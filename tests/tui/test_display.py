@@ -111,6 +111,7 @@ async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
         assert "accepted #2 to #7 5 of 5 [CHOSEN]" in text.read_text(encoding="utf-8")
         assert diagram.read_text(encoding="utf-8").startswith("sequenceDiagram\n")
         assert console.app.clipboard == text.read_text(encoding="utf-8")
+        assert console.last_message().endswith("asked your terminal to copy the text.")
         await console.press("m", "y")
         text = text.with_stem(f"{text.stem}_2")
         await console.wait_for_status(f"Saved {text}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import time
 from collections import deque
@@ -204,8 +205,9 @@ def numbered_lines(text: str) -> dict[int, str]:
 
 def validate_count(text: str, limit: int = 1_000_000) -> str:
     """Return an error message if `text` is not a valid burst size, else ""."""
-    if text.strip().isdecimal() and 1 <= int(text) <= limit:
-        return ""
+    with contextlib.suppress(ValueError):  # more digits than int() accepts
+        if text.strip().isdecimal() and 1 <= int(text) <= limit:
+            return ""
     return f"{visible(text, 20)!r} is not a number from 1 to {limit:,}."
 
 
