@@ -168,6 +168,7 @@ def test_a_rotten_node_stays_down_with_its_reason_and_the_cluster_goes_on(tmp_pa
     with again:
         assert [n for n in again.nodes if again.status(n) == "broken"] == ["L2", "A1"]
         submit_all(again, ["b"])
+        until(lambda: len(again.history("L1")) >= 2)
         assert [value for _, value in again.history("L1")] == ["a", "b"]
         crashed = {e.node: e.event.kind for e in reader.drain() if e.event.name == "crashed"}  # type: ignore[attr-defined]
     assert set(crashed) == {"A1", "L2"}
@@ -296,7 +297,7 @@ def test_all_nodes_compact_and_a_late_leader_gets_the_snapshot(
         submit_all(cluster, ["set early 1"])
         cluster.fail("L1")
         submit_all(cluster, [f"set k{n} {n}" for n in range(400)])
-        until(lambda: cluster._log("L2").compacted >= 300)
+        until(lambda: all(cluster._log(name).compacted >= 300 for name in ("L2", "L3")))
         until(lambda: all(cluster._running[a].role.compacted >= 300 for a in cluster.acceptors))  # type: ignore[attr-defined]
         first = cluster.subscribe().get(WAIT_TIMEOUT)
         assert isinstance(first, StateReached)

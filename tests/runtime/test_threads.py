@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
+from tests.runtime.test_cluster import until
 
 WAIT_TIMEOUT = 60.0
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
@@ -58,5 +59,5 @@ def test_in_one_thread_a_cluster_outlives_failures_crashes_and_a_new_primary(
         for node in ("L2", "A1", "A2"):
             cluster.recover(node)
         cluster.submit("last").result(WAIT_TIMEOUT)
-        assert len(cluster.history("L1")) >= 52
+        until(lambda: len(cluster.history("L1")) >= 52)  # L2 may have answered
         assert cluster.violation is None

@@ -43,6 +43,7 @@ async def test_a_submitted_value_is_chosen_reported_and_shown() -> None:
             await console.wait_for_status(f"{text} -> {result}, in #")
             await console.wait_for_answers(count)
         assert console.top().endswith(" SAFE ")
+        await console.until(lambda: len(console.values("L1")) == 3)  # L2 may have answered
         state = console.cluster.applied("L1")[1]
         await console.until(lambda: state in "".join(console.rows("state")))
         for value in HARMFUL:
