@@ -20,7 +20,7 @@ run: $(STAMP)
 	$(BIN)/paxos-tui $(ARGS)
 
 test: lint
-	$(BIN)/pytest -n $(JOBS) -m 'not soak' $(ARGS)
+	$(BIN)/pytest -n $(JOBS) --dist worksteal -m 'not soak' $(ARGS)
 
 lint: $(STAMP)
 	$(BIN)/ruff check .

@@ -99,9 +99,9 @@ FORBIDDEN_BUILTINS = {
 
 
 @cache
-def tree(source: str) -> ast.Module:
-    """Parse `source`; cached, because several rules inspect the same files."""
-    return ast.parse(source)
+def nodes(source: str) -> list[ast.AST]:
+    """Return the syntax nodes of `source`; cached, because several rules inspect the same files."""
+    return [*ast.walk(ast.parse(source))]
 
 
 @cache
@@ -112,7 +112,7 @@ def imports(source: str) -> set[str]:
     packages are always imported by their full name.
     """
     found: set[str] = set()
-    for node in ast.walk(tree(source)):
+    for node in nodes(source):
         if isinstance(node, ast.Import):
             found |= {alias.name for alias in node.names}
         elif isinstance(node, ast.ImportFrom):
@@ -122,7 +122,7 @@ def imports(source: str) -> set[str]:
 
 def type_only_imports(source: str) -> set[str]:
     """Return the modules imported under `if TYPE_CHECKING`."""
-    blocks = [node for node in ast.walk(tree(source)) if isinstance(node, ast.If)]
+    blocks = [node for node in nodes(source) if isinstance(node, ast.If)]
     found = [node for node in blocks if ast.unparse(node.test) == "TYPE_CHECKING"]
     return {module for node in found for module in imports("\n".join(map(ast.unparse, node.body)))}
 
@@ -140,7 +140,7 @@ def violations(source: str, package: str) -> list[str]:
             wrong.append(f"imports {module}, and {package} lies below it")
         elif top in UI_MODULES or (package == "roles" and top in IO_MODULES):
             wrong.append(f"imports {module}")
-    calls = [node.func for node in ast.walk(tree(source)) if isinstance(node, ast.Call)]
+    calls = [node.func for node in nodes(source) if isinstance(node, ast.Call)]
     named = {func.id for func in calls if isinstance(func, ast.Name)}
     return wrong + [
         f"calls {name}" for name in sorted(named & FORBIDDEN_BUILTINS) if package == "roles"
@@ -238,7 +238,7 @@ def test_lazy_exports_are_the_objects_that_type_checkers_see(name: str) -> None:
     package = importlib.import_module(name)
     declared = {
         alias.name: getattr(importlib.import_module(node.module), alias.name)
-        for node in ast.walk(tree(Path(package.__file__).read_text(encoding="utf-8")))
+        for node in nodes(Path(package.__file__).read_text(encoding="utf-8"))
         if isinstance(node, ast.ImportFrom)
         for alias in node.names
     }
@@ -275,7 +275,7 @@ def test_no_function_is_longer_than_seventy_lines_and_no_file_than_seven_hundred
     for path in [*ENGINE.rglob("*.py"), *TUI.rglob("*.py")]:
         text = path.read_text(encoding="utf-8")
         assert len(text.splitlines()) <= 700, path.name
-        for node in ast.walk(tree(text)):
+        for node in nodes(text):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 length = (node.end_lineno or node.lineno) - node.lineno + 1
                 assert length <= 70, f"{path.name}: {node.name} has {length} lines: split it"

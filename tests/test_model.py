@@ -12,6 +12,8 @@ from typing import Any
 
 import pytest
 
+from tests.work_budget import one_in
+
 DOCS = Path(__file__).parent.parent / "docs"
 RUNNER = DOCS / "model" / "run.py"
 MODEL = (DOCS / "model" / "paxos.pml").read_text(encoding="utf-8")
@@ -196,9 +198,19 @@ def test_a_wrong_amount_of_memory_is_refused_in_plain_words(memory: str) -> None
 # ---- The model, with SPIN ------------------------------------------------------------------------
 
 
+@pytest.fixture
+def unoptimized(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Compile without optimization, which would take longer than a small search."""
+    monkeypatch.setattr(model, "COMPLETE", (*model.COMPLETE, "-O0"))
+
+
 @needs_spin
-@pytest.mark.parametrize("numbers", [2, 3])
-def test_the_right_rules_never_decide_two_values(numbers: int) -> None:
+@pytest.mark.parametrize("numbers", one_in(2, [2, 3]))
+def test_the_right_rules_never_decide_two_values(
+    numbers: int, request: pytest.FixtureRequest
+) -> None:
+    if numbers == 2:
+        request.getfixturevalue("unoptimized")
     (case,) = (c for c in model.RIGHT if (c.acceptors, c.numbers) == (3, numbers))
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == "safe"
@@ -206,7 +218,7 @@ def test_the_right_rules_never_decide_two_values(numbers: int) -> None:
 
 
 @needs_spin
-@pytest.mark.parametrize("case", model.WRONG, ids=lambda case: case.rule)
+@pytest.mark.parametrize("case", one_in(7, model.WRONG), ids=lambda case: case.rule)
 def test_a_wrong_rule_is_caught_by_a_path_as_long_as_the_document_says(case: Any) -> None:
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == case.expected
@@ -218,7 +230,9 @@ def test_a_wrong_rule_is_caught_by_a_path_as_long_as_the_document_says(case: Any
 
 
 @needs_spin
-@pytest.mark.parametrize("case", [c for c in model.WRONG if c.numbers == 3], ids=lambda c: c.rule)
+@pytest.mark.parametrize(
+    "case", one_in(3, [c for c in model.WRONG if c.numbers == 3]), ids=lambda c: c.rule
+)
 def test_a_rule_said_to_need_three_numbers_is_not_caught_with_two(case: Any) -> None:
     fewer = model.replace(case, numbers=2)
     assert model.search(fewer, TOOLS, MEMORY_MB).found == "safe"
@@ -231,17 +245,24 @@ def test_a_rule_that_does_not_exist_is_no_right_one() -> None:
 
 
 @needs_spin
-def test_a_search_that_runs_out_of_memory_is_not_called_safe() -> None:
-    done = run("--rule", "right", "--small", "--memory", "9")
-    assert "unfinished" in done.stdout
-    assert done.returncode == 1
+@pytest.mark.usefixtures("unoptimized")
+def test_a_search_that_runs_out_of_memory_is_not_called_safe(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(sys, "argv", ["run.py", "--rule", "right", "--small", "--memory", "9"])
+    assert model.main() == 1
+    assert "unfinished" in capsys.readouterr().out
 
 
 @needs_spin
-def test_the_table_says_what_was_expected_found_and_visited() -> None:
-    done = run("--small", "--rule", "right", "--rule", "QuorumsDoNotMeet", "--story")
-    assert done.returncode == 0
-    lines = done.stdout.splitlines()
+@pytest.mark.usefixtures("unoptimized")
+def test_the_table_says_what_was_expected_found_and_visited(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    rules = ("--rule", "right", "--rule", "QuorumsDoNotMeet")
+    monkeypatch.setattr(sys, "argv", ["run.py", "--small", *rules, "--story"])
+    assert model.main() == 0
+    lines = capsys.readouterr().out.splitlines()
     assert lines[0].split() == [
         "rules", "acceptors", "numbers", "quorums", "expected", "found", "states", "seconds",
         "steps",

@@ -69,7 +69,10 @@ def test_every_case_is_looked_at_and_its_shares_are_all_of_the_time(
 @pytest.mark.parametrize(
     "sampler",
     [
-        partial(cpu_profile.profile_cluster, 1, 0.0, ours.Setup(options=BARE)),
+        pytest.param(
+            partial(cpu_profile.profile_cluster, 1, 0.0, ours.Setup(options=BARE)),
+            marks=pytest.mark.soak,
+        ),
         partial(cpu_profile.simulated, 100, checks=True),
     ],
 )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 import sys
 import time
@@ -63,8 +62,6 @@ class LocalCluster:
                 stdout=subprocess.PIPE,
                 stderr=log,
                 text=True,
-                # Without cached bytecode, compiling would take most of each node's CPU time.
-                env={**os.environ, "PYTHONDONTWRITEBYTECODE": ""},
             )
         assert self.process.stdout.readline().startswith("ready:"), self.log_file.read_text()
 

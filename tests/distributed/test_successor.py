@@ -22,6 +22,7 @@ from paxos_engine.storage.manifest import read_manifest
 from tests.distributed.harness import TIMEOUT, LocalCluster
 from tests.released.write import KEYS, ROUNDS
 from tests.tui.command import call
+from tests.work_budget import one_in
 
 RELEASES = sorted(Path(__file__).parents[1].glob("released/*/data.tar.xz"))
 SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}
@@ -123,7 +124,7 @@ def interrupt_at(step: int, patch: pytest.MonkeyPatch) -> None:
         patch.setattr(SystemDevice, name, guard(getattr(SystemDevice, name)))
 
 
-@pytest.mark.parametrize("kind", ["data directory", "processes"])
+@pytest.mark.parametrize("kind", one_in(2, ["processes", "data directory"]))
 def test_it_can_be_repeated_after_an_interruption_at_any_step(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kind: str
 ) -> None:

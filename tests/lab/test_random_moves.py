@@ -55,7 +55,7 @@ def assert_safe(lab):
     assert not [e for e in lab.entries if isinstance(e.event, Crashed) and "Error" in e.event.kind]
 
 
-@pytest.mark.parametrize("seed", seeds(5, 105))
+@pytest.mark.parametrize("seed", seeds(3, 105))
 def test_from_a_scenario(seed, tmp_path):
     rng = random.Random(seed)
     scenario = SCENARIOS[seed * 11 % len(SCENARIOS)]
@@ -68,7 +68,7 @@ def test_from_a_scenario(seed, tmp_path):
     assert tuple(lab.history(1)) == original[1 : lab.begins + 1]
 
 
-@pytest.mark.parametrize("seed", seeds(4, 60))
+@pytest.mark.parametrize("seed", seeds(2, 60))
 def test_from_the_built_in_starts(seed, tmp_path):
     lab = (Lab, Lab.single)[seed % 2](acceptors=3 + seed % 3)
     play_at_random(lab, random.Random(seed), tmp_path / "branch")

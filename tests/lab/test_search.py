@@ -11,8 +11,9 @@ from paxos_engine.lab.search import SAFETY_RULES, break_it
 from paxos_engine.roles.events import SnapshotMade
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
+from tests.work_budget import one_in
 
-QUICK = ("forget-votes", "compacted-is-empty", "highest-sequence")
+QUICK = ("forget-votes", "highest-sequence")
 
 
 def first_finding(lab, rule):
@@ -38,7 +39,7 @@ def test_each_safety_rule_is_broken_by_moves_that_the_right_rules_survive(rule):
     assert (lab.violations, lab.linearizability()) == ([], None)
 
 
-@pytest.mark.parametrize("start", [Lab, Lab.single])
+@pytest.mark.parametrize("start", one_in(2, [Lab, Lab.single]))
 def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start, tmp_path):
     lab = start()
     steps = [*break_it(lab, "own-value")]

@@ -29,12 +29,13 @@ from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.json_codec import to_json
+from tests.work_budget import one_in
 
 UNSAFE = [rule for rule in WRONG_RULES.values() if rule.breaks == "safety"]
 ENDLESS = [rule for rule in WRONG_RULES.values() if rule.breaks == "liveness"]
 
-QUICK_TO_SHRINK = ("half-is-enough", "count-messages", "never-again")
-"""Two safety failures and one liveness failure that shrink quickly; `make soak` does the rest."""
+QUICK_TO_SHRINK = ("half-is-enough", "never-again")
+"""A safety failure and a liveness failure that shrink quickly; `make soak` does the rest."""
 
 SERVERS, COMMANDS, ACTS = 6, 3, 5
 """The maximum servers (leaders and acceptors), commands and faults of a shrunk stuck run."""
@@ -153,8 +154,9 @@ def trace_of(small: Shrunk) -> list[str]:
     return [json.dumps(to_json(entry)) for entry in entries]
 
 
-def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers() -> None:
-    rule = WRONG_RULES["local-read"]
+@pytest.mark.parametrize("name", one_in(2, ["half-is-enough", "local-read"]))
+def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers(name: str) -> None:
+    rule = WRONG_RULES[name]
     small = shrink_seed(seed_of(rule), rule.rules)
     assert small is not None
     lines = trace_of(small)

@@ -63,7 +63,7 @@ def plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     return SimulationPlan(seed, config, faults, acts, tuple(sorted(asks)), storm=13.0)
 
 
-@pytest.mark.parametrize("seed", one_in(2, range(4)))
+@pytest.mark.parametrize("seed", one_in(4, range(4)))
 def test_reads_are_linearizable_across_takeovers_and_a_late_leader(seed: int) -> None:
     entries: list[Entry] = []
     outcome = run_plan(plan(seed), (entries.append,))

@@ -17,6 +17,7 @@ from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.files import file_lines
 from paxos_engine.trace.json_codec import to_line
 from tests.simulation.test_campaign import Deaf, Falls
+from tests.work_budget import one_in
 
 OWN_VALUE = WRONG_RULES["own-value"].rules
 NO_OP = WRONG_RULES["no-op-at-once"].rules
@@ -27,7 +28,7 @@ def entries(path: Path) -> list[Entry]:
     return list(read_trace(path))
 
 
-@pytest.mark.parametrize("name", ["run.jsonl", "run.jsonl.gz", "run.jsonl.zst"])
+@pytest.mark.parametrize("name", one_in(3, ["run.jsonl.gz", "run.jsonl", "run.jsonl.zst"]))
 def test_a_run_is_written_as_it_is_played_and_the_same_again(tmp_path: Path, name: str) -> None:
     again = tmp_path / f"again-{name}"
     tally = record_run(5, tmp_path / name, RIGHT, "paxos-tui explore")

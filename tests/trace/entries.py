@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import types
 import typing
+from functools import cache
 from typing import Any
 
 from hypothesis import strategies as st
@@ -56,6 +57,7 @@ def strategy_for(hint: Any) -> st.SearchStrategy[Any]:
     raise TypeError(f"no strategy for {hint}")
 
 
+@cache
 def instances_of(kind: type[Any]) -> st.SearchStrategy[Any]:
     """Return a strategy for an event or a message."""
     hints = typing.get_type_hints(kind)
@@ -64,6 +66,7 @@ def instances_of(kind: type[Any]) -> st.SearchStrategy[Any]:
     )
 
 
+@cache
 def entries_of(event: type[Event]) -> st.SearchStrategy[Entry]:
     """Return a strategy for entries of one event type."""
     return st.builds(Entry, st.integers(0, 2**60), seconds, texts, instances_of(event))

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import subprocess
+from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
+from unittest.mock import patch
 
 import pytest
 import textual.app
 import textual.pilot
+from textual.css.stylesheet import Stylesheet
 from textual.pilot import Pilot
 from textual.widgets import Input
 
@@ -98,6 +102,23 @@ def a_key_waits_for_its_effect_alone(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Pilot, "_wait_for_screen", thrice)
     monkeypatch.setattr(textual.app, "wait_for_idle", soon)
     monkeypatch.setattr(textual.pilot, "wait_for_idle", soon)
+
+
+@pytest.fixture(autouse=True, scope="session")
+def styles_are_parsed_once_for_each_theme() -> Iterator[None]:
+    """Share Textual's cache of parsed rules between consoles, instead of starting one for each."""
+    parse_rules = Stylesheet._parse_rules
+    caches: defaultdict[object, dict[object, object]] = defaultdict(dict)
+
+    def shared(self: Stylesheet, *args: Any, **options: Any) -> object:
+        own, self._parse_cache = self._parse_cache, caches[frozenset(self._variables.items())]
+        try:
+            return parse_rules(self, *args, **options)
+        finally:
+            self._parse_cache = own  # Textual empties it when the theme changes
+
+    with patch.object(Stylesheet, "_parse_rules", shared):
+        yield
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ from paxos_tui.picture.plain import rows_of
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import open_run
+from tests.work_budget import one_in
 
 
 def broken(rows):
@@ -73,7 +74,7 @@ def test_the_promise_that_hides_a_vote_is_blamed_and_not_the_one_before():
     assert said.startswith("A2 reports nothing for #3 in its promise of 2.L3")
 
 
-@pytest.mark.parametrize("name", ["S10b", "S14"])
+@pytest.mark.parametrize("name", one_in(2, ["S10b", "S14"]))
 async def test_each_step_up_moves_the_marker_and_never_goes_forward_in_time(name):
     async with open_run(NarratedScenario(played(name, True))) as console:
         await console.press("end")

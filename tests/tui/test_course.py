@@ -19,6 +19,7 @@ from tests.tui.driving import lines_of, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.test_learn_cli import COURSE, EXAMPLE
 from tests.tui.test_picture import painted
+from tests.work_budget import one_in
 
 SOLUTIONS = {
     "two-phases": (". . . . . . . . . . . .", ""),
@@ -60,7 +61,7 @@ async def read_introduction(console: LabDriver) -> None:
         await console.keys("1" if "answer with" in text(console) else "enter")
 
 
-@pytest.mark.parametrize("name", [each.scenario.id for each in COURSE.lessons])
+@pytest.mark.parametrize("name", one_in(5, [each.scenario.id for each in COURSE.lessons]))
 async def test_a_lesson_is_solved_by_keys(name: str) -> None:
     keys, instead = SOLUTIONS[name]
     async with open_lab(lesson(name), fps=0) as console:

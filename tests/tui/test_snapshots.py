@@ -65,7 +65,7 @@ def _row(app: PaxosApp) -> str:
     return "".join(part.text for line in found for part in line.parts)
 
 
-@pytest.mark.parametrize(("situation", "size"), one_in(2, product(SITUATIONS, SIZES)))
+@pytest.mark.parametrize(("situation", "size"), one_in(4, product(SITUATIONS, SIZES)))
 def test_a_situation(snap_compare: Any, situation: str, size: str) -> None:
     app = console(SITUATIONS[situation])
     assert snap_compare(app, terminal_size=SIZES[size], run_before=to_the_end)
@@ -75,7 +75,7 @@ def test_looking_back(snap_compare: Any) -> None:
     assert snap_compare(console("S04"), terminal_size=(120, 36), run_before=look_back)
 
 
-@pytest.mark.parametrize("theme", ["paxos-contrast", "paxos-light", "paxos-safe"])
+@pytest.mark.parametrize("theme", one_in(3, ["paxos-light", "paxos-contrast", "paxos-safe"]))
 def test_every_other_theme_once(snap_compare: Any, theme: str) -> None:
     app = console("no_quorum", theme=theme)
     assert snap_compare(app, terminal_size=(120, 36), run_before=to_the_end)

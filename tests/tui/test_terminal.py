@@ -88,7 +88,9 @@ finally:
 """A script that runs the program and reports the resources left after a clean exit."""
 
 
-@pytest.mark.parametrize("controls", [True, False], ids=["by SIGHUP", "without a signal"])
+@pytest.mark.parametrize(
+    "controls", one_in(2, [False, True]), ids=["without a signal", "by SIGHUP"]
+)
 def test_a_terminal_that_dies_under_load_leaves_no_thread_and_no_socket(
     tmp_path: Path, controls: bool
 ) -> None:

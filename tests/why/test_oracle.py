@@ -11,7 +11,7 @@ import pytest
 from paxos_engine import Entry
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import RIGHT, Rules
-from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, perform, shipped_scenarios
+from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, shipped_scenarios
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.view import ClusterView
@@ -24,11 +24,12 @@ from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
 from paxos_engine.why.sentences import SENTENCES, unseen
 from paxos_engine.why.takeover import explain_takeover
+from tests.bundled_scenarios import played
 from tests.why.oracle import GENERAL_KINDS, unconfirmed
 from tests.why.oracle_instances import SENTENCE_CHECKS
 from tests.why.trace_prefix import TracePrefix
 from tests.why.write_golden import explained, is_wrong
-from tests.work_budget import seeds
+from tests.work_budget import one_in, seeds
 
 Questions: TypeAlias = Callable[[Evidence, Sequence[Entry]], Iterable[Explanation]]
 """Produces the explanations to check at a moment, from the available entries."""
@@ -118,7 +119,7 @@ def test_each_kind_of_sentence_is_confirmed_by_the_oracle() -> None:
     assert {*SENTENCES} - {*unseen.SENTENCES} - GENERAL_KINDS == {*SENTENCE_CHECKS}
 
 
-@seeds(3, many=60)
+@seeds(1, many=60)
 def test_what_is_said_of_an_instance_is_true_whatever_happens(seeds: range) -> None:
     for seed in seeds:
         entries = run(seed)
@@ -129,7 +130,7 @@ def test_what_is_said_of_an_instance_is_true_whatever_happens(seeds: range) -> N
         assert false_sentences(short, moments(short, seed)) == [], f"{seed}, without messages"
 
 
-@seeds(4, many=60)
+@seeds(1, many=60)
 def test_what_is_said_of_nodes_commands_and_events_is_true_whatever_happens(seeds: range) -> None:
     for seed in seeds:
         entries = run(seed)
@@ -156,7 +157,7 @@ def test_what_is_said_of_takeovers_and_long_waits_is_true(seed: int) -> None:
     assert false_sentences(entries, range(377, len(entries), 120), ask=takeovers) == []
 
 
-@pytest.mark.parametrize("rule", WRONG_RULES.values(), ids=lambda rule: rule.name)
+@pytest.mark.parametrize("rule", one_in(4, WRONG_RULES.values()), ids=lambda rule: rule.name)
 @seeds(1, many=8)
 def test_what_is_said_is_true_where_a_rule_is_broken(seeds: range, rule: WrongRule) -> None:
     for seed in seeds:
@@ -170,7 +171,7 @@ def test_what_is_said_is_true_where_a_rule_is_broken(seeds: range, rule: WrongRu
 def test_what_is_said_of_a_scenario_is_true_and_names_what_was_wrong(
     scenario: Scenario, wrong: bool
 ) -> None:
-    performance = perform(scenario, wrong)
+    performance = played(scenario.id, wrong)
     entries = performance.entries
     when = [len(entries) * part // 4 for part in range(1, 5)]
     assert false_sentences(entries, when, foresee=not wrong) == []
