@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from importlib import resources
+from importlib.resources.abc import Traversable
 from typing import Final
 
 from paxos_engine.scenarios.model import Scenario
@@ -26,10 +27,20 @@ TOPICS: Final = {
 
 def shipped_scenarios() -> list[Scenario]:
     """Return all built-in scenarios, sorted by id, with the museum (M) scenarios last."""
-    folder = resources.files("paxos_engine.scenarios") / "canon"
-    files = [file for file in folder.iterdir() if file.name.endswith(SUFFIX)]
-    texts = {file.name.removesuffix(SUFFIX): file.read_text(encoding="utf-8") for file in files}
-    return [parse_scenario(texts[name], name) for name in sorted(texts, key=_order)]
+    return [_parse(name) for name in _names()]
+
+
+def _names() -> list[str]:
+    files = [file.name for file in _folder().iterdir() if file.name.endswith(SUFFIX)]
+    return sorted((file.removesuffix(SUFFIX) for file in files), key=_order)
+
+
+def _parse(name: str) -> Scenario:
+    return parse_scenario((_folder() / f"{name}{SUFFIX}").read_text(encoding="utf-8"), name)
+
+
+def _folder() -> Traversable:
+    return resources.files("paxos_engine.scenarios") / "canon"
 
 
 def _order(name: str) -> tuple[bool, str]:
@@ -38,7 +49,7 @@ def _order(name: str) -> tuple[bool, str]:
 
 def shipped_scenario(name: str) -> Scenario | None:
     """Return the built-in scenario with the id `name`, ignoring case, or None."""
-    return next((s for s in shipped_scenarios() if s.id.lower() == name.lower()), None)
+    return next((_parse(each) for each in _names() if each.lower() == name.lower()), None)
 
 
 def scenarios_by_topic() -> dict[str, list[Scenario]]:
