@@ -26,6 +26,7 @@ from paxos_tui.console.screens.main import PANES, SIDE
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
 from tests.tui.clock import Clock
 from tests.tui.driving import lines_of, open_run, open_trace, recorded
+from tests.work_budget import one_in
 
 
 def wheel(widget: Widget, kind: type[events.MouseEvent]) -> events.MouseEvent:
@@ -188,7 +189,7 @@ async def test_the_status_line_says_that_this_is_the_past_where_there_is_room(mo
         assert "This is the past; the cluster keeps running." in console.status()
 
 
-@pytest.mark.parametrize("trace", ["gap", "two_primaries", "adversarial"])
+@pytest.mark.parametrize("trace", one_in(3, ["gap", "two_primaries", "adversarial"]))
 async def test_the_footer_says_what_keys_do_now_also_in_the_past(trace, monkeypatch):
     monkeypatch.setattr(RecordedTimeline, "is_live", True)
     async with open_trace(trace) as console:

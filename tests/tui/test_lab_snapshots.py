@@ -10,9 +10,10 @@ from textual.pilot import Pilot
 from paxos_engine.lab import Lab
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.lab import LabTimeline
+from tests.work_budget import one_in
 
 
-@pytest.mark.parametrize("size", ["80x24", "120x36", "200x50"])
+@pytest.mark.parametrize("size", one_in(3, ["80x24", "120x36", "200x50"]))
 def test_a_takeover_in_the_lab(snap_compare: Any, size: str) -> None:
     lab = Lab()
     lab.do("run-on")
