@@ -11,7 +11,6 @@ from typing import Any, TypeVar
 import click
 
 from paxos_engine import ConfigError, StorageError
-from paxos_engine.distributed.log_format import printable
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -46,4 +45,6 @@ def one_line_errors(*also: type[Exception]) -> Iterator[None]:
     try:
         yield
     except expected as error:
+        from paxos_engine.distributed.log_format import printable  # noqa: PLC0415 - slow to import
+
         raise click.ClickException(printable(str(error))) from error
