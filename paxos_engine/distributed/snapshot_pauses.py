@@ -6,6 +6,7 @@ hold their election timers. This affects only when a leader takes over, never wh
 
 from __future__ import annotations
 
+import ctypes
 import time
 from collections.abc import Callable
 from typing import Final
@@ -48,6 +49,7 @@ class SnapshotPauses:
         if not self._is_pausing:
             self._is_pausing = True
             self._pump.announce_pause(self._peers, begins=True)
+            _release_free_memory()
 
     def _on_notice(self, peer: str, begins: bool) -> None:
         if begins:
@@ -62,3 +64,9 @@ class SnapshotPauses:
         # After a pause, the primary needs one round of heartbeats to hear from a quorum again.
         wait = election.timing.election_timeout + election.timing.heartbeat_every
         election.suspect_at = max(election.suspect_at, self._clock() + wait)
+
+
+def _release_free_memory() -> None:
+    """Return the memory of compacted commands: glibc keeps it, but a snapshot cannot use it."""
+    if (trim := getattr(ctypes.CDLL(None), "malloc_trim", None)) is not None:
+        trim(0)
