@@ -31,6 +31,9 @@ from paxos_engine.runtime.subscription import (
 PAGE_TIMEOUT: Final = 3.0
 """Seconds after which the next leader is asked."""
 
+CHECK_MILLISECONDS: Final = 100
+"""How often a waiting subscription wakes; a program may have hundreds of them."""
+
 _log = logging.getLogger(__name__)
 
 
@@ -201,7 +204,7 @@ class _Fetcher:
         number = leader.send(request)
         deadline = time.monotonic() + PAGE_TIMEOUT
         while number and self._wants_more and leader.is_connected() and time.monotonic() < deadline:
-            leader.socket.poll(POLL_MILLISECONDS)
+            leader.socket.poll(CHECK_MILLISECONDS)
             if (response := leader.receive()) is not None and response.id == number:
                 return response.result(HistoryPage)
         return None
