@@ -88,7 +88,7 @@ USAGE: Final = {
 _COMMAND_PREFIXES: Final = frozenset(word[:3] for word in USAGE)
 """A fast check: a value without one of these prefixes is not parsed."""
 
-_KEYS_PER_WRITE: Final = 32
+_KEYS_PER_WRITE: Final = 8
 
 ABSENT: Final = "(none)"
 
