@@ -99,9 +99,15 @@ FORBIDDEN_BUILTINS = {
 
 
 @cache
+def tree(source: str) -> ast.Module:
+    """Parse `source`; cached, because several rules inspect the same files."""
+    return ast.parse(source)
+
+
+@cache
 def nodes(source: str) -> list[ast.AST]:
-    """Return the syntax nodes of `source`; cached, because several rules inspect the same files."""
-    return [*ast.walk(ast.parse(source))]
+    """Return the syntax nodes of `source`."""
+    return [*ast.walk(tree(source))]
 
 
 @cache
