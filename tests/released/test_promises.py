@@ -47,7 +47,8 @@ def test_a_program_or_script_written_against_it_finds_all_that_it_uses(release: 
 @each_release
 def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_path: Path) -> None:
     with tarfile.open(release / "data.tar.xz") as archive:
-        archive.extractall(tmp_path, filter="data")
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
+        archive.extractall(tmp_path)
     assert read(tmp_path / "stopped") == [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
     answered = int((release / "answered.json").read_text(encoding="utf-8"))
     for key, found in enumerate(read(tmp_path / "killed")):
