@@ -92,7 +92,8 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
 @pytest.mark.parametrize("ending", ["stopped", "killed"])
 def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:
     with tarfile.open(archive) as files:
-        files.extractall(tmp_path, filter="data")
+        files.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
+        files.extractall(tmp_path)
     old, new = tmp_path / ending, tmp_path / "new"
     for lost in ("L1", "L2", "A1"):
         shutil.rmtree(old / lost)
