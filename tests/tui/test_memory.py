@@ -25,7 +25,10 @@ SPACING = 4
 @pytest.fixture
 def no_collector() -> Iterator[None]:
     gc.disable()
+    # Held, so that the counts do not change when a thread of an earlier test drops one.
+    earlier = [each for each in gc.get_objects() if type(each) in (ClusterView, Ladder, Strip)]
     yield
+    earlier.clear()
     gc.enable()
 
 
