@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from operator import itemgetter
 from typing import Final
@@ -25,6 +25,9 @@ NEAR_SPACING: Final = 512
 """Entries between checkpoints near the cursor; a step back replays at most this many."""
 
 MAX_NEAR_CHECKPOINTS: Final = 8
+
+SEARCH_ENTRIES: Final = 512
+"""Entries read at a time in search of an event or a time, so that the screen goes on."""
 
 LOOKAHEAD_ENTRIES: Final = 1_000
 """Entries read after the cursor to build the upcoming ladder rows."""
@@ -254,11 +257,13 @@ class Cursor:
 
     def go_to_event(self, seq: int) -> None:
         """Go to event `seq`, or to the preceding event if that one is missing."""
-        self._set_target(f"event {seq:,}", lambda: self._event(seq))
+        search = self._search(lambda entry: entry.seq, seq, 0)
+        self._set_target(f"event {seq:,}", lambda: self._cache.line_of(seq) or next(search))
 
     def go_to_time(self, seconds: float) -> None:
         """Go to the last event at or before `seconds` since the start of the run."""
-        self._set_target(f"{seconds:g} s", lambda: self._last(lambda entry: entry.t, seconds, None))
+        search = self._search(lambda entry: entry.t, seconds, None)
+        self._set_target(f"{seconds:g} s", lambda: next(search))
 
     def go_to_instance(self, instance: int) -> None:
         """Go to the first event that names an instance."""
@@ -350,19 +355,15 @@ class Cursor:
             return None
         return self.index.place.line if fallback is None else fallback
 
-    def _event(self, seq: int) -> int | None:
-        return self._cache.line_of(seq) or self._last(lambda entry: entry.seq, seq, 0)
-
-    def _last(
+    def _search(
         self, key: Callable[[Entry], float], limit: float, fallback: int | None
-    ) -> int | None:
-        """Return the last line whose key is at most `limit`, or None until it is indexed.
+    ) -> Iterator[int | None]:
+        """Yield None after each bit of work, and then the last line whose key is at most `limit`.
 
-        If every key is below `limit`, return `fallback` if given, else the last line.
+        If every key is below `limit`, the result is `fallback` if given, else the last line.
         """
-        last = key(self.index.place.entry)
-        if last <= limit:
-            return self._end(fallback if last < limit else None)
+        while (last := key(self.index.place.entry)) <= limit:
+            yield self._end(fallback if last < limit else None)
         start = self.source.start
         for _, checkpoint in self.index.checkpoints:
             if key(checkpoint.place.entry) <= limit:
@@ -370,7 +371,9 @@ class Cursor:
         line, reader = start.line, self.source.read(start)
         while (entry := next(reader, None)) and key(entry) <= limit:
             line = reader.line
-        return line
+            if line % SEARCH_ENTRIES == 0:
+                yield None
+        yield line
 
 
 def _covers(ladder: Ladder, seq: int) -> bool:

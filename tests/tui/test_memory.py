@@ -125,3 +125,18 @@ def test_a_full_collection_needs_growth_and_waits_for_a_pause_of_the_user(
     collector.poll()
     collector.poll()
     assert generations == [2 if is_full else 1, 1]
+
+
+def test_the_search_for_an_event_far_from_a_checkpoint_takes_many_steps(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("paxos_tui.timeline.cursor.SEARCH_ENTRIES", 100)
+    entries = played(NAME, False).entries
+    cursor = RecordedTimeline(MemorySource(entries), NAME).cursor
+    cursor.index.advance(len(entries))
+    cursor.go_to_event(1_000)
+    for _ in range(10):
+        cursor.work(len(entries))
+        assert cursor.position == 0
+    assert cursor.finish_seek()
+    assert cursor.place.entry == entries[1_000]
