@@ -195,7 +195,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def table(self) -> LineTable | None:
         """Return the active table, or None if the ladder is active."""
-        return self._lists.get(self._active)
+        table = self._lists.get(self._active)
+        if table is not None and table.view is None and self._timeline is not None:
+            table.load(self._timeline.view)  # a key may reach it before its first paint
+        return table
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Disable pane navigation while the terminal is too small."""

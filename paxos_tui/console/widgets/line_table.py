@@ -76,6 +76,11 @@ class LineTable(ScrollView, Drawn, can_focus=True):
             self.refresh_changed()
         return self
 
+    def load(self, view: ClusterView) -> None:
+        """Read the rows of `view`, without painting or scrolling."""
+        self.view = view
+        self.fingerprint(view)
+
     def invalidate(self) -> None:
         """Force an update at the next `show`."""
         self._painted = None
