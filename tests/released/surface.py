@@ -10,20 +10,29 @@ from typing import Any
 import click
 
 import paxos_engine
-from paxos_engine import scenarios, simulation
+from paxos_engine import lab, scenarios, simulation
+from paxos_engine.lab.search import break_it
+from paxos_engine.lab.what_if import what_if
 from paxos_engine.roles.machine import Outcome
 from paxos_tui.cli import cli
 
+DOCUMENTED = {
+    "lab.search.break_it": break_it,
+    "lab.what_if.what_if": what_if,
+    "roles.machine.Outcome": Outcome,
+}
+"""What a released manual page imports from a module."""
+
 
 def exports() -> dict[str, Any]:
-    """Return the exports of the three packages by name, and `Outcome`, which machines return."""
-    packages = {"": paxos_engine, "scenarios.": scenarios, "simulation.": simulation}
+    """Return the exports of the public packages by name, and `DOCUMENTED`."""
+    packages = {"": paxos_engine, "lab.": lab, "scenarios.": scenarios, "simulation.": simulation}
     found = {
         prefix + name: getattr(package, name)
         for prefix, package in packages.items()
         for name in getattr(package, "__all__", ())
     }
-    return {**found, "roles.machine.Outcome": Outcome}
+    return {**found, **DOCUMENTED}
 
 
 def surface() -> dict[str, Any]:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
 import json
+import re
+import shutil
 import tarfile
 from pathlib import Path
 
@@ -15,19 +18,26 @@ from paxos_engine import (
     Judgement,
     NodeView,
     Violation,
+    connect,
     read_past,
     read_trace,
 )
 from paxos_engine.checks.offline import Proof, judge_trace
+from paxos_engine.distributed.create import free_ports
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
+from tests.distributed.harness import LocalCluster
 from tests.released.surface import lacking, moved, positions, surface
 from tests.released.write import KEYS, ROUNDS, SHAPE, WRONG_RULE
+from tests.tui.command import call
 
 RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/surface.json"))
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name)
 each_release_with_turns = pytest.mark.parametrize(
     "release", [path for path in RELEASES if path.name != "56a55b2"], ids=lambda path: path.name
+)
+each_release_with_lab = pytest.mark.parametrize(
+    "release", [path for path in RELEASES if (path / "branches").exists()], ids=lambda p: p.name
 )
 
 REORDERED = {"56a55b2": {"Judgement": "violations", "NodeView": "lacks_keys"}}
@@ -112,6 +122,50 @@ def test_scenario_files_play_as_they_expect(release: Path, wrong: bool) -> None:
     performance = perform(read_scenario(release / "scenario.toml"), wrong)
     assert performance.good
     assert (performance.violation is not None) == wrong
+
+
+@each_release_with_lab
+@pytest.mark.parametrize("start", ["lab", "single", "continued"])
+def test_saved_branches_play_as_they_expect(release: Path, start: str) -> None:
+    scenario = read_scenario(release / "branches" / f"{start}.toml")
+    performance = perform(scenario)
+    assert performance.checks
+    assert performance.good
+
+
+@each_release_with_lab
+def test_lessons_pass_their_check(release: Path) -> None:
+    result = call("learn", str(release / "lessons"), "--check")
+    assert (result.returncode, result.stderr) == (0, "")
+    assert "adopt" in result.stdout
+
+
+@each_release_with_lab
+def test_course_progress_is_kept(
+    release: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    (tmp_path / "paxos-tui").mkdir()
+    shutil.copyfile(release / "progress.json", tmp_path / "paxos-tui" / "progress.json")
+    lessons = json.loads(call("learn", "--list", "--json").stdout)
+    assert [lesson["status"] for lesson in lessons[:3]] == ["solved", "watched", "new"]
+
+
+@each_release_with_lab
+def test_cluster_directories_start_with_all_that_was_answered(
+    release: Path, tmp_path: Path
+) -> None:
+    with tarfile.open(release / "nodes.tar.xz") as archive:
+        archive.extractall(tmp_path, filter="data")
+    spec = tmp_path / "nodes" / "cluster.toml"
+    ports = itertools.count(free_ports(7 * 3), 3)  # seven nodes with three ports each
+    text = spec.read_text(encoding="utf-8")
+    text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(next(ports)), text)
+    spec.write_text(text, encoding="utf-8")
+    with LocalCluster(spec.parent), connect(spec.parent) as cluster:
+        answers = [cluster.submit(f"get k{key}") for key in range(KEYS)]
+        found = [int(answer.result(60).result) for answer in answers]
+    assert found == [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
 
 
 def test_a_parameter_may_be_appended_but_not_inserted() -> None:

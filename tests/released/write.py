@@ -14,10 +14,14 @@ import sys
 import tarfile
 import tempfile
 from pathlib import Path
+from unittest.mock import patch
 
-from paxos_engine import Cluster, ClusterConfig, scenarios
+from paxos_engine import Cluster, ClusterConfig, Lab, connect, scenarios
+from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run
+from paxos_tui.course.progress import CourseProgress
+from tests.distributed.harness import LocalCluster
 from tests.released.surface import positions, surface
 
 KEYS = 20
@@ -55,6 +59,9 @@ def main(folder: Path) -> None:
         with tarfile.open(folder / "data.tar.xz", "w:xz") as archive:
             archive.add(stopped, "stopped", filter=_without_owner)
             archive.add(killed, "killed", filter=_without_owner)
+        _write_processes(folder, Path(scratch) / "nodes")
+        _write_course(folder, Path(scratch))
+    _write_branches(folder)
 
 
 def write_surface(folder: Path) -> None:
@@ -62,6 +69,43 @@ def write_surface(folder: Path) -> None:
     for name, content in (("surface", surface()), ("positions", positions())):
         text = json.dumps(content, indent=1, sort_keys=True)
         (folder / f"{name}.json").write_text(text + "\n", encoding="utf-8")
+
+
+def _write_processes(folder: Path, directory: Path) -> None:
+    """Archive the directory of a cluster of processes that has answered some commands."""
+    with LocalCluster(directory), connect(directory) as cluster:
+        for n in range(KEYS * ROUNDS):
+            cluster.submit(f"set k{n % KEYS} {n}").result(60)
+    with tarfile.open(folder / "nodes.tar.xz", "w:xz") as archive:
+        archive.add(directory, "nodes", filter=_without_owner)
+
+
+def _write_course(folder: Path, state: Path) -> None:
+    """Copy a lesson, and save the progress of a user who solved one and watched the next."""
+    (folder / "lessons").mkdir(exist_ok=True)
+    shutil.copyfile(BUILT_IN / "04-adopt.toml", folder / "lessons" / "adopt.toml")
+    course = read_course()
+    with patch.dict(os.environ, XDG_STATE_HOME=str(state)):
+        progress = CourseProgress(course)
+        progress.record(course.lessons[0], "solved")
+        progress.record(course.lessons[1], "watched")
+    shutil.copyfile(progress.path, folder / "progress.json")
+
+
+def _write_branches(folder: Path) -> None:
+    """Save a branch from each start: a new lab, the textbook case, and a live cluster."""
+    (folder / "branches").mkdir(exist_ok=True)
+    with Cluster(ClusterConfig(**SHAPE, past_bytes=1 << 20)) as cluster:
+        cluster.submit("set x 1").result(60)
+        continued = Lab.from_cluster(cluster)
+    for name, lab, moves in (
+        ("lab", Lab(), ["deliver accept L1->A1", "lose accept L1->*", "fail L1", "claim L2"]),
+        ("single", Lab.single(), ["claim L1", "deliver prepare L1->*"]),
+        ("continued", continued, ["submit Z at L2"]),
+    ):
+        for move in (*moves, "run-on"):
+            lab.do(move)
+        lab.save(folder / "branches" / f"{name}.toml")
 
 
 def _without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
