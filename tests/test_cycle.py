@@ -132,16 +132,16 @@ class LazyRecordRole(Role):
     name = "L1"
 
     def __init__(self) -> None:
-        self._mark = self._bound = 0
+        self._mark = self._required_mark = 0
 
     def receive(self, envelope: Envelope, now: float) -> Effects:
-        effects = Effects(self._mark, self._bound)
+        effects = Effects(self._mark, self._required_mark)
         if isinstance(envelope.message, Accept):
             effects.record_lazily(ChosenRecord(envelope.message.instance, ONE, NOOP))
         else:
             effects.record(RoundRecord(1))
         effects.send("C1", Accepted(ONE, ((effects.mark, effects.mark),)))
-        self._mark, self._bound = effects.mark, effects.required_mark
+        self._mark, self._required_mark = effects.mark, effects.required_mark
         return effects
 
 

@@ -105,37 +105,57 @@ class PaxosLeader(Role):
         log: type[ReplicatedLog] = ReplicatedLog,
     ) -> None:
         everyone = tuple(leaders)
-        rank = everyone.index(name) + 1
         self.name = name
         self.peers = tuple(leader for leader in everyone if leader != name)
-        self.quorums, self.timing = quorums, timing
+        self.quorums = quorums
+        self.timing = timing
+        self._classic = classic
+        self._thrifty = thrifty
+        self._pipeline = pipeline
+        self._rng = rng
+
+        # Who leads. `number` only grows. It is ours while preparing or primary, and stale after.
         self.state: LeaderState = FOLLOWING
         self.number = ZERO
-        self.election = election(name, rank, len(everyone), timing, rng)
+        self.election = election(name, everyone.index(name) + 1, len(everyone), timing, rng)
         self._pre_vote = PreVotePoll(self.election, quorums, rng)
+        self._heartbeats = HeartbeatTracker(quorums, timing)
+
+        # What is chosen. Every leader keeps this up to date, in every state.
         self.learner = Learner(
             quorums, self.peers, timing, protocol, machine, snapshot_every, log, distinguished
         )
-        self.snapshot_tracker = SnapshotTracker(name, everyone)
-        self._mark = self._bound = self._round_used = 0  # the marks as in `Effects`
-        self._round_mark = 0  # the mark of the latest `RoundRecord`
         self.log = self.learner.log
-        self._classic, self._thrifty = classic, thrifty
-        self._pipeline = pipeline
-        self._rng = rng
-        self._proposals = Proposals(
-            {a: RetransmitTimer(timing, rng) for a in quorums.acceptors}, batch
-        )
+        self.snapshot_tracker = SnapshotTracker(name, everyone)
+
+        # What is on disk. No prepare leaves before its round is durable, so after a restart
+        # `_round_used` is at least the round of every number that this leader has sent.
+        self._round_used = 0
+        self._round_mark = 0  # the mark of the latest `RoundRecord`
+        self._mark = 0  # how many records have been written
+        self._required_mark = 0  # how many of them a message waits for; at most `_mark`
+
+        # Phase 1. `_phase_one` is the running one: None in a follower, set while preparing, and
+        # set in a primary that fills gaps. Nothing new is proposed while it is set. Otherwise a
+        # primary proposes on `_promises`, the last completed one, which has its `number`.
         self._phase_one: PhaseOne | None = None
-        self._promises = PhaseOne(ZERO, 1, quorums, "")  # the last completed phase 1
-        self._heartbeats = HeartbeatTracker(quorums, timing)
+        self._promises = PhaseOne(ZERO, 1, quorums, "")
+
+        # Phase 2. The instances from `_recover_next` to `_recover_last` are left open by phase 1
+        # and still to be proposed again. New commands follow them, from `_next_instance` on.
+        self._recover_next = 1
+        self._recover_last = 0
         self._next_instance = 1
-        self._recover_next, self._recover_last = 1, 0  # of phase 1's range, still to be re-proposed
-        self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
-        self._gaps = GapTimer(timing.gap_fill_after)
+        timers = {acceptor: RetransmitTimer(timing, rng) for acceptor in quorums.acceptors}
+        self._proposals = Proposals(timers, batch)
         self._request_handler = RequestHandler(self.peers, self.log, self._proposals, retain)
 
-    # --- the three inputs ----------------------------------------------------------------
+        # Gaps. `_filling` has the recovered instances that are not yet chosen, each with the
+        # reason of its phase 1 and the vote that was reported. Only events need it.
+        self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
+        self._gaps = GapTimer(timing.gap_fill_after)
+
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def history_needed(self) -> int:
@@ -155,6 +175,8 @@ class PaxosLeader(Role):
             "gap": self._gaps.deadline if leads else None,
             "promises": self._phase_one.retransmit_at if self._phase_one is not None else None,
         }
+
+    # --- inputs: start, messages and time ---------------------------------------------------
 
     def start(self, now: float) -> Effects:
         """Start or recover: reset the timers, and drop stale liveness data and requests."""
@@ -197,6 +219,8 @@ class PaxosLeader(Role):
         self.learner.tick(self.election.primary, now, effects)
         return self._finish(effects, now)
 
+    # --- orders from the operator -----------------------------------------------------------
+
     def fill_gaps(self, now: float) -> Effects:
         """Fill every gap now: a primary runs phase 1 for them, any other leader asks its peers."""
         effects = self._effects()
@@ -217,9 +241,11 @@ class PaxosLeader(Role):
         self.snapshot_tracker.write_off(leaders)
         return self._effects()
 
+    # --- durable state ----------------------------------------------------------------------
+
     def restore(self, records: Iterable[Record], mark: int) -> None:
         """Restore the highest round used, and the log, from the durable records."""
-        self._mark = self._bound = mark
+        self._mark = self._required_mark = mark
         for record in records:
             if isinstance(record, RoundRecord):
                 self._round_used = record.round
@@ -232,6 +258,8 @@ class PaxosLeader(Role):
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this leader's durable state."""
         return [RoundRecord(self._round_used), *self.learner.checkpoint()]
+
+    # --- the parts of every step ------------------------------------------------------------
 
     def _dispatch(self, envelope: Envelope, now: float, effects: Effects) -> None:
         sender, message = envelope.sender, envelope.message
@@ -282,11 +310,11 @@ class PaxosLeader(Role):
             for node, command in self._request_handler.drain_deferred():
                 self._on_request(node, command, now, effects)
                 self._propose_more(now, effects)
-        self._mark, self._bound = effects.mark, effects.required_mark
+        self._mark, self._required_mark = effects.mark, effects.required_mark
         return effects
 
     def _effects(self) -> Effects:
-        return Effects(self._mark, self._bound)
+        return Effects(self._mark, self._required_mark)
 
     # --- phase 1 -------------------------------------------------------------------------
 

@@ -54,7 +54,7 @@ CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
 """Constants, and random generators that only affect timing."""
 
 BOOKKEEPING_FIELDS: Final[dict[type, set[str]]] = {
-    PaxosLeader: {"_bound", "_filling", "_mark", "_round_mark", "_round_used"},
+    PaxosLeader: {"_filling", "_mark", "_required_mark", "_round_mark", "_round_used"},
     PaxosAcceptor: {"_mark"},
     PromiseReceived: {"messages"},
     VoteReceived: {"message"},
