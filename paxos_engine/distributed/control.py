@@ -9,7 +9,7 @@ from msgspec import Meta, Struct
 from paxos_engine.node import Status
 from paxos_engine.trace.eventlog import EventChunk, Position
 
-Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps", "give up"]
+Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps"]
 
 ProcessStatus: TypeAlias = Status | Literal["starting", "unresponsive", "unreachable", "refused"]
 """An unresponsive process has stopped reporting. The last two are set by the caller."""

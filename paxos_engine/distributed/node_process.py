@@ -243,8 +243,6 @@ class NodeProcess:
                 running.recover()
             case Control("fill gaps") if self._name in self._spec.leaders:
                 running.post(partial(running.node.call, FILL_GAPS))
-            case Control("give up") if isinstance(self._service, SubmitService):
-                running.post(self._service.give_up)
 
     def _report(self) -> None:
         role = self._running.role

@@ -12,7 +12,6 @@ from msgspec import Meta, Struct
 
 from paxos_engine.distributed.rpc import Caller, RpcClient, RpcServer
 from paxos_engine.distributed.session_renewal import RenewingClient, SessionRenewal
-from paxos_engine.inputs import GIVE_UP
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.values import MAX_COMMAND_BYTES
@@ -123,11 +122,6 @@ class SubmitService:
                 reply = self._reply_for(connection, outcomes[first : first + PAGE_ITEMS])
                 self.server.reply(Caller(connection, 0), reply)
         self._outcomes.clear()
-
-    def give_up(self, now: float) -> Effects:
-        """End every unanswered command with an unknown outcome."""
-        self.submissions.give_up()
-        return self._running.node.call(GIVE_UP, now)
 
     def _reply_for(self, connection: bytes, outcomes: list[CommandOutcome]) -> Outcomes:
         has_room = self.submissions.unanswered < MAX_BACKLOG // 2
