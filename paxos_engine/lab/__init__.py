@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from paxos_engine.lab.branches import Branch, Difference
     from paxos_engine.lab.choices import Choice, Pending
     from paxos_engine.lab.lab import AcceptorState, Lab
+    from paxos_engine.lab.search import break_it
     from paxos_engine.simulation.cut import LabError
 else:
     __getattr__, __dir__ = lazy_exports(
@@ -16,8 +17,18 @@ else:
             "lab.branches": ["Branch", "Difference"],
             "lab.choices": ["Choice", "Pending"],
             "lab.lab": ["AcceptorState", "Lab"],
+            "lab.search": ["break_it"],
             "simulation.cut": ["LabError"],
         },
     )
 
-__all__ = ["AcceptorState", "Branch", "Choice", "Difference", "Lab", "LabError", "Pending"]
+__all__ = [
+    "AcceptorState",
+    "Branch",
+    "Choice",
+    "Difference",
+    "Lab",
+    "LabError",
+    "Pending",
+    "break_it",
+]
