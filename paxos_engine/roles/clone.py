@@ -1,6 +1,10 @@
 """Fast deep copies of roles, from which a run can be continued later.
 
 Immutable objects are shared, so that a long log costs no more than a list of pointers.
+
+The copy rests on two assumptions. Every attribute is assigned in `__init__` itself or annotated in
+its class, not in a method that `__init__` calls. And the first 16 items of a collection show
+whether all of them are immutable.
 """
 
 from __future__ import annotations
