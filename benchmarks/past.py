@@ -106,7 +106,7 @@ def seek_back(events: int) -> dict[str, float]:
 
 
 def _fold(reader: TraceReader, view: ClusterView, past: Past) -> None:
-    """Apply new entries to the view and checkpoint it, as the console does."""
+    """Apply new entries to the view, and give the past checkpoints of it with `remember`."""
     while entries := reader.drain(BATCH):
         view.apply_all(entries)
         past.remember(view, entries[-1].seq)
