@@ -7,9 +7,9 @@ number of messages.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, ClassVar, Final
+from typing import Any, ClassVar, Final, Protocol, runtime_checkable
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.attributes import copy_attributes
@@ -21,7 +21,6 @@ from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
 from paxos_engine.trace.messagelog import LogLine, MessageLog
 from paxos_engine.trace.nodeview import ANY_NODE_EVENTS, NodeView
-from paxos_engine.trace.reader import EntryReader
 from paxos_engine.trace.resync import UNSEEN, invalidate, resync
 from paxos_engine.trace.takeovers import Takeovers
 
@@ -83,6 +82,13 @@ def format_fault_plan(plan: Mapping[str, Any]) -> str:
     return ", ".join(parts)
 
 
+@runtime_checkable
+class _KnowsSkips(Protocol):
+    """A reader of a recording, which can mark where entries are missing."""
+
+    def with_skips(self) -> Iterator[ev.Entry]: ...
+
+
 class ClusterView(HistoryView):
     """The state of a cluster, computed from its trace.
 
@@ -142,7 +148,7 @@ class ClusterView(HistoryView):
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Apply entries in order; lines that a recording lacks count as skipped."""
-        for entry in entries.with_skips() if isinstance(entries, EntryReader) else entries:
+        for entry in entries.with_skips() if isinstance(entries, _KnowsSkips) else entries:
             self.apply(entry)
 
     def advance(self, now: float) -> None:
