@@ -14,7 +14,7 @@ from benchmarks.driver import Collector, OnReply, Submit, Window, closed_loop
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown, Reply, relax_collector
 
 if TYPE_CHECKING:
-    from paxos_engine.distributed.connection import Connection
+    from paxos_engine.distributed.client.connection import Connection
 
 TIMEOUT = 60.0
 """Seconds within which a healthy cluster answers, however loaded the machine is."""

@@ -17,8 +17,8 @@ from typing import Final
 from benchmarks import ours
 from benchmarks.deployed import Deployed, takeover_figures
 from paxos_engine import relax_collector
-from paxos_engine.distributed.connection import Connection, connect
-from paxos_engine.distributed.create import plan_cluster, write_cluster
+from paxos_engine.distributed.client.connection import Connection, connect
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import ClusterSpec, Options
 from paxos_engine.distributed.status import ClusterStatus, cluster_status

@@ -24,7 +24,7 @@ from benchmarks.machine import peak_rss
 from benchmarks.scale import Scale
 from paxos_engine import Cluster, read_trace, relax_collector
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.trace.recorder import TraceWriter
+from paxos_engine.trace.recording.recorder import TraceWriter
 
 OUTSTANDING: Final = 64
 VALUE: Final = 16

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from paxos_engine.checks.linearization_search import NotDecided
     from paxos_engine.checks.offline import Judgement, judge_trace
     from paxos_engine.checks.safety import SafetyChecker
-    from paxos_engine.distributed.connection import Connection, connect
+    from paxos_engine.distributed.client.connection import Connection, connect
     from paxos_engine.faults.plan import FaultPlan
     from paxos_engine.faults.profiles import PROFILES
     from paxos_engine.journal.codec import JournalError
@@ -46,16 +46,16 @@ if TYPE_CHECKING:
     from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
     from paxos_engine.storage.disk import StorageError
     from paxos_engine.trace.event_text import tell
-    from paxos_engine.trace.json_codec import TraceFormatError
     from paxos_engine.trace.level import TraceLevel
-    from paxos_engine.trace.messagelog import MessageLog
     from paxos_engine.trace.milestones import instance_of, is_turn
-    from paxos_engine.trace.nodeview import NodeView
-    from paxos_engine.trace.reader import Damage, EntryReader, Recording, read_trace
-    from paxos_engine.trace.recorder import RecorderError, write_trace
-    from paxos_engine.trace.tracefile import Place, TraceFile
+    from paxos_engine.trace.recording.json_codec import TraceFormatError
+    from paxos_engine.trace.recording.reader import Damage, EntryReader, Recording, read_trace
+    from paxos_engine.trace.recording.recorder import RecorderError, write_trace
+    from paxos_engine.trace.recording.tracefile import Place, TraceFile
     from paxos_engine.trace.value_text import words
-    from paxos_engine.trace.view import Cell, CellState, ClusterView, GapLine, LogLine
+    from paxos_engine.trace.view.cluster import Cell, CellState, ClusterView, GapLine, LogLine
+    from paxos_engine.trace.view.messagelog import MessageLog
+    from paxos_engine.trace.view.nodeview import NodeView
     from paxos_engine.why.cell import explain_cell
     from paxos_engine.why.command import explain_command
     from paxos_engine.why.event import explain_event
@@ -86,7 +86,7 @@ else:
             "checks.linearization_search": ["NotDecided"],
             "checks.offline": ["Judgement", "judge_trace"],
             "checks.safety": ["SafetyChecker"],
-            "distributed.connection": ["Connection", "connect"],
+            "distributed.client.connection": ["Connection", "connect"],
             "faults.plan": ["FaultPlan"],
             "faults.profiles": ["PROFILES"],
             "journal.codec": ["JournalError"],
@@ -108,16 +108,16 @@ else:
             "runtime.subscription": ["ChosenCommand", "StateReached", "Subscription"],
             "storage.disk": ["StorageError"],
             "trace.event_text": ["tell"],
-            "trace.json_codec": ["TraceFormatError"],
+            "trace.recording.json_codec": ["TraceFormatError"],
             "trace.level": ["TraceLevel"],
-            "trace.messagelog": ["MessageLog"],
+            "trace.view.messagelog": ["MessageLog"],
             "trace.milestones": ["instance_of", "is_turn"],
-            "trace.nodeview": ["NodeView"],
-            "trace.reader": ["Damage", "EntryReader", "Recording", "read_trace"],
-            "trace.recorder": ["RecorderError", "write_trace"],
-            "trace.tracefile": ["Place", "TraceFile"],
+            "trace.view.nodeview": ["NodeView"],
+            "trace.recording.reader": ["Damage", "EntryReader", "Recording", "read_trace"],
+            "trace.recording.recorder": ["RecorderError", "write_trace"],
+            "trace.recording.tracefile": ["Place", "TraceFile"],
             "trace.value_text": ["words"],
-            "trace.view": ["Cell", "CellState", "ClusterView", "GapLine", "LogLine"],
+            "trace.view.cluster": ["Cell", "CellState", "ClusterView", "GapLine", "LogLine"],
             "why.cell": ["explain_cell"],
             "why.command": ["explain_command"],
             "why.event": ["explain_event"],

@@ -374,7 +374,7 @@ def attach(
     """
     require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
     _refuse_recording_to_screen(record)
-    from paxos_engine.distributed.attached import AttachedCluster  # noqa: PLC0415 - ZeroMQ
+    from paxos_engine.distributed.attach.attached import AttachedCluster  # noqa: PLC0415 - ZeroMQ
     from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
     from paxos_tui.console.handlers.processes import left_down_text  # noqa: PLC0415 - as above
     from paxos_tui.timeline.attached import AttachedTimeline  # noqa: PLC0415 - as above

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 import pytest
 
-from paxos_engine.cycle import LAZY_SYNC_DELAY, NodeCycle
+from paxos_engine.node.cycle import LAZY_SYNC_DELAY, NodeCycle
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import ChosenRecord, Effects, Outgoing, Record, Role, RoundRecord
 from paxos_engine.roles.events import Event

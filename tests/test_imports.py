@@ -15,50 +15,39 @@ ROOT = Path(__file__).parent.parent
 ENGINE = ROOT / "paxos_engine"
 TUI = ROOT / "paxos_tui"
 
+DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
+
 MAY_IMPORT = {
     "exports": set(),
     "tomlfile": set(),
     "roles": set(),
-    "inputs": {"roles"},
+    "faults": set(),
     "aliases": {"journal", "ladder"},
-    "cycle": {"roles"},
     "wire": {"roles"},
     "storage": {"roles"},
-    "faults": {"roles"},
     "trace": {"roles"},
     "ladder": {"trace", "roles"},
     "checks": {"trace", "roles"},
     "why": {"trace", "roles", "ladder", "checks"},
-    "node": {"roles", "inputs", "cycle", "storage"},
-    "journal": {"roles", "inputs", "cycle", "node", "storage", "wire", "trace"},
-    "simulation": {
-        *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
-        "journal",
-    },
-    "lessons": {"roles", "trace", "scenarios", "lab"},
-    "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
+    "node": {"roles", "storage"},
+    "journal": {"roles", "node", "storage", "wire", "trace"},
+    "runtime": {*DRIVER_PARTS, "journal"},
+    "simulation": {*DRIVER_PARTS, "journal"},
+    "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
     "scenarios": {
-        "roles",
-        "inputs",
-        "trace",
-        "checks",
-        "faults",
-        "journal",
-        "runtime",
-        "simulation",
-        "why",
+        *("roles", "node", "trace", "checks", "faults", "journal", "simulation", "why"),
         "tomlfile",
     },
-    "distributed": {
-        *("roles", "inputs", "node", "storage", "wire", "faults", "trace", "checks", "runtime"),
-        "tomlfile",
-    },
-    "runtime": {
-        *("roles", "inputs", "cycle", "node", "storage", "wire", "faults", "trace", "checks"),
-        "journal",
-    },
+    "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
+    "lessons": {"roles", "trace", "scenarios", "lab"},
 }
 """Engine package -> the other engine packages that it may import."""
+
+FOLDER_ORDER = {
+    "trace": ("", "store", "view", "recording"),
+    "distributed": ("events", "", "process", "supervisor", "client", "attach", "init"),
+}
+"""A folder may import only those before it; "" stands for the package's own modules."""
 
 PUBLIC_PACKAGES = {
     "paxos_engine",
@@ -207,6 +196,19 @@ def test_forbidden_code_is_reported(package: str, source: str) -> None:
 )
 def test_allowed_code_is_not_reported(package: str, source: str) -> None:
     assert violations(source, package) == []
+
+
+@pytest.mark.parametrize("package", FOLDER_ORDER)
+def test_a_subfolder_imports_only_those_before_it(package: str) -> None:
+    order = FOLDER_ORDER[package]
+    assert {path.parent.name for path in files(package)} == {name or package for name in order}
+    for path in files(package):
+        own = "" if path.parent.name == package else path.parent.name
+        for module in imports(path.read_text(encoding="utf-8")):
+            if module.startswith(f"paxos_engine.{package}."):
+                name = module.split(".")[2]
+                folder = name if name in order else ""
+                assert order.index(folder) <= order.index(own), f"{path.name} imports {module}"
 
 
 def test_every_package_has_an_import_rule() -> None:

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 import pytest
 
-from paxos_engine.node import Node
+from paxos_engine.node.node import Node
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Event

@@ -34,7 +34,7 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.machine import KeyValueStore
-from paxos_engine.trace.reader import EntryReader
+from paxos_engine.trace.recording.reader import EntryReader
 
 LINEARIZABLE: Final = Invariant(
     "what clients see is linearizable",

@@ -16,9 +16,9 @@ from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import Entry, Header, Violation
 from paxos_engine.trace.event_text import tell
-from paxos_engine.trace.files import file_lines
-from paxos_engine.trace.pinned_file import PinnedFile
-from paxos_engine.trace.reader import Damage, Recording
+from paxos_engine.trace.recording.files import file_lines
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.reader import Damage, Recording
 
 MAX_EVIDENCE_SHOWN: Final = 20
 """Maximum evidence entries shown; beyond that, the middle ones are omitted."""

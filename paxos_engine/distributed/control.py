@@ -6,8 +6,8 @@ from typing import Annotated, Any, Literal, TypeAlias
 
 from msgspec import Meta, Struct
 
-from paxos_engine.node import Status
-from paxos_engine.trace.eventlog import EventChunk, Position
+from paxos_engine.distributed.events.eventlog import EventChunk, Position
+from paxos_engine.node.node import Status
 
 Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps"]
 

@@ -17,12 +17,12 @@ from typing import Final
 import msgspec
 
 from paxos_engine.distributed.address import MAX_PORT, PORT_KINDS, Address, parse_address
+from paxos_engine.distributed.events.eventlog import DEFAULT_MAX_BYTES
 from paxos_engine.roles.config import ProtocolConfig, node_names
 from paxos_engine.roles.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
 from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
-from paxos_engine.trace.eventlog import DEFAULT_MAX_BYTES
 
 CLUSTER_FILE: Final = "cluster.toml"
 MAX_FILE_BYTES: Final = 64 << 10

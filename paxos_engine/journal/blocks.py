@@ -37,7 +37,7 @@ from paxos_engine.roles.events import (
     ValueChosen,
     Waiting,
 )
-from paxos_engine.trace.json_codec import from_line, to_line
+from paxos_engine.trace.recording.json_codec import from_line, to_line
 
 VERBATIM: Final = 255
 """The node index that marks a verbatim entry; no cluster has this many nodes."""

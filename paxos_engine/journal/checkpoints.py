@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any, Final, Generic, TypeVar
 
 from paxos_engine.journal.throttle import Throttle
-from paxos_engine.trace.packed import Packable
+from paxos_engine.trace.store.packed import Packable
 
 T = TypeVar("T")
 P = TypeVar("P", bound=Packable[Any])

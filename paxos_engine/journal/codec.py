@@ -14,10 +14,10 @@ from typing import Any, Final, TypeAlias
 import msgspec
 from msgspec import Struct
 
-from paxos_engine.inputs import Call, Input, Order, RoleCall, Turn
+from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.record_codec import pack, unpack
-from paxos_engine.trace.zstandard import HAS_ZSTD, zstd
+from paxos_engine.trace.recording.zstandard import HAS_ZSTD, zstd
 from paxos_engine.wire.codec import MAX_COALESCE_BYTES, Codec, payload_of
 
 _TEXT_EXT: Final = 1

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from itertools import chain
 
-from paxos_engine.inputs import MISSED
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.replay import Hole
 from paxos_engine.journal.replay_node import ReplayNode
-from paxos_engine.node import Node
+from paxos_engine.node.inputs import MISSED
+from paxos_engine.node.node import Node
 from paxos_engine.roles.effects import Record
 
 

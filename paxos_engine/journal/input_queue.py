@@ -7,8 +7,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple, TypeAlias
 
-from paxos_engine.inputs import MISSED, Input
 from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.node.inputs import MISSED, Input
 
 MAX_QUEUED: Final = 100_000
 """The queue's capacity; further inputs are dropped, and `MISSED` marks the gap."""

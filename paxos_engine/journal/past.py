@@ -11,7 +11,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final
 
-from paxos_engine.inputs import Input
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
 from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
 from paxos_engine.journal.codec import NodeInput
@@ -20,12 +19,13 @@ from paxos_engine.journal.replay import Hole, JournalReplay, NodeStart, initial_
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.journal.throttle import Throttle
+from paxos_engine.node.inputs import Input
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
-from paxos_engine.trace.block_store import BlockStore
 from paxos_engine.trace.hub import seq_after
-from paxos_engine.trace.packed import Packable
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.store.block_store import BlockStore
+from paxos_engine.trace.store.packed import Packable
+from paxos_engine.trace.view.cluster import ClusterView
 
 if TYPE_CHECKING:
     from paxos_engine.checks.run_state import RunState

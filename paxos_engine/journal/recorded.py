@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.inputs import MISSED
 from paxos_engine.journal.codec import (
     JournalError,
     compress_block,
@@ -20,11 +19,12 @@ from paxos_engine.journal.input_queue import QueueItem
 from paxos_engine.journal.past import CHECKPOINT_SPACING, Past, starting_at
 from paxos_engine.journal.replay import Hole, InputPosition
 from paxos_engine.journal.run_config import RunConfig, wrong_rules
+from paxos_engine.node.inputs import MISSED
 from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.roles.events import Entry, Skipped, TurnsTaken
-from paxos_engine.trace.files import file_lines
-from paxos_engine.trace.pinned_file import PinnedFile
-from paxos_engine.trace.reader import Recording
+from paxos_engine.trace.recording.files import file_lines
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.reader import Recording
 
 UNLIMITED_BYTES: Final = 1 << 40
 """A size limit so high that no block of a recording is ever dropped."""

@@ -6,11 +6,11 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
-from paxos_engine.inputs import MISSED, Input, Order, Turn
 from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim
 from paxos_engine.journal.codec import NodeInput, version_error
 from paxos_engine.journal.input_queue import NodeCheckpoint
 from paxos_engine.journal.replay_node import ReplayNode
+from paxos_engine.node.inputs import MISSED, Input, Order, Turn
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Delayed, Duplicated, Entry, Event, Lost, Skipped, ValueChosen
 

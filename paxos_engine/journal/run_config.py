@@ -7,10 +7,10 @@ from typing import Any, Final, get_type_hints
 
 import msgspec
 
-from paxos_engine.cycle import Publish, Transport
 from paxos_engine.journal.codec import JournalError, version_error
+from paxos_engine.node.cycle import Publish, Transport
 from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
-from paxos_engine.trace.packed import Shared
+from paxos_engine.trace.store.packed import Shared
 from paxos_engine.wire.codec import COALESCE_BYTES, Codec
 from paxos_engine.wire.sender import Sender
 from paxos_engine.wire.sim_transport import SimTransport

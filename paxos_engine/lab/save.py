@@ -23,7 +23,7 @@ from paxos_engine.scenarios.origins import Origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import CHUNK, Progress
-from paxos_engine.trace.recorder import RecorderError, TraceWriter
+from paxos_engine.trace.recording.recorder import RecorderError, TraceWriter
 
 RECORDING_SUFFIX: Final = ".jsonl.zst"
 

@@ -16,7 +16,7 @@ from msgspec import Struct
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.packed import Shared
+from paxos_engine.trace.store.packed import Shared
 
 NOW: Final = 1 << 62
 """A moment after every entry."""

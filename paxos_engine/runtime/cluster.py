@@ -13,11 +13,11 @@ from functools import partial
 from typing import Any
 
 from paxos_engine.checks.base import Invariant
-from paxos_engine.cycle import Publish
 from paxos_engine.faults.plan import FaultPlan
-from paxos_engine.inputs import FILL_GAPS, GIVE_UP, Call
 from paxos_engine.journal.past import Past
-from paxos_engine.node import CRASHES, Status
+from paxos_engine.node.cycle import Publish
+from paxos_engine.node.inputs import FILL_GAPS, GIVE_UP, Call
+from paxos_engine.node.node import CRASHES, Status
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged, Violation
@@ -45,7 +45,7 @@ from paxos_engine.runtime.subscription import (
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.trace.decisions import DecisionDetector
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 
 
 class Cluster:

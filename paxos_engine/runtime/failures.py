@@ -6,7 +6,7 @@ import logging
 import threading
 from collections.abc import Callable, Iterable
 
-from paxos_engine.node import Node
+from paxos_engine.node.node import Node
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.machine import error_text

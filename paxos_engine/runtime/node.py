@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Final, Protocol
 
-from paxos_engine.cycle import Publish
-from paxos_engine.node import Action, Node, Status
+from paxos_engine.node.cycle import Publish
+from paxos_engine.node.node import Action, Node, Status
 from paxos_engine.roles.effects import Outgoing, Role, earliest
 from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Envelope

@@ -9,11 +9,11 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.checks.watch import SafetyWatch
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.runtime.config import ClusterConfig
-from paxos_engine.trace.files import compressor
 from paxos_engine.trace.hub import CountingTrace, Trace
-from paxos_engine.trace.instance_index import InstanceIndex
 from paxos_engine.trace.level import TraceLevel
-from paxos_engine.trace.recorder import Recorder
+from paxos_engine.trace.recording.files import compressor
+from paxos_engine.trace.recording.instance_index import InstanceIndex
+from paxos_engine.trace.recording.recorder import Recorder
 
 MAX_BACKLOG: Final = 200_000
 """The backlog of the checker or recorder, in entries, at which new commands have to wait."""

@@ -27,7 +27,7 @@ from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_i
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.past_cut import Progress, cut_past, network_at
-from paxos_engine.trace.json_codec import TraceFormatError
+from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 LAB_COMMAND: Final = "paxos-tui lab"
 

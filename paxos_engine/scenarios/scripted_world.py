@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.inputs import GIVE_UP, OPEN_SESSION, Call, Input
+from paxos_engine.node.inputs import GIVE_UP, OPEN_SESSION, Call, Input
 from paxos_engine.roles.config import ProtocolConfig, Rules
 from paxos_engine.roles.election import LeaderState, Timing
 from paxos_engine.roles.events import Delayed, Duplicated, Event, Lost

@@ -9,10 +9,10 @@ from dataclasses import dataclass, fields, replace
 from functools import partial
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.cycle import Publish
-from paxos_engine.inputs import FILL_GAPS, SUSPECT, Call, Input
 from paxos_engine.journal.codec import encode_payloads
-from paxos_engine.node import Action, Node
+from paxos_engine.node.cycle import Publish
+from paxos_engine.node.inputs import FILL_GAPS, SUSPECT, Call, Input
+from paxos_engine.node.node import Action, Node
 from paxos_engine.roles.client import check_value
 from paxos_engine.roles.clone import clone, clone_replacing
 from paxos_engine.roles.config import ProtocolConfig, Rules

@@ -19,7 +19,7 @@ from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.disk import SimulatedDisk
 from paxos_engine.simulation.nodes import NodeState, SkewedClock
-from paxos_engine.trace.json_codec import TIME_DECIMALS
+from paxos_engine.trace.recording.json_codec import TIME_DECIMALS
 
 Progress: TypeAlias = Callable[[int, int], object]
 """Called with the events done and their total (0 if unknown). It may raise to cancel."""

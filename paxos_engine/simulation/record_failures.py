@@ -20,7 +20,7 @@ from paxos_engine.simulation.shrink.liveness import Stuck, shrink_stuck
 from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunResult, run_plan
-from paxos_engine.trace.recorder import CHUNK, TraceWriter
+from paxos_engine.trace.recording.recorder import CHUNK, TraceWriter
 
 CHECKER_NODE: Final = "checker"
 """The node name of a `Violation` entry."""

@@ -12,7 +12,7 @@ from typing import Any
 
 from msgspec import Struct, structs
 
-from paxos_engine.inputs import Input
+from paxos_engine.node.inputs import Input
 from paxos_engine.roles.events import Delivered, Entry, Event, Suspected
 from paxos_engine.roles.messages import Envelope, Message
 from paxos_engine.simulation.nodes import SimulatedNodes

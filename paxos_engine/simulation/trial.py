@@ -12,7 +12,7 @@ from typing import Final
 
 from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.inputs import Input
+from paxos_engine.node.inputs import Input
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.events import (
     Answered,

@@ -13,8 +13,8 @@ from typing import Any, Final
 
 from paxos_engine.faults.plan import Fate, FaultPlan
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
-from paxos_engine.inputs import Input
-from paxos_engine.node import Node
+from paxos_engine.node.inputs import Input
+from paxos_engine.node.node import Node
 from paxos_engine.roles.events import (
     Delayed,
     Duplicated,

@@ -7,8 +7,8 @@ from typing import Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
-from paxos_engine.trace.matrix import Cell, CellState
-from paxos_engine.trace.nodeview import NodeView
+from paxos_engine.trace.view.matrix import Cell, CellState
+from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.why.broken_rules import broken_promise, refused_wrongly
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence

@@ -8,7 +8,7 @@ from typing import Any
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, commands_of
-from paxos_engine.trace.view import AnswerLine
+from paxos_engine.trace.view.cluster import AnswerLine
 from paxos_engine.why.client import client_id
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.false_decisions import answered_wrongly, applied_wrongly

@@ -10,7 +10,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.decisions import PROCESS_CRASH
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 
 E = TypeVar("E", bound=ev.Event)
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import MAX_INSTANCE, ZERO
-from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.trace.takeovers import Takeover
+from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
-from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.trace.view.nodeview import NodeView
 
 LOSSY: Final = 0.05
 """The loss rate from which a link counts as bad."""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from paxos_engine.roles.quorum import majority
-from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.why.reason import because
 
 

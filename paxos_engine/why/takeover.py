@@ -10,7 +10,7 @@ from typing import TypeAlias
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.takeovers import Takeover
+from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.why.broken_rules import (
     broken_promise,
     ignored_report,

@@ -7,9 +7,9 @@ from functools import wraps
 from typing import ParamSpec
 
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.matrix import CellState
-from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.trace.resync import UNSEEN
+from paxos_engine.trace.view.matrix import CellState
+from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.resync import UNSEEN
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Explanation, Reason, because
 

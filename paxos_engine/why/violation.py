@@ -7,7 +7,7 @@ from typing import Final
 
 from paxos_engine.checks.explain import explain_violation, last_instance
 from paxos_engine.roles.events import Entry, Violation
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.broken_rules import broken_rules
 from paxos_engine.why.evidence import Evidence
 

@@ -12,9 +12,9 @@ from typing import Any, Final, NamedTuple
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import ZERO
-from paxos_engine.trace.matrix import CellState
-from paxos_engine.trace.nodeview import NodeView
-from paxos_engine.trace.view import ClusterView, PendingCommand
+from paxos_engine.trace.view.cluster import ClusterView, PendingCommand
+from paxos_engine.trace.view.matrix import CellState
+from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.why.reachability import LOSSY, Reachability, required_quorum
 from paxos_engine.why.reason import Reason, because
 from paxos_engine.why.retention import awaited_snapshots, retained_instances

@@ -25,7 +25,7 @@ from paxos_engine import (
     explain_node,
     instance_of,
 )
-from paxos_engine.trace.matrix import NO_INSTANCE
+from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.glossary import TERMS
 from paxos_engine.why.sentences import unseen

@@ -65,7 +65,7 @@ def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options
     This writes cluster.toml and the secret cluster.key into DIR. Copy both to every machine that
     runs nodes or uses the cluster. "paxos-tui help cluster" explains the rest.
     """
-    from paxos_engine.distributed.create import plan_cluster, write_cluster
+    from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 
     if hosts and not merge_lists(hosts):
         raise click.UsageError("--hosts is empty: name the machines, or leave it out")
@@ -81,7 +81,7 @@ def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options
 
 
 def _init_successor(directory: Path, source: Path, **options: Any) -> None:
-    from paxos_engine.distributed.successor import create_successor
+    from paxos_engine.distributed.init.successor import create_successor
 
     with one_line_errors():
         successor = create_successor(directory, source, **options)
@@ -101,7 +101,7 @@ def _init_successor(directory: Path, source: Path, **options: Any) -> None:
 
 
 def _print_summary(spec: ClusterSpec) -> None:
-    from paxos_engine.distributed.create import LOOPBACK, host_tolerance
+    from paxos_engine.distributed.init.create import LOOPBACK, host_tolerance
 
     click.echo(f"Wrote cluster.toml and cluster.key in {spec.directory}.")
     for name, address in spec.nodes.items():

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine import Recording
-from paxos_engine.trace.files import file_lines
+from paxos_engine.trace.recording.files import file_lines
 
 UPDATE_EVERY: Final = 1_000
 """Events between two updates."""

@@ -115,7 +115,7 @@ class _Session:
             click.echo("paxos-tui: nothing was submitted, because the input is empty", err=True)
 
     def submit(self, value: str) -> None:
-        from paxos_engine.distributed.submitter import NotSent
+        from paxos_engine.distributed.client.submitter import NotSent
 
         with one_line_errors(ValueError):
             try:

@@ -35,7 +35,7 @@ def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: 
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import log_to_stderr
     from paxos_engine.distributed.spec import load_spec
-    from paxos_engine.distributed.supervisor import NodeFailure, Supervisor
+    from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
 
     log_to_stderr(logging.INFO)
     with one_line_errors(NodeFailure):

@@ -8,7 +8,7 @@ from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import LiveTimeline
 
 if TYPE_CHECKING:  # only `attach` may import ZeroMQ
-    from paxos_engine.distributed.attached import AttachedCluster
+    from paxos_engine.distributed.attach.attached import AttachedCluster
 
 NOTICEABLE_LAG: Final = 1.0
 

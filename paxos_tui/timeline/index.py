@@ -25,7 +25,7 @@ from paxos_engine import (
 from paxos_engine.journal.checkpoints import PackedCheckpoints
 from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
-from paxos_engine.trace.packed import Packable
+from paxos_engine.trace.store.packed import Packable
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.sources import LiveSource, Source

@@ -19,8 +19,8 @@ from paxos_engine.roles.log import clipped
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.sessions import EXPIRED
 from paxos_engine.roles.values import Command
-from paxos_engine.trace.json_codec import to_line
-from paxos_engine.trace.reader import Recording
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.reader import Recording
 from tests.checks.histories import History, cmd
 
 HEADER = Entry(0, 0.0, "cluster", Header((), (), (0, 0), "", 0, {}))

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from paxos_engine.distributed.control import Action, Control, GetStatus, NodeStatus
-from paxos_engine.distributed.create import plan_cluster, write_cluster
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.rpc import RpcClient
 from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec

@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import ClusterView, ConfigError, connect
-from paxos_engine.distributed import attached, collector
-from paxos_engine.distributed.attached import AttachedCluster
+from paxos_engine.distributed.attach import attached, collector
+from paxos_engine.distributed.attach.attached import AttachedCluster
+from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.spec import CLUSTER_FILE, MIN_EVENT_BYTES, Options
 from paxos_engine.roles.events import AcceptedValue, Synced
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.trace.eventlog import EventWriter
 from paxos_tui.commands.check import check_file
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 

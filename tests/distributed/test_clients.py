@@ -16,11 +16,16 @@ import psutil
 import pytest
 
 from paxos_engine import ClusterFailed, StateReached, connect
-from paxos_engine.distributed import client_limits, history_service
+from paxos_engine.distributed import client_limits
 from paxos_engine.distributed.client_limits import ClientLimit, FileReserve
-from paxos_engine.distributed.history_service import HistoryPage, HistoryService, ReadHistory
+from paxos_engine.distributed.process import history_service
+from paxos_engine.distributed.process.history_service import (
+    HistoryPage,
+    HistoryService,
+    ReadHistory,
+)
+from paxos_engine.distributed.process.services import PAGE_BYTES
 from paxos_engine.distributed.rpc import Caller
-from paxos_engine.distributed.services import PAGE_BYTES
 from paxos_engine.distributed.spec import Options
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog

@@ -13,12 +13,12 @@ import pytest
 from paxos_engine import ConfigError, StorageError, connect
 from paxos_engine.distributed.address import PORT_KINDS
 from paxos_engine.distributed.control import NodeStatus
-from paxos_engine.distributed.create import plan_cluster
+from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
-from paxos_engine.distributed.preflight import prepare_disks
 from paxos_engine.distributed.spec import ClusterSpec, load_spec, parse_spec
 from paxos_engine.distributed.status import StatusPoller, assess, cluster_status
+from paxos_engine.distributed.supervisor.preflight import prepare_disks
 from paxos_engine.roles.effects import CompactedRecord
 from tests.distributed.commands import mistake, run
 

@@ -8,10 +8,10 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from paxos_engine import FaultPlan, OutcomeUnknown, connect
-from paxos_engine.distributed.connection import EagerConnection
+from paxos_engine.distributed.client.connection import EagerConnection
 from paxos_engine.distributed.control import SetFaults
+from paxos_engine.distributed.process.services import Outcomes, Submit
 from paxos_engine.distributed.rpc import RpcClient
-from paxos_engine.distributed.services import Outcomes, Submit
 from tests.distributed.commands import run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 
@@ -75,7 +75,7 @@ def test_without_a_quorum_commands_wait_unsent_and_can_be_cancelled(cluster: Loc
 def test_a_command_in_a_node_that_is_cut_off_ends_once_another_node_is_ready(
     cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("paxos_engine.distributed.submitter.EAGER_SECONDS", 0)
+    monkeypatch.setattr("paxos_engine.distributed.client.submitter.EAGER_SECONDS", 0)
     with partition(cluster, ["A1"]):
         wait_until(cluster, ready=[])
         with EagerConnection(cluster.spec, cluster.key) as program:

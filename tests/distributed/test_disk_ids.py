@@ -8,9 +8,10 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import connect
-from paxos_engine.distributed import predecessor, preflight
 from paxos_engine.distributed.disk_ids import DiskIds, split_header
+from paxos_engine.distributed.init import predecessor
 from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.wire.fields import WireError
 from tests.distributed.commands import mistake
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for

@@ -11,9 +11,9 @@ import pytest
 
 from paxos_engine import connect
 from paxos_engine.distributed.address import is_ip_address
-from paxos_engine.distributed.create import free_ports
-from paxos_engine.distributed.preflight import select_nodes
+from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.distributed.spec import load_spec
+from paxos_engine.distributed.supervisor.preflight import select_nodes
 from tests.distributed.commands import mistake, run
 
 UNRESOLVED = "the name typo.invalid does not resolve (no such name)"

@@ -34,5 +34,5 @@ def test_escape_sequences_and_line_breaks_in_a_value_stay_text(
     assert "INFO forged" not in lines
 
     monkeypatch.syspath_prepend(cluster.directory)
-    monkeypatch.setattr("paxos_engine.distributed.predecessor.PROBE_SECONDS", 0)
+    monkeypatch.setattr("paxos_engine.distributed.init.predecessor.PROBE_SECONDS", 0)
     assert r"\x1b]0;title" in mistake("init", tmp_path / "new", "--from", cluster.directory)

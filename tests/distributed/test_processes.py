@@ -26,11 +26,11 @@ from paxos_engine import (
     StateReached,
     connect,
 )
-from paxos_engine.distributed import submitter
 from paxos_engine.distributed.address import Address, is_local
-from paxos_engine.distributed.connection import EagerConnection
+from paxos_engine.distributed.client import submitter
+from paxos_engine.distributed.client.connection import EagerConnection
 from paxos_engine.distributed.control import SetFaults
-from paxos_engine.distributed.create import free_ports
+from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import Options
@@ -61,7 +61,7 @@ def test_a_cluster_from_its_first_start_to_sigterm(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # On a busy machine, a slow answer must not count as none.
-    monkeypatch.setattr("paxos_engine.distributed.preflight.PEER_TIMEOUT", TIMEOUT)
+    monkeypatch.setattr("paxos_engine.distributed.supervisor.preflight.PEER_TIMEOUT", TIMEOUT)
     monkeypatch.setattr("paxos_engine.distributed.status.ROUND_SECONDS", TIMEOUT)
     with LocalCluster(tmp_path / "c") as cluster:
         check_submit_and_status(cluster)

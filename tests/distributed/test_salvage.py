@@ -8,7 +8,7 @@ import random
 import pytest
 
 from paxos_engine import StorageError
-from paxos_engine.distributed.salvage import recover_history
+from paxos_engine.distributed.init.salvage import recover_history
 from paxos_engine.roles.config import node_names
 from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord
 from paxos_engine.roles.machine import KeyValueStore

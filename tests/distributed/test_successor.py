@@ -12,11 +12,12 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, StorageError, connect
-from paxos_engine.distributed import predecessor, preflight
+from paxos_engine.distributed.init import predecessor
+from paxos_engine.distributed.init.successor import create_successor
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import Options, load_spec
-from paxos_engine.distributed.successor import create_successor
+from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.manifest import read_manifest
 from tests.distributed.harness import TIMEOUT, LocalCluster

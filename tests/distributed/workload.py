@@ -22,7 +22,7 @@ from msgspec.structs import asdict, replace
 from paxos_engine import OutcomeUnknown
 from paxos_engine.checks.linearization_search import Operation
 from paxos_engine.distributed.address import Address
-from paxos_engine.distributed.connection import Connection, EagerConnection
+from paxos_engine.distributed.client.connection import Connection, EagerConnection
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import load_spec
 

@@ -8,13 +8,13 @@ from functools import partial
 import msgspec
 
 from paxos_engine import Cluster, ClusterConfig, Entry
-from paxos_engine.inputs import Input
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.replay import JournalReplay, NodeStart
 from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.node.inputs import Input
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording.json_codec import to_line
 
 JOURNAL_BYTES = 1 << 28
 """A journal size that is large enough for any test run."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine.journal.checkpoints import THINNING_RATIO, Checkpoints
-from paxos_engine.trace.block_store import BlockStore
+from paxos_engine.trace.store.block_store import BlockStore
 
 
 def test_blocks_come_back_and_the_oldest_make_room() -> None:

@@ -6,7 +6,6 @@ import random
 
 import pytest
 
-from paxos_engine.inputs import Call, Input, Order, RoleCall, Turn
 from paxos_engine.journal.codec import (
     JournalError,
     compress_block,
@@ -15,12 +14,13 @@ from paxos_engine.journal.codec import (
     encode,
 )
 from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import RoundRecord
 from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace.zstandard import Missing
+from paxos_engine.trace.recording.zstandard import Missing
 
 INPUTS: list[tuple[int, Input]] = [
     (0, Turn(1.25, (b"letter", b""), 2, (Call("submit", ("a", b"\xff", "\ud800")),), (0, 0.5))),

@@ -15,7 +15,7 @@ from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.roles import election
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.simulation.swarm import generate_plan
-from paxos_engine.trace.block_store import BlockStore
+from paxos_engine.trace.store.block_store import BlockStore
 from tests.journal.journaled_runs import simulate
 from tests.journal.test_past import without_turns
 

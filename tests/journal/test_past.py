@@ -8,19 +8,19 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import ClusterConfig, ClusterView, Entry, JournalError, read_past, read_trace
-from paxos_engine.inputs import Turn
 from paxos_engine.journal import past as module
 from paxos_engine.journal.input_queue import InputQueue
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.replay import Hole
 from paxos_engine.journal.run_config import RunConfig
+from paxos_engine.node.inputs import Turn
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Failed, Skipped, TurnsTaken
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.runtime import journal_writer
 from paxos_engine.simulation.exhaustive.rolestate import frozen
 from paxos_engine.simulation.swarm import generate_plan
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording.json_codec import to_line
 from tests.journal.journaled_runs import JOURNAL_BYTES, run, simulate
 
 

@@ -15,7 +15,7 @@ from paxos_engine.lab import Lab, LabError
 from paxos_engine.roles.clone import is_immutable
 from paxos_engine.roles.events import AcceptedValue, GapFilled
 from paxos_engine.scenarios import ScenarioError, perform, read_scenario, shipped_scenario
-from paxos_engine.trace.recorder import write_trace
+from paxos_engine.trace.recording.recorder import write_trace
 from paxos_tui.cli import cli
 from tests.journal.journaled_runs import JOURNAL_BYTES
 from tests.lab.playing import assert_saves_and_repeats, press

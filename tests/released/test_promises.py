@@ -23,7 +23,7 @@ from paxos_engine import (
     read_trace,
 )
 from paxos_engine.checks.offline import Proof, judge_trace
-from paxos_engine.distributed.create import free_ports
+from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
 from tests.distributed.harness import LocalCluster
 from tests.released.surface import lacking, moved, positions, surface

@@ -198,7 +198,7 @@ def test_a_clock_that_raises_ends_the_commands(threads: str) -> None:
 @pytest.mark.parametrize(
     ("target", "in_recording_error", "in_failures"),
     [
-        ("trace.recorder.to_line", True, False),
+        ("trace.recording.recorder.to_line", True, False),
         ("journal.past.Past.take", True, True),
         ("checks.safety.SafetyChecker.observe", False, True),
         ("runtime.disks.Disks.close", False, True),

@@ -11,7 +11,7 @@ from paxos_engine import Cluster, ClusterConfig, Entry, read_trace
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.trace.hub import TraceReader
-from paxos_engine.trace.recorder import TraceWriter
+from paxos_engine.trace.recording.recorder import TraceWriter
 from tests.runtime.fake_violations import FAR, choose_twice
 from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 

@@ -7,7 +7,7 @@ from concurrent.futures import CancelledError, wait
 
 import pytest
 
-from paxos_engine.inputs import Call, dispatch_call
+from paxos_engine.node.inputs import Call, dispatch_call
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Submitted

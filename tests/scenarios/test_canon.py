@@ -16,7 +16,7 @@ from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.runner import Performance, perform
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
-from paxos_engine.trace.json_codec import to_json
+from paxos_engine.trace.recording.json_codec import to_json
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.work_budget import one_in
 

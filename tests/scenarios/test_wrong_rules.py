@@ -28,7 +28,7 @@ from paxos_engine.simulation.shrink.liveness import shrink_stuck
 from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
-from paxos_engine.trace.json_codec import to_json
+from paxos_engine.trace.recording.json_codec import to_json
 from tests.work_budget import one_in
 
 UNSAFE = [rule for rule in WRONG_RULES.values() if rule.breaks == "safety"]

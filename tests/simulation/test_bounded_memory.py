@@ -18,8 +18,8 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace import matrix
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view import matrix
+from paxos_engine.trace.view.cluster import ClusterView
 
 Reader: TypeAlias = Callable[[Entry], object]
 """A bound method that receives every trace entry; its object is measured."""

@@ -14,8 +14,8 @@ from paxos_engine.simulation.campaign import BREAKS_OFF, LIVENESS
 from paxos_engine.simulation.record_failures import RunWriter, record_run, record_small, shrink_seed
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
-from paxos_engine.trace.files import file_lines
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording.files import file_lines
+from paxos_engine.trace.recording.json_codec import to_line
 from tests.simulation.test_campaign import Deaf, Falls
 from tests.work_budget import one_in
 

@@ -13,7 +13,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run, record_small
 from paxos_engine.simulation.record_failures import shrink_seed
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording.json_codec import to_line
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.work_budget import one_in
 

@@ -18,7 +18,7 @@ from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, Simulatio
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace.json_codec import to_json
+from paxos_engine.trace.recording.json_codec import to_json
 from tests.work_budget import seeds
 
 

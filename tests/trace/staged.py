@@ -23,7 +23,7 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope, Heartbeat, HeartbeatReply
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording.json_codec import to_line
 from tests.roles.stage import Stage
 
 

@@ -11,9 +11,9 @@ import pytest
 
 from paxos_engine.roles.events import Applied, Entry, GapFilled, GapFound, Header
 from paxos_engine.roles.values import NOOP, Command
-from paxos_engine.trace.gaplog import GapLog
-from paxos_engine.trace.reader import read_trace
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.recording.reader import read_trace
+from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.trace.view.gaplog import GapLog
 from tests.bundled_scenarios import played
 
 TRACES = Path(__file__).parent.parent / "tui" / "traces"

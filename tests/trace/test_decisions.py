@@ -17,7 +17,7 @@ from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
 from paxos_engine.trace.decisions import DecisionDetector
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 
 ONE, TWO = ProposalNumber(1, 1), ProposalNumber(2, 2)
 

@@ -11,8 +11,8 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles import events as ev
 from paxos_engine.scenarios import perform, shipped_scenario
 from paxos_engine.trace.event_text import SENTENCES
-from paxos_engine.trace.json_codec import to_line
-from paxos_engine.trace.reader import Recording
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.reader import Recording
 
 ENTRIES = perform(shipped_scenario("S01")).entries
 

@@ -10,12 +10,17 @@ import pytest
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
+from paxos_engine.distributed.events import eventlog
+from paxos_engine.distributed.events.eventlog import (
+    EventParser,
+    EventWriter,
+    read_events,
+    record_exit,
+)
+from paxos_engine.distributed.events.msgpack_codec import decode_events, encode_events
 from paxos_engine.roles.events import ALL_EVENTS, Crashed, Dropped, Event, Sent, Skipped, Submitted
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.values import Command
-from paxos_engine.trace import eventlog
-from paxos_engine.trace.eventlog import EventParser, EventWriter, read_events, record_exit
-from paxos_engine.trace.msgpack_codec import decode_events, encode_events
 from tests.trace.entries import instances_of
 
 

@@ -13,11 +13,11 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.roles.events import Entry, Header, Synced
-from paxos_engine.trace import files
-from paxos_engine.trace.files import DamagedFile, compressor, file_lines
-from paxos_engine.trace.json_codec import TraceFormatError
-from paxos_engine.trace.reader import read_trace
-from paxos_engine.trace.recorder import TraceWriter
+from paxos_engine.trace.recording import files
+from paxos_engine.trace.recording.files import DamagedFile, compressor, file_lines
+from paxos_engine.trace.recording.json_codec import TraceFormatError
+from paxos_engine.trace.recording.reader import read_trace
+from paxos_engine.trace.recording.recorder import TraceWriter
 
 if sys.version_info < (3, 14):
     from backports import zstd

@@ -18,7 +18,7 @@ from msgspec.structs import fields
 from paxos_engine.roles.events import ALL_EVENTS, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Reply
 from paxos_engine.roles.values import Command, ProposalNumber, Value
-from paxos_engine.trace.json_codec import from_line, to_json
+from paxos_engine.trace.recording.json_codec import from_line, to_json
 
 DOCUMENT = (Path(__file__).parents[2] / "docs" / "trace-format.md").read_text(encoding="utf-8")
 EVENTS = DOCUMENT[DOCUMENT.index("## Events") : DOCUMENT.index("## Messages")]

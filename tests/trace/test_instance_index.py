@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, ClusterView, read_trace
-from paxos_engine.trace import instance_index, matrix
+from paxos_engine.trace.recording import instance_index
+from paxos_engine.trace.view import matrix
 from tests.runtime.test_cluster import submit_all, until
 
 

@@ -24,7 +24,12 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.messages import KINDS, Accept, AcceptedReport, CatchUpReply, Prepare
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
-from paxos_engine.trace.json_codec import TraceFormatError, UnknownEvent, from_json, to_json
+from paxos_engine.trace.recording.json_codec import (
+    TraceFormatError,
+    UnknownEvent,
+    from_json,
+    to_json,
+)
 from tests.trace.entries import entries_of, instances_of
 
 N = ProposalNumber(3, 2)

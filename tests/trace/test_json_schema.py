@@ -12,8 +12,8 @@ from paxos_engine.roles.events import AcceptedValue, Entry, Sent
 from paxos_engine.roles.messages import Accepts, Replies, Reply, Requests
 from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber
 from paxos_engine.scenarios import perform, shipped_scenario
-from paxos_engine.trace.json_codec import _decode_any, from_line, to_line
-from paxos_engine.trace.json_schema import decode_usual
+from paxos_engine.trace.recording.json_codec import _decode_any, from_line, to_line
+from paxos_engine.trace.recording.json_schema import decode_usual
 
 NUMBER = ProposalNumber(3, 2)
 COMMAND = Command("C1", 9, "é", 5, 1)

@@ -13,15 +13,15 @@ import pytest
 
 from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.distributed.events.archive import EntryArchive
+from paxos_engine.distributed.events.merge import MAX_WAIT, CausalMerge
+from paxos_engine.distributed.events.msgpack_codec import TimedEvent
 from paxos_engine.ladder.fold import Ladder
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.messages import Heartbeat
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.trace.archive import EntryArchive
-from paxos_engine.trace.merge import MAX_WAIT, CausalMerge
-from paxos_engine.trace.msgpack_codec import TimedEvent
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.why.simulated import SimulatedCluster
 
@@ -215,7 +215,7 @@ def test_a_broken_node_keeps_its_reason_when_its_process_ends() -> None:
 def test_the_archive_returns_a_merged_trace_or_says_what_it_has_dropped(
     max_bytes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("paxos_engine.trace.archive.BLOCK_ENTRIES", 100)
+    monkeypatch.setattr("paxos_engine.distributed.events.archive.BLOCK_ENTRIES", 100)
     run, rng = stormy_run(0), random.Random(0)
     streams = split(run, rng)
     streams["A1"].insert(9, (0, "trace", ev.Skipped(70)))

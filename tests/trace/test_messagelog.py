@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from paxos_engine.roles.messages import Accepts, Decision, Message, Replies, Reply, Requests
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
-from paxos_engine.trace.messagelog import LogLine
+from paxos_engine.trace.view.messagelog import LogLine
 
 
 def line(message: Message) -> LogLine:

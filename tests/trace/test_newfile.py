@@ -11,7 +11,7 @@ from typing import BinaryIO
 
 import pytest
 
-from paxos_engine.trace.newfile import close_file, new_file
+from paxos_engine.trace.recording.newfile import close_file, new_file
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from paxos_engine.trace.pages import PagedMap
+from paxos_engine.trace.view.pages import PagedMap
 
 INSTANCES = st.integers(1, 5_000)
 STEPS = st.lists(

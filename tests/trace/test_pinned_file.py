@@ -8,7 +8,7 @@ from threading import Thread
 
 import pytest
 
-from paxos_engine.trace.pinned_file import PinnedFile
+from paxos_engine.trace.recording.pinned_file import PinnedFile
 
 
 def read_all(file: PinnedFile, start: int = 0) -> bytes:

@@ -20,9 +20,9 @@ from paxos_engine.roles.events import (
     Skipped,
 )
 from paxos_engine.trace.hub import Trace
-from paxos_engine.trace.json_codec import TraceFormatError, to_json, to_line
-from paxos_engine.trace.reader import Damage, Recording, read_trace
-from paxos_engine.trace.recorder import Recorder, RecorderError, write_trace
+from paxos_engine.trace.recording.json_codec import TraceFormatError, to_json, to_line
+from paxos_engine.trace.recording.reader import Damage, Recording, read_trace
+from paxos_engine.trace.recording.recorder import Recorder, RecorderError, write_trace
 
 HEADER = Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 5, {}, command="paxos-tui run")
 FULL = Path("/dev/full")

@@ -28,8 +28,8 @@ from paxos_engine.scenarios.wrong_rules.quorums import CountsMessages
 from paxos_engine.scenarios.wrong_rules.value_choice import LastReplyOnly, OnlyMajorityReports
 from paxos_engine.simulation import trial
 from paxos_engine.simulation.swarm import generate_plan
-from paxos_engine.trace.json_codec import to_line
-from paxos_engine.trace.reader import Recording
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.reader import Recording
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
 from tests.trace.reference_checker import judge

@@ -8,7 +8,7 @@ import random
 
 import pytest
 
-from paxos_engine.trace.spill import CHUNK_BYTES, SpilledBytes
+from paxos_engine.trace.store.spill import CHUNK_BYTES, SpilledBytes
 
 DATA = random.Random(0).randbytes(3 * CHUNK_BYTES + 1)
 

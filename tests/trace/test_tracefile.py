@@ -9,12 +9,12 @@ import pytest
 from msgspec.structs import replace
 
 from paxos_engine.roles.events import Entry, Header, Synced
-from paxos_engine.trace import files, tracefile
-from paxos_engine.trace.json_codec import TraceFormatError, to_line
-from paxos_engine.trace.pinned_file import PinnedFile
-from paxos_engine.trace.reader import read_trace
-from paxos_engine.trace.recorder import TraceWriter
-from paxos_engine.trace.tracefile import Place, TraceFile
+from paxos_engine.trace.recording import files, tracefile
+from paxos_engine.trace.recording.json_codec import TraceFormatError, to_line
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.reader import read_trace
+from paxos_engine.trace.recording.recorder import TraceWriter
+from paxos_engine.trace.recording.tracefile import Place, TraceFile
 
 HEADER = Entry(0, 0.0, "cluster", Header(("A1",), ("L1",), (1, 1), "multi", 0, {}))
 NAMES = ["t.jsonl", "t.jsonl.gz", "t.jsonl.zst"]

@@ -11,7 +11,7 @@ from paxos_engine.roles.messages import (
     SnapshotChunk,
 )
 from paxos_engine.roles.values import NOOP, Command
-from paxos_engine.trace.view import CellState, ClusterView
+from paxos_engine.trace.view.cluster import CellState, ClusterView
 from tests.trace.view_feeder import N1, N2, ViewFeeder, X
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import NOOP
-from paxos_engine.trace.matrix import MIN_INSTANCES_KEPT
-from paxos_engine.trace.nodeview import MAX_KEYS
-from paxos_engine.trace.view import CellState
+from paxos_engine.trace.view.cluster import CellState
+from paxos_engine.trace.view.matrix import MIN_INSTANCES_KEPT
+from paxos_engine.trace.view.nodeview import MAX_KEYS
 from tests.trace.view_feeder import N1, ViewFeeder, X
 
 

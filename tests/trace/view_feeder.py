@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 
 N1, N2 = ProposalNumber(1, 2), ProposalNumber(2, 1)
 X = Command("C1", 1, "x")

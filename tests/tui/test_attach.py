@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from paxos_engine.distributed.attached import AttachedCluster
+from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_tui.commands.check import check_file
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS
 from paxos_tui.console.app import PaxosApp

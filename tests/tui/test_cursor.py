@@ -21,8 +21,8 @@ from paxos_engine import (
     read_trace,
 )
 from paxos_engine.ladder.labels import row_label
-from paxos_engine.trace import tracefile
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording import tracefile
+from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.timeline import cursor as module
 from paxos_tui.timeline import index
 from paxos_tui.timeline.cursor import Cursor

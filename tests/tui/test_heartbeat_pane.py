@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
-from paxos_engine.trace.nodeview import MAX_HEARTBEATS
+from paxos_engine.trace.view.nodeview import MAX_HEARTBEATS
 from paxos_tui.console.widgets.heartbeat_pane import BUCKET_SECONDS, HeartbeatPane, beats
 from tests.tui.driving import recorded
 

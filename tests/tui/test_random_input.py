@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
-from paxos_engine.distributed.attached import AttachedCluster
+from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.catalog import read_course
 from paxos_engine.scenarios import perform

@@ -8,7 +8,7 @@ import pytest
 from rich.cells import cell_len
 
 from paxos_engine import Entry, SafetyChecker, TraceFile
-from paxos_engine.trace import tracefile
+from paxos_engine.trace.recording import tracefile
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.timeline.verdict import SafetyVerdict

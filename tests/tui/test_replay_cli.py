@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import TraceFile
-from paxos_engine.trace.json_codec import to_line
-from paxos_engine.trace.recorder import TraceWriter
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.recorder import TraceWriter
 from paxos_tui import cli
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
@@ -22,7 +22,7 @@ SHOW = """
 import sys
 from pathlib import Path
 from paxos_engine import TraceFile
-from paxos_engine.trace.json_codec import to_line
+from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.timeline.timeline import RecordedTimeline
 
 cursor = RecordedTimeline(TraceFile(Path(sys.argv[1])), "t").cursor

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.inputs import Call
+from paxos_engine.node.inputs import Call
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Entry, WrittenOff
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.reason import Explanation
 from paxos_engine.why.waits import explain_wait
 from tests.why.oracle import unconfirmed

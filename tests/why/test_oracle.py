@@ -14,7 +14,7 @@ from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, shipped_scenarios
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.cell import explain_cell
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.event import explain_event

@@ -18,7 +18,7 @@ from paxos_engine.roles.events import Failed
 from paxos_engine.scenarios.parser import parse_scenario
 from paxos_engine.scenarios.runner import perform
 from paxos_engine.scenarios.wrong_rules.progress import NeverSendsAgain
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.sentences.waits import CAUSES

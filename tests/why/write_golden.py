@@ -15,7 +15,7 @@ from typing import Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command
 from paxos_engine.scenarios import WRONG_RULES, Performance, Scenario, perform, shipped_scenarios
-from paxos_engine.trace.view import ClusterView
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.reason import Explanation

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from msgspec import structs
 
 from paxos_engine.faults.profiles import PERFECT
-from paxos_engine.inputs import Input
+from paxos_engine.node.inputs import Input
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.simulation.plan import SimulationPlan

@@ -8,7 +8,7 @@ from paxos_engine.trace.wording import listed
 from paxos_tui.console.handlers.nodes import NodeHandler, availability_text
 
 if TYPE_CHECKING:  # only `attach` may import ZeroMQ
-    from paxos_engine.distributed.attached import AttachedCluster
+    from paxos_engine.distributed.attach.attached import AttachedCluster
 
 
 class ProcessHandler(NodeHandler):

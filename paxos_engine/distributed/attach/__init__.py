@@ -1,0 +1,1 @@
+"""A running cluster of processes, as `paxos-tui attach` sees it."""

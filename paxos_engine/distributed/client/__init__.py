@@ -1,0 +1,1 @@
+"""The client library: `connect`, commands and subscriptions."""

@@ -1,0 +1,329 @@
+"""Hands a program's commands to client nodes, each at most once, and delivers their outcomes.
+
+A client node retries a command under its session, which makes retries harmless. Another node has
+another session, so a command is never sent to a second one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import socket
+import threading
+import time
+from collections import deque
+from dataclasses import dataclass, field
+from typing import Final
+
+import zmq
+
+from paxos_engine.distributed.address import silence_hint
+from paxos_engine.distributed.client.failure_monitor import FailureMonitor
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.process.services import (
+    PAGE_BYTES,
+    PAGE_ITEMS,
+    Outcomes,
+    Submit,
+    pack_value,
+    unpack_value,
+)
+from paxos_engine.distributed.rpc import RpcClient, RpcError, TooManyClients
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.transport import READABLE
+from paxos_engine.roles.client import check_value
+from paxos_engine.roles.flow import MAX_WINDOW
+from paxos_engine.roles.messages import Reply
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
+from paxos_engine.runtime.submissions import (
+    OutcomeCallback,
+    deliver_outcome,
+    is_cancelled,
+    start_command,
+)
+
+CHECK_SECONDS: Final = 0.05
+PING_SECONDS: Final = 0.25
+
+STALLED_SECONDS: Final = 1.5
+"""New commands avoid a client node that has not answered any for this long."""
+
+LOST_SECONDS: Final = 5.0
+"""A client node is given up when it has not answered a ping for this long."""
+
+EAGER_SECONDS: Final = 1.0
+"""An eager submitter uses a node on standby once no node has been ready for this long."""
+
+MAX_UNCONFIRMED: Final = 128
+"""Requests between two pings; this keeps ZeroMQ's queue from filling up behind a slow node."""
+
+_log = logging.getLogger(__name__)
+
+
+class NotSent(OutcomeUnknown):
+    """No client node took the command, so it is safe to submit it again."""
+
+
+class NotSentToFailedCluster(NotSent, ClusterFailed):
+    """The command never left this process, because too many nodes are broken."""
+
+
+@dataclass(slots=True, eq=False)
+class _Link:
+    """The connection to one client node."""
+
+    rpc: RpcClient
+    pending: dict[int, OutcomeCallback] = field(default_factory=dict)  # by command number
+    token: bytes = b""
+    ready: bool = False
+    standby: bool = False
+    error: str = ""
+    is_full: bool = False  # whether `error` says that the node has too many clients
+    heard_at: float = 0.0
+    progress_at: float = 0.0
+    usable_at: float = 0.0  # when it was last worth waiting for
+    pinged_at: float | None = None  # None once the node has responded
+    unconfirmed: int = 0  # requests sent since the last response
+
+    def is_stalled(self, now: float) -> bool:
+        silent = self.pinged_at is not None and now - self.pinged_at > STALLED_SECONDS
+        return silent or (bool(self.pending) and now - self.progress_at > STALLED_SECONDS)
+
+
+class Submitter:
+    """The thread behind `Connection.submit`; a command waits `timeout` seconds for a node.
+
+    While nodes are on standby and none is ready, commands wait here without a limit, so that they
+    go to the side of a partition that gets a quorum. With `eager`, they wait in a node instead.
+    """
+
+    def __init__(
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        timeout: float,
+        monitor: FailureMonitor,
+        *,
+        eager: bool = False,
+    ) -> None:
+        self.last_instance = 0  # the highest instance of any reply
+        self._spec, self._timeout, self._eager = spec, timeout, eager
+        self._monitor = monitor
+        self._waiting_since = time.monotonic()  # the last outcome, or the last idle moment
+        self._links = [_Link(RpcClient(spec, key, name, "service")) for name in spec.clients]
+        self._current = self._links[0]
+        self._queue: deque[tuple[bytes, OutcomeCallback, float]] = deque()
+        self._next_number = 0
+        self._available_at = 0.0  # when a client node was last ready or on standby
+        self._ready_at = time.monotonic()  # when one was last ready
+        self._lock = threading.Lock()
+        self._closed = False
+        self._contact = threading.Event()
+        self._wake_in, self._wake_out = socket.socketpair()
+        self._wake_out.setblocking(False)
+        self._thread = threading.Thread(target=self._run, name="paxos-connection", daemon=True)
+        self._thread.start()
+
+    @property
+    def unanswered(self) -> int:
+        """How many commands have no outcome yet."""
+        return len(self._queue) + sum(len(link.pending) for link in self._links)
+
+    @property
+    def is_calling(self) -> bool:
+        """Whether this is the thread on which callbacks run."""
+        return threading.current_thread() is self._thread
+
+    def wait_for_contact(self) -> None:
+        """Wait for a client node; ConfigError if it refuses us, ConnectionError if none answers."""
+        self._contact.wait(min(self._timeout, threading.TIMEOUT_MAX))
+        if any(link.heard_at for link in self._links):
+            return
+        if refusal := self._refusal():
+            is_full = any(link.is_full for link in self._links)
+            raise (ConnectionError if is_full else ConfigError)(refusal)
+        nodes = ", ".join(f"{name} at {self._spec.nodes[name]}" for name in self._spec.clients)
+        hint = silence_hint(self._spec.nodes[name].host for name in self._spec.clients)
+        raise ConnectionError(f"no client node answers ({nodes}): {hint}")
+
+    def submit(self, value: str | bytes, callback: OutcomeCallback) -> None:
+        """Queue a value; `callback` is called once, with its outcome."""
+        check_value(value)
+        with self._lock:
+            if not self._closed:
+                self._queue.append((pack_value(value), callback, time.monotonic()))
+                if len(self._queue) == 1:
+                    self._wake()
+                return
+        deliver_outcome(callback, NotSent("not sent: the connection is closed"))
+
+    def close(self) -> None:
+        """End the thread, and with it every unanswered command."""
+        with self._lock:
+            if not self._closed:
+                self._closed = True
+                self._wake()
+        if not self.is_calling:
+            self._thread.join()
+
+    def _wake(self) -> None:
+        if not self.is_calling:
+            with contextlib.suppress(BlockingIOError):  # then it is about to wake anyway
+                self._wake_out.send(b"\0")
+
+    def _refusal(self) -> str:
+        return next((link.error for link in self._links if link.error), "")
+
+    def _run(self) -> None:
+        try:
+            self._serve()
+        except Exception:
+            _log.exception("the connection to the cluster failed")
+        with self._lock:
+            self._closed = True
+        self._wake_in.close()
+        self._wake_out.close()
+        for link in self._links:
+            link.rpc.close()
+            self._abandon(link, "the connection was closed before the answer")
+        while self._queue:
+            self._drop_oldest("the connection is closed")
+
+    def _serve(self) -> None:
+        poller = zmq.Poller()
+        poller.register(self._wake_in.fileno(), READABLE)
+        for link in self._links:
+            poller.register(link.rpc.socket, READABLE)
+        check_at = 0.0
+        while not self._closed:
+            ready = dict(poller.poll(int(CHECK_SECONDS * 1000)))
+            now = time.monotonic()  # read first: a slow callback must not time a node out
+            if self._wake_in.fileno() in ready:
+                self._wake_in.recv(4096)
+            for link in self._links:
+                if link.rpc.socket in ready:
+                    self._receive(link)
+            if now >= check_at:
+                check_at = now + CHECK_SECONDS
+                for link in self._links:
+                    self._check(link, now)
+                self._check_cluster(now)
+            self._send_queued(time.monotonic())
+
+    def _receive(self, link: _Link) -> None:
+        try:
+            if (response := link.rpc.receive()) is None:
+                return
+            reply = response.result(Outcomes)
+        except RpcError as error:
+            link.error, link.is_full = str(error), isinstance(error, TooManyClients)
+            self._abandon(link, link.error)
+            if all(each.error for each in self._links):
+                self._contact.set()
+            return
+        if reply.token != link.token:
+            self._abandon(link)
+            link.heard_at = time.monotonic()
+            self._contact.set()
+        link.token, link.error = reply.token, ""
+        link.ready, link.standby = reply.ready, reply.standby
+        link.heard_at, link.pinged_at, link.unconfirmed = time.monotonic(), None, 0
+        # A node on standby is known to be cut off only if another one is ready.
+        awaits_quorum = reply.standby and not any(each.ready for each in self._links)
+        if reply.ready or reply.outcomes or awaits_quorum:
+            link.usable_at = link.heard_at
+        elif link.pending and link.heard_at - link.usable_at > self._timeout:
+            self._abandon(link, f"{link.rpc.node} is not running or is cut off from the primary")
+        for each in reply.outcomes:
+            if (callback := link.pending.pop(each.number, None)) is None:
+                continue
+            self._waiting_since = link.progress_at = link.heard_at
+            result = str(unpack_value(each.result))
+            if each.instance is None:
+                failure = NotSent if result.startswith("not sent") else OutcomeUnknown
+                deliver_outcome(callback, failure(result))
+            else:
+                self.last_instance = max(self.last_instance, each.instance)
+                deliver_outcome(callback, Reply(reply.client, each.sequence, each.instance, result))
+
+    def _check(self, link: _Link, now: float) -> None:
+        """Abandon a node that is disconnected or has timed out, and ping an idle one."""
+        silent = link.pinged_at is not None and now - link.pinged_at > LOST_SECONDS
+        if silent or not link.rpc.is_connected():
+            self._abandon(link)
+        elif not link.ready or now - link.heard_at > PING_SECONDS:
+            self._ping(link)
+
+    def _check_cluster(self, now: float) -> None:
+        """End every unanswered command if too many nodes are broken."""
+        if not self.unanswered:
+            self._waiting_since = now
+        elif failure := self._monitor.check(self._waiting_since):
+            self._waiting_since = time.monotonic()
+            for link in self._links:
+                self._abandon(link, failure, ClusterFailed)
+            for _ in range(len(self._queue)):  # a callback may submit again
+                self._drop_oldest(failure, NotSentToFailedCluster)
+
+    def _ping(self, link: _Link) -> None:
+        if link.pinged_at is None and link.rpc.send(Submit()):
+            link.pinged_at = time.monotonic()
+
+    def _abandon(
+        self, link: _Link, reason: str = "", error: type[OutcomeUnknown] = OutcomeUnknown
+    ) -> None:
+        reason = reason or f"the connection to {link.rpc.node} was lost before the answer"
+        pending, link.pending = link.pending, {}
+        link.ready, link.standby, link.pinged_at = False, False, None
+        for callback in pending.values():
+            deliver_outcome(callback, error(f"outcome unknown: {reason}"))
+
+    def _send_queued(self, now: float) -> None:
+        while self._queue and is_cancelled(self._queue[0][1]):
+            self._drop_oldest("it was cancelled")
+        # Stay with one node while it works, because it sends the commands in order.
+        link = self._current = min(
+            self._current,
+            *self._links,
+            key=lambda each: (not each.ready, not each.standby, each.is_stalled(now)),
+        )
+        if link.ready:
+            self._ready_at = now
+        if link.ready or link.standby:
+            self._available_at = now
+        while self._queue and now - max(self._queue[0][2], self._available_at) > self._timeout:
+            self._drop_oldest(self._refusal() or "no client node is up and reaches a leader")
+        while self._queue and self._can_send(link, now):
+            if link.unconfirmed >= MAX_UNCONFIRMED:
+                self._ping(link)
+                return
+            self._send_batch(link, now)
+
+    def _can_send(self, link: _Link, now: float) -> bool:
+        will_do = link.standby and self._eager and now - self._ready_at > EAGER_SECONDS
+        return (link.ready or will_do) and len(link.pending) < MAX_WINDOW and not self._closed
+
+    def _send_batch(self, link: _Link, now: float) -> None:
+        batch: list[tuple[bytes, OutcomeCallback, float]] = []
+        size = 0
+        while self._queue and len(batch) < PAGE_ITEMS and size < PAGE_BYTES:
+            command = self._queue.popleft()
+            if start_command(command[1]):
+                batch.append(command)
+                size += len(command[0])
+        if not batch:
+            return
+        if not link.rpc.send(Submit(self._next_number, tuple([each[0] for each in batch]))):
+            self._queue.extendleft(reversed(batch))  # unsent, so they can go to another node
+            link.ready = link.standby = False
+            return
+        if not link.pending:
+            link.progress_at = now
+        link.pending.update(enumerate([each[1] for each in batch], self._next_number))
+        link.unconfirmed += 1
+        self._next_number += len(batch)
+
+    def _drop_oldest(self, reason: str, error: type[NotSent] = NotSent) -> None:
+        _, callback, _ = self._queue.popleft()
+        deliver_outcome(callback, error(f"not sent: {reason}"))

@@ -1,0 +1,1 @@
+"""The events of node processes: their files, and the merge into one trace."""

@@ -1,0 +1,1 @@
+"""Creates the directory of a new cluster, or of a successor."""

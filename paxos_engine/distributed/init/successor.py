@@ -1,0 +1,170 @@
+"""Creates a successor: a new cluster whose disks start with the history of a stopped one.
+
+The order of the steps makes an interruption harmless:
+
+1. Write the new cluster file under a pending name, with which no node starts.
+2. Write the new disks and the key.
+3. Retire the old cluster.
+4. Rename the cluster file.
+
+So the two clusters can never both run, and a repetition simply starts again at step 1.
+"""
+
+from __future__ import annotations
+
+from contextlib import ExitStack
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from paxos_engine.distributed.init.create import plan_cluster, refuse_existing, write_key
+from paxos_engine.distributed.init.predecessor import Predecessor, find_predecessor
+from paxos_engine.distributed.init.salvage import History, recover_history
+from paxos_engine.distributed.keys import KEY_FILE
+from paxos_engine.distributed.node_store import NodeStore, storage_errors
+from paxos_engine.distributed.spec import (
+    CLUSTER_FILE,
+    ClusterSpec,
+    load_spec,
+    parse_spec,
+    read_small_file,
+)
+from paxos_engine.roles.machine import StateMachineError
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
+from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.wal import log_files
+
+PENDING_FILE: Final = f"{CLUSTER_FILE}.pending"
+
+
+@dataclass(frozen=True, slots=True)
+class Successor:
+    """The new cluster. `instances` is None if it was complete already."""
+
+    spec: ClusterSpec
+    instances: int | None = None
+    warnings: tuple[str, ...] = ()
+
+
+def create_successor(directory: Path, source: Path, **options: Any) -> Successor:
+    """Create the successor of the cluster at `source`, and retire that one.
+
+    `options` are those of `plan_cluster`. Omitted ones are inherited from the old cluster.
+
+    Raises:
+        ConfigError: an option, a directory or the state machine does not fit.
+        StorageError: the old cluster runs, too few of its disks are left, or a write failed.
+    """
+    old = find_predecessor(source)
+    with storage_errors(directory), ExitStack() as locks:
+        if (directory / CLUSTER_FILE).exists() and load_spec(directory).id in old.retirement:
+            SystemDevice().sync_directory(directory)
+            return Successor(load_spec(directory))
+        spec = _resume(_plan(directory, old, options))
+        if _same_key(directory, old.directory):
+            raise ConfigError(f"{directory / KEY_FILE} is the old key: remove it to get a new one")
+        old.lock(locks)
+        if old.retirement and spec.id not in old.retirement:
+            raise StorageError(
+                f"{old.directory} is retired, and {old.retirement}: use that one, or remove"
+                f" {old.marker} to give up whatever it has answered"
+            )
+        history = _recover(old)
+        try:
+            history.apply(spec.load_machine())
+        except StateMachineError as error:
+            raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
+        _write_pending(spec, history)
+        with storage_errors(old.directory):
+            old.retire(spec)
+        device = SystemDevice()
+        device.rename(directory / PENDING_FILE, directory / CLUSTER_FILE)
+        device.sync_directory(directory)
+    return Successor(spec, history.last, tuple(old.warnings))
+
+
+def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> ClusterSpec:
+    given = {name: value for name, value in options.items() if value not in (None, "", ())}
+    before = old.spec
+    phases = {name: given.pop(name, 0) for name in ("phase1", "phase2")}  # 0 if not given
+    inherited: dict[str, Any] = {}
+    if "hosts" not in given:  # new hosts decide the numbers of nodes, as in any init
+        inherited = {"leaders": len(old.leaders), "acceptors": len(old.quorums.acceptors)}
+        if before is not None:
+            inherited |= {
+                "clients": len(before.clients),
+                "hosts": [*dict.fromkeys(address.host for address in before.nodes.values())],
+            }
+    if before is not None:
+        inherited["base_port"] = min(address.port for address in before.nodes.values())
+        inherited["machine"] = before.machine
+        inherited["options"] = msgspec.structs.replace(before.options, written_off=())
+    elif "machine" not in given:
+        old.warnings.append("assuming the key-value store: a --data-dir does not name its machine")
+    spec = plan_cluster(directory, **inherited | given)
+    if before and {*spec.nodes} == {*before.nodes} and not {"hosts", "base_port"} & {*given}:
+        spec = replace(spec, nodes=before.nodes)
+    return replace(_with_quorums(spec, old.quorums, **phases), predecessor=old.id)
+
+
+def _with_quorums(spec: ClusterSpec, old: Quorums, phase1: int, phase2: int) -> ClusterSpec:
+    """Set the quorum sizes. One that is 0 is inherited, unless the number of acceptors changes."""
+    if spec.acceptors != old.acceptors or (phase1 and phase2):
+        return replace(spec, phase1=phase1, phase2=phase2)
+    try:
+        return replace(spec, phase1=phase1 or old.phase1, phase2=phase2 or old.phase2)
+    except ConfigError as error:
+        kept = f"--phase2 {old.phase2}" if phase1 else f"--phase1 {old.phase1}"
+        raise ConfigError(f"{error}; {kept} is inherited from the old cluster") from error
+
+
+def _resume(spec: ClusterSpec) -> ClusterSpec:
+    """Keep the id of an interrupted attempt, and refuse a directory with any other cluster."""
+    pending = spec.directory / PENDING_FILE
+    if pending.exists() and not (spec.directory / CLUSTER_FILE).exists():
+        attempt = parse_spec(read_small_file(pending), spec.directory)
+        if attempt.predecessor == spec.predecessor:
+            return replace(spec, id=attempt.id)
+    refuse_existing(spec.directory)
+    return spec
+
+
+def _same_key(*directories: Path) -> bool:
+    try:
+        return len({read_small_file(each / KEY_FILE).strip() for each in directories}) == 1
+    except ConfigError:
+        return False
+
+
+def _recover(old: Predecessor) -> History:
+    wals, problems = {}, []
+    for node in old.nodes:
+        try:
+            wals[node] = old.read(node)
+        except StorageError as error:
+            problems.append(str(error))
+            old.warnings.append(f"left out {node}: {error}")
+    try:
+        return recover_history(wals, old.quorums)
+    except StorageError as error:
+        raise StorageError("; ".join([str(error), *problems])) from error
+
+
+def _write_pending(spec: ClusterSpec, history: History) -> None:
+    device = SystemDevice()
+    make_directory(spec.directory, device)
+    write_atomically(spec.directory / PENDING_FILE, spec.to_toml().encode(), device)
+    records = dict.fromkeys(spec.leaders, history.leader_records())
+    records |= dict.fromkeys(spec.acceptors, history.acceptor_records())
+    for name in spec.nodes:
+        with NodeStore(spec, name) as store:
+            # No node has used the WALs of an interrupted attempt, and the old cluster may have
+            # answered more commands since.
+            for leftover in log_files(spec.data_dir(name)) if store.has_wal else ():
+                device.unlink(leftover)
+            store.create(records.get(name, ()))
+    write_key(spec.directory)

@@ -1,0 +1,310 @@
+"""The program of a node process. Only a supervisor starts it, and it ends with that supervisor."""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import logging
+import math
+import os
+import secrets
+import signal
+import sys
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from multiprocessing.connection import Connection
+from pathlib import Path
+from typing import Final
+
+import msgspec
+import zmq
+
+from paxos_engine.distributed.client_limits import FileReserve
+from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
+from paxos_engine.distributed.events.eventlog import EventWriter
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.log_format import log_to_stderr, printable
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.process.history_service import (
+    MAX_QUEUED_PAGES,
+    HistoryService,
+    ReadHistory,
+    is_leading,
+)
+from paxos_engine.distributed.process.pump import ZmqPump
+from paxos_engine.distributed.process.services import Contact, Submit, SubmitService
+from paxos_engine.distributed.process.session_renewal import RenewingClient
+from paxos_engine.distributed.process.snapshot_pauses import SnapshotPauses
+from paxos_engine.distributed.rpc import RpcClient, RpcServer
+from paxos_engine.distributed.spec import parse_spec
+from paxos_engine.distributed.transport import READABLE, Listeners
+from paxos_engine.faults.plan import FaultPlan, FaultRules
+from paxos_engine.node.inputs import FILL_GAPS
+from paxos_engine.roles.config import Rules
+from paxos_engine.roles.events import Answered, Event, FaultsChanged, WrittenOff
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.machine import error_text
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.process import relax_collector
+from paxos_engine.storage.device import SystemDevice
+from paxos_engine.storage.disk import StorageError
+from paxos_engine.wire.pump import PortInUse
+
+REPORT_SECONDS: Final = 0.1
+"""The time between two status reports to the supervisor, and between a primary's beacons."""
+
+_ID_BITS: Final = 48
+_ID_BITS_PER_INCARNATION: Final = 36
+_PR_SET_PDEATHSIG: Final = 1
+
+
+class Launch(msgspec.Struct):
+    """The supervisor's first message. A node reads no cluster file: it may have been edited."""
+
+    directory: bytes
+    cluster_file: str
+    key: ClusterKey
+    incarnation: int
+    accept_damaged_tail: bool
+    faults: SetFaults | None
+    seen: dict[str, bytes]
+
+
+class _NodeDevice(SystemDevice):
+    """Flushes events before each WAL write: a vote must not survive a kill that its event loses.
+
+    It also takes its descriptors back from clients, if they have used them all.
+    """
+
+    def __init__(self, flush_events: Callable[[], None], reserve: FileReserve) -> None:
+        super().__init__()
+        self._reserve = reserve
+        self._flush_events = flush_events
+
+    def write(self, descriptor: int, data: bytes | memoryview, offset: int) -> None:
+        self._flush_events()
+        super().write(descriptor, data, offset)
+
+    def _open(self, path: Path, flags: int) -> int:
+        return self._reserve.open_file(partial(super()._open, path, flags))
+
+
+class NodeProcess:
+    """One node with its sockets, disk and event files, all served by one thread.
+
+    Args:
+        name: the node id.
+        channel: carries orders from the supervisor, and status reports to it.
+        resources: the exit stack that closes the sockets and files.
+    """
+
+    def __init__(self, name: str, channel: Connection, resources: contextlib.ExitStack) -> None:
+        launch = msgspec.msgpack.decode(channel.recv_bytes(), type=Launch)
+        spec = parse_spec(launch.cluster_file, Path(os.fsdecode(launch.directory)))
+        self._name, self._spec, self._channel = name, spec, channel
+        self._started_at = time.monotonic()
+        self._stopping = False
+        self._faults = FaultPlan()
+        self._unreachable: tuple[str, ...] = ()
+        self._pauses: SnapshotPauses | None = None
+        self._service: SubmitService | HistoryService | None = None
+        events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
+        self._events = resources.enter_context(contextlib.closing(events))
+        # A fresh client id: replies cached for an earlier incarnation must not match new commands.
+        protocol = replace(
+            spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
+        )
+        if name in spec.leaders:
+            protocol = replace(protocol, rules=Rules(machine=spec.load_machine()))
+        store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
+        listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
+        self._reserve = listeners.reserve
+        device = _NodeDevice(events.flush, self._reserve)
+        disk = store.open_disk(accept_damaged_tail=launch.accept_damaged_tail, device=device)
+        self._pump = ZmqPump(
+            name, spec, launch.key, listeners, events.publish, events.flush, known_disks=launch.seen
+        )
+        self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
+        self._running = running = RunningNode(
+            partial(protocol.make, name, launch.incarnation, spec.options.written_off),
+            disk,
+            self._pump,
+            self._publish_client if name in spec.clients else events.publish,
+            self._clock,
+            sync_after=lambda: self._faults.disk_delay_of(name),
+        )
+        if launch.incarnation > 1 or disk.mark or store.note:
+            running.node.restore(store.note, is_first=True)
+        if name in spec.clients:
+            server = RpcServer(listeners, spec, name, "service", Submit)
+            leaders = [
+                resources.enter_context(RpcClient(spec, launch.key, leader))
+                for leader in spec.leaders
+            ]
+            self._service = SubmitService(server, running, self._contact, leaders)
+        elif isinstance(running.role, PaxosLeader):
+            self._pauses = SnapshotPauses(running.role, self._pump, self._clock)
+            server = RpcServer(listeners, spec, name, "service", ReadHistory, MAX_QUEUED_PAGES)
+            self._service = HistoryService(server, running, self._clock)
+            events.publish("cluster", WrittenOff(spec.options.written_off, "cluster.toml"))
+        # Traced even without faults: a plan ends with the supervisor that held it.
+        self._obey(launch.faults or SetFaults(self._faults.to_dict(), reason="all faults ended"))
+
+    def stop(self) -> None:
+        """Make `run` return after the current turn."""
+        self._stopping = True
+
+    def run(self) -> None:
+        """Serve until `stop`; raise the node's fatal error, or EOFError if the supervisor exits."""
+        running, service = self._running, self._service
+        poller = zmq.Poller()
+        poller.register(self._channel.fileno(), READABLE)
+        if service is not None:
+            poller.register(service.server.socket, READABLE)
+        report_at = 0.0
+        while not self._stopping and running.node.error is None:
+            poller.register(self._pump.socket, READABLE if running.listens else 0)
+            now = self._clock()
+            turn_at = running.next_turn(now)
+            wait = (report_at if turn_at is None else min(report_at, turn_at)) - now
+            if isinstance(service, HistoryService) and service.has_backlog:
+                wait = 0
+            ready = dict(poller.poll(max(0, math.ceil(wait * 1000))))
+            if self._channel.fileno() in ready:
+                order = self._channel.recv_bytes()
+                self._obey(msgspec.msgpack.decode(order, type=Control | SetFaults))
+                report_at = 0.0
+            if service is not None and service.server.socket in ready:
+                service.server.serve(service.handle)
+            self._turn()
+            self._events.flush()
+            if peer := self._pump.disks.disputed_by:
+                raise StorageError(
+                    f"{peer} knows {self._name} with another disk, whose promises this one lacks:"
+                    f" put that disk back, or run paxos-tui init NEW --from {self._spec.directory}"
+                )
+            if service is not None:
+                service.send_replies()
+            if self._clock() >= report_at and running.node.error is None:
+                if isinstance(service, SubmitService):
+                    service.renewal.tick(self._clock())
+                self._reserve.tick()
+                self._report()
+                report_at = self._clock() + REPORT_SECONDS
+        if running.node.error is not None:
+            raise running.node.error
+
+    def _turn(self) -> None:
+        if self._pauses is None:
+            self._running.turn()
+            return
+        self._pauses.before_turn()
+        self._running.turn()
+        self._pauses.after_turn()
+
+    def _clock(self) -> float:
+        return time.monotonic() - self._started_at
+
+    def _contact(self) -> Contact:
+        leaders = {*self._spec.leaders}.difference(self._unreachable, self._pump.blocked)
+        since = time.monotonic() - self._spec.options.election_timeout - 2 * REPORT_SECONDS
+        if any(self._pump.beacon_at.get(leader, since) > since for leader in leaders):
+            return "primary"
+        return "leader" if leaders else "none"
+
+    def _publish_client(self, node: str, /, *events: Event) -> None:
+        self._events.publish(node, *events)
+        if isinstance(self._service, SubmitService):
+            for event in events:
+                if isinstance(event, Answered):
+                    self._service.submissions.on_answered(event)
+
+    def _obey(self, order: Control | SetFaults) -> None:
+        running = self._running
+        match order:
+            case SetFaults():
+                self._pump.plan = self._faults = FaultPlan.from_dict(order.plan)
+                rules = FaultRules(
+                    groups=tuple(map(frozenset, order.plan["groups"])),
+                    cuts=frozenset((sender, to) for sender, to in order.plan["cuts"]),
+                )
+                self._pump.blocked = tuple(
+                    n for n in self._spec.nodes if rules.blocked(self._name, n)
+                )
+                self._events.publish("network", FaultsChanged(order.plan, order.reason))
+            case Control("pause"):
+                running.pause()
+            case Control("fail"):
+                running.fail()
+            case Control("recover"):
+                running.recover()
+            case Control("fill gaps") if self._name in self._spec.leaders:
+                running.post(partial(running.node.call, FILL_GAPS))
+
+    def _report(self) -> None:
+        role = self._running.role
+        log = role.log if isinstance(role, PaxosLeader) else None
+        self._unreachable = self._pump.unreachable()
+        refusal = self._pump.refusal and f"a message: {self._pump.refusal}"
+        if log is not None and log.restore_error is not None:
+            refusal = f"a snapshot from a peer: {_describe(log.restore_error)}"
+        contacts = self._service.renewal if isinstance(self._service, SubmitService) else self._pump
+        status = NodeStatus(
+            self._name,
+            self._running.node.status,
+            leading=is_leading(self._running, self._clock()),
+            applied=None if log is None else log.applied_up_to,
+            log_full=log is not None and log.kept > self._spec.options.retain,
+            unreachable=self._unreachable,
+            seen=self._pump.disks.known,
+            refusal=refusal,
+            size_error=str(log.size_error or "") if log else "",
+            blocked=self._pump.blocked,
+            heard_at=contacts.heard_at,
+        )
+        if status.leading:
+            self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)
+        if can_send(self._channel):  # a suspended supervisor must not stop its nodes
+            self._channel.send_bytes(msgspec.msgpack.encode(status))
+
+
+def can_send(channel: Connection) -> bool:
+    """Return whether the channel has room for a message."""
+    return bool(zmq.select([], [channel.fileno()], [], 0)[1])
+
+
+def _describe(error: BaseException) -> str:
+    expected = isinstance(error, ConfigError | StorageError | PortInUse)
+    return printable(str(error) if expected else error_text(error))
+
+
+def main(name: str, descriptor: int) -> int:
+    """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
+    if sys.platform == "linux":
+        # A node that is stuck in the user's code would never notice that its channel has closed.
+        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    os.set_inheritable(descriptor, False)
+    log_to_stderr()
+    relax_collector()
+    channel = Connection(descriptor)
+    try:
+        with contextlib.ExitStack() as resources:
+            node = NodeProcess(name, channel, resources)
+            signal.signal(signal.SIGTERM, lambda number, frame: node.stop())
+            node.run()
+    except (EOFError, ConnectionError):
+        return 0  # the supervisor has gone
+    except BaseException as error:  # the user's state machine may call sys.exit
+        if not isinstance(error, ConfigError | StorageError | PortInUse):
+            logging.getLogger("paxos_engine.distributed").exception("%s is broken", name)
+        with contextlib.suppress(OSError):
+            channel.send_bytes(msgspec.msgpack.encode(NodeStatus(name, "broken", _describe(error))))
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1], int(sys.argv[2])))

@@ -1,0 +1,142 @@
+"""The service port of a client node, which takes the commands of programs."""
+
+from __future__ import annotations
+
+import secrets
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Annotated, Final, Literal, TypeAlias
+
+from msgspec import Meta, Struct
+
+from paxos_engine.distributed.process.session_renewal import RenewingClient, SessionRenewal
+from paxos_engine.distributed.rpc import Caller, RpcClient, RpcServer
+from paxos_engine.roles.effects import Effects
+from paxos_engine.roles.messages import Reply
+from paxos_engine.roles.values import MAX_COMMAND_BYTES
+from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.submissions import Submissions
+
+PAGE_BYTES: Final = 256 << 10
+"""A message takes no more values once it has this many bytes of them."""
+
+PAGE_ITEMS: Final = 256
+"""The most commands or outcomes in one message."""
+
+MAX_BACKLOG: Final = 32_768
+"""The unanswered commands above which a client node refuses new ones."""
+
+Contact: TypeAlias = Literal["primary", "leader", "none"]
+"""Whom a client node reaches: a primary that a quorum answers, only other leaders, or none."""
+
+PackedValue: TypeAlias = Annotated[bytes, Meta(min_length=1, max_length=MAX_COMMAND_BYTES + 1)]
+Index: TypeAlias = Annotated[int, Meta(ge=0, lt=1 << 62)]
+
+
+def pack_value(value: str | bytes) -> bytes:
+    """Encode a value with its type. Text may hold lone surrogates, which msgspec refuses."""
+    if isinstance(value, bytes):
+        return b"b" + value
+    return b"t" + value.encode(errors="surrogatepass")
+
+
+def unpack_value(data: bytes) -> str | bytes:
+    """Decode what `pack_value` returned."""
+    return data[1:] if data.startswith(b"b") else data[1:].decode(errors="surrogatepass")
+
+
+class Submit(Struct, array_like=True):
+    """Commands, numbered from `first`. One without values is a ping, and is answered at once."""
+
+    first: Index = 0
+    values: Annotated[tuple[PackedValue, ...], Meta(max_length=PAGE_ITEMS)] = ()
+
+
+class CommandOutcome(Struct, array_like=True, gc=False):
+    """The outcome of one command. It is unknown if `instance` is None, and `result` says why."""
+
+    number: int
+    result: bytes
+    sequence: int = 0
+    instance: int | None = None
+
+
+class Outcomes(Struct, array_like=True):
+    """A reply to `Submit`.
+
+    Args:
+        token: changes when the node restarts or the connection is renewed; replies are then lost.
+        client: the node's client id.
+        ready: whether the node is up, has room for commands, and is in contact with a primary
+            that a quorum answers.
+        outcomes: of any earlier commands on this connection.
+        standby: whether it lacks only such a primary: the cluster has no quorum or is in a
+            takeover, or the node is cut off together with a leader.
+    """
+
+    token: bytes
+    client: str
+    ready: bool
+    outcomes: list[CommandOutcome]
+    standby: bool = False
+
+
+class SubmitService:
+    """Passes the commands of programs to a client node, and returns their outcomes."""
+
+    def __init__(
+        self,
+        server: RpcServer,
+        running: RunningNode,
+        contact: Callable[[], Contact],
+        leaders: Sequence[RpcClient],
+    ) -> None:
+        assert isinstance(running.role, RenewingClient)
+        self.server = server
+        self.submissions = Submissions(lambda: running.post(self._submit_queued))
+        self._running, self._client = running, running.role
+        self.renewal = SessionRenewal(self._client, leaders)
+        self._contact = contact
+        self._nonce = secrets.token_bytes(8)
+        self._outcomes: dict[bytes, list[CommandOutcome]] = defaultdict(list)  # by connection
+
+    def handle(self, caller: Caller, request: Submit) -> Outcomes | None:
+        """Queue the commands of a request, or answer a ping."""
+        if not request.values:
+            return self._reply_for(caller.connection, [])
+        values = [unpack_value(value) for value in request.values]
+        for number, value in enumerate(values, request.first):
+            done = partial(self._on_outcome, caller.connection, number)
+            if self.submissions.unanswered < MAX_BACKLOG:
+                self.submissions.submit_then(value, done)
+            else:
+                done(OutcomeUnknown(f"not sent: {self._client.name} has too many commands waiting"))
+        return None
+
+    def send_replies(self) -> None:
+        """Send the outcomes of the last turn."""
+        for connection, outcomes in self._outcomes.items():
+            for first in range(0, len(outcomes), PAGE_ITEMS):
+                reply = self._reply_for(connection, outcomes[first : first + PAGE_ITEMS])
+                self.server.reply(Caller(connection, 0), reply)
+        self._outcomes.clear()
+
+    def _reply_for(self, connection: bytes, outcomes: list[CommandOutcome]) -> Outcomes:
+        has_room = self.submissions.unanswered < MAX_BACKLOG // 2
+        contact = self._contact() if self._running.status == "up" and has_room else "none"
+        token, client = self._nonce + connection, self._client.client
+        return Outcomes(token, client, contact == "primary", outcomes, contact == "leader")
+
+    def _submit_queued(self, now: float) -> Effects:
+        return self.submissions.flush(self._client.last_sequence, self._running.node.call, now)
+
+    def _on_outcome(self, connection: bytes, number: int, reply: Reply | OutcomeUnknown) -> None:
+        if isinstance(reply, Reply):
+            self.renewal.last_used = reply.instance
+            result = pack_value(reply.result)
+            outcome = CommandOutcome(number, result, reply.sequence, reply.instance)
+        else:
+            outcome = CommandOutcome(number, pack_value(str(reply)))
+        self._outcomes[connection].append(outcome)

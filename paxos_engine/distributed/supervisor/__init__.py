@@ -1,0 +1,1 @@
+"""The supervisor behind `paxos-tui up`, which starts and watches node processes."""

@@ -1,0 +1,227 @@
+"""The supervisor's handle on one node: starts, watches, kills and restarts its process."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import math
+import os
+import signal
+import subprocess
+import sys
+import time
+from multiprocessing.connection import Connection, Pipe
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from paxos_engine.distributed.control import (
+    Action,
+    Control,
+    EventsReply,
+    NodeStatus,
+    ReadEvents,
+    SetFaults,
+)
+from paxos_engine.distributed.events.eventlog import read_events, record_exit
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.process import node_process
+from paxos_engine.distributed.rpc import RpcError
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.storage.disk import StorageError
+
+MIN_RESTART_SECONDS: Final = 1.0
+MAX_RESTART_SECONDS: Final = 30.0
+STABLE_SECONDS: Final = 5.0
+"""The restart delay doubles each time that a process ends sooner than this."""
+
+UNRESPONSIVE_SECONDS: Final = 2.0
+MAX_ORDER_BYTES: Final = 64 << 10
+
+_log = logging.getLogger(__name__)
+
+
+class Child:
+    """One supervised node. It restarts by itself unless it broke or was killed on request."""
+
+    def __init__(
+        self, spec: ClusterSpec, key: ClusterKey, store: NodeStore, accept_damaged_tail: bool
+    ) -> None:
+        self.name = store.name
+        self.channel: Connection | None = None
+        self._spec, self._key, self._store = spec, key, store
+        self._accept_damaged_tail = accept_damaged_tail
+        self._process: subprocess.Popen[bytes] | None = None
+        self._report = NodeStatus(self.name, "starting")
+        self._seen = store.remember_disks({})
+        self._incarnation = 0
+        self._started_at = self._reported_at = 0.0
+        self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
+        self._faults: SetFaults | None = None
+        self._faults_expire_at = math.inf
+
+    @property
+    def status(self) -> NodeStatus:
+        """The node's last status report, updated with the state of its process."""
+        report = self._report
+        now = time.monotonic()
+        silence = now - self._reported_at
+        if report.status == "up" and silence > UNRESPONSIVE_SECONDS:
+            report = NodeStatus(self.name, "unresponsive", f"silent for {silence:.0f} s")
+        if silence > node_process.REPORT_SECONDS + self._spec.options.election_timeout:
+            report = replace(report, leading=False)
+        pid = None if self._process is None else self._process.pid
+        return replace(report, pid=pid, incarnation=self._incarnation, seen=self._seen, clock=now)
+
+    @property
+    def will_restart(self) -> bool:
+        """Whether the process has exited unexpectedly and will be restarted."""
+        return self._restart_at < math.inf
+
+    def start(self) -> None:
+        """Start the process; the node is broken if that fails."""
+        self._restart_at, self._started_at = math.inf, time.monotonic()
+        self._report = NodeStatus(self.name, "starting")
+        try:
+            self._incarnation = self._store.next_incarnation()
+            self._spawn()
+        except (StorageError, OSError) as error:
+            self._report = NodeStatus(self.name, "broken", str(error))
+        self._accept_damaged_tail = False  # the user has accepted only the damage known so far
+
+    def control(self, action: Action) -> None:
+        """Apply a control action; raise RpcError if the node's state does not allow it."""
+        _log.info("%s: %s, on request", self.name, action)
+        self._check_exit()
+        if action == "kill":
+            self.wait(0)
+        elif action == "recover" and self._process is None:
+            self.start()
+        else:
+            self._send(Control(action))
+
+    def set_faults(self, request: SetFaults) -> None:
+        """Apply a fault plan or renew its lease; RpcError if it is invalid."""
+        try:
+            plan = FaultPlan.from_dict(request.plan)
+        except ValueError as error:
+            raise RpcError(str(error)) from error
+        request = replace(request, plan=plan.to_dict(), reason=request.reason or plan.describe())
+        if len(msgspec.msgpack.encode(request)) > MAX_ORDER_BYTES:
+            raise RpcError(f"the fault plan is larger than {MAX_ORDER_BYTES >> 10} KiB")
+        calm = FaultPlan(plan.seed).to_dict()
+        if self.channel and request.plan != (self._faults.plan if self._faults else calm):
+            self._send(request)
+        self._faults = None if request.plan == calm else request
+        self._faults_expire_at = time.monotonic() + request.lease
+
+    def read_events(self, request: ReadEvents) -> EventsReply:
+        """Read the node's event files, also while it is down; RpcError for an invalid position."""
+        directory, chunk = self._spec.events_dir(self.name), None
+        try:
+            if not request.status_only:
+                chunk = read_events(directory, request.position, newest=request.newest)
+        except (ValueError, OverflowError) as error:
+            raise RpcError(f"the events of {self.name} cannot be read: {error}") from error
+        plan = self._faults.plan if self._faults else None
+        return EventsReply(chunk, self.status, plan, time.time())
+
+    def read_report(self) -> None:
+        """Read one report from the channel, which must be readable."""
+        assert self.channel is not None
+        try:
+            self._report = msgspec.msgpack.decode(self.channel.recv_bytes(), type=NodeStatus)
+        except (EOFError, OSError):
+            self._close_channel()
+            return
+        self._reported_at = time.monotonic()
+        if self._report.seen.keys() - self._seen.keys():
+            self._seen = self._report.seen | self._seen
+            try:
+                self._store.remember_disks(self._seen)
+            except StorageError as error:
+                _log.warning("%s", error)
+
+    def tick(self) -> None:
+        """Notice the end of the process, restart it when due, and expire the fault plan."""
+        self._check_exit()
+        now = time.monotonic()
+        if now >= self._restart_at:
+            self.start()
+        if self._faults is not None and now >= self._faults_expire_at:
+            with contextlib.suppress(RpcError):  # tried again at the next tick
+                self.set_faults(SetFaults(FaultPlan().to_dict(), reason="the fault plan expired"))
+
+    def terminate(self) -> None:
+        """Ask the process to seal its disk and exit."""
+        if self._process is not None:
+            self._process.terminate()
+            self._process.send_signal(signal.SIGCONT)
+
+    def wait(self, timeout: float) -> None:
+        """Wait for the process to end, kill it after `timeout` seconds, and leave it down."""
+        if self._process is not None:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self._process.wait(timeout)
+            self._process.kill()
+            self._process.wait()
+            self._check_exit()
+        self._restart_at = math.inf
+
+    def _spawn(self) -> None:
+        self.channel, theirs = Pipe()
+        with theirs:
+            self._process = subprocess.Popen(
+                [sys.executable, "-Pm", node_process.__name__, self.name, str(theirs.fileno())],
+                stdin=subprocess.DEVNULL,
+                pass_fds=[theirs.fileno()],
+                process_group=0,  # Ctrl-C is for the supervisor alone
+            )
+        launch = node_process.Launch(
+            os.fsencode(self._spec.directory),
+            self._spec.to_toml(),
+            self._key,
+            self._incarnation,
+            self._accept_damaged_tail,
+            self._faults,
+            self._seen,
+        )
+        self.channel.send_bytes(msgspec.msgpack.encode(launch))
+
+    def _send(self, order: Control | SetFaults) -> None:
+        with contextlib.suppress(OSError):
+            if self.channel is not None and node_process.can_send(self.channel):
+                self.channel.send_bytes(msgspec.msgpack.encode(order))
+                return
+        raise RpcError(f"{self.name} is {self.status.status}")
+
+    def _close_channel(self) -> None:
+        if self.channel is not None:
+            self.channel.close()
+            self.channel = None
+
+    def _check_exit(self) -> None:
+        if self._process is None or (code := self._process.poll()) is None:
+            return
+        while self.channel is not None and self.channel.poll():
+            self.read_report()
+        self._close_channel()
+        self._process = None
+        if self._report.status != "broken":
+            self._report = NodeStatus(self.name, "crashed", _exit_reason(code))
+            now = time.monotonic()
+            if now - self._started_at > STABLE_SECONDS:
+                self._restart_delay = MIN_RESTART_SECONDS
+            self._restart_at = now + self._restart_delay
+            self._restart_delay = min(2 * self._restart_delay, MAX_RESTART_SECONDS)
+        record_exit(self._spec.events_dir(self.name), self._report.reason, self._incarnation)
+
+
+def _exit_reason(code: int) -> str:
+    if code >= 0:
+        return f"exited with code {code}" if code else "stopped"
+    names = {int(each): each.name for each in signal.Signals}
+    return f"killed by {names.get(-code, f'signal {-code}')}"

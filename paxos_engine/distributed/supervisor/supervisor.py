@@ -1,0 +1,210 @@
+"""The supervisor: runs this machine's nodes as child processes, and serves their control ports."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import time
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Final
+
+import zmq
+
+from paxos_engine.distributed.address import unresolved_names
+from paxos_engine.distributed.control import (
+    Control,
+    ControlRequest,
+    GetSettings,
+    NodeStatus,
+    ReadEvents,
+    SetFaults,
+)
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.rpc import Caller, RpcServer
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.distributed.supervisor.child import Child
+from paxos_engine.distributed.transport import READABLE, Listeners
+from paxos_engine.runtime.openfiles import allow_open_files
+
+TICK_MILLISECONDS: Final = 50
+
+STOP_SECONDS: Final = 5.0
+"""How long the nodes get to stop before they are killed."""
+
+UNREACHABLE_SECONDS: Final = 2.0
+"""How long a peer must be unreachable before that is logged."""
+
+FILES_PER_NODE: Final = 12
+
+LINGER_SECONDS: Final = 3.0
+"""How long a supervisor outlives its last node, so that waiting programs learn what broke it."""
+
+_log = logging.getLogger(__name__)
+
+
+class NodeFailure(Exception):
+    """A node could not start, or all nodes are broken; the message is one line."""
+
+
+class Supervisor:
+    """Runs the nodes `names`, or by default all whose addresses belong to this machine."""
+
+    def __init__(self, spec: ClusterSpec, key: ClusterKey, names: Sequence[str] = ()) -> None:
+        self.names = preflight.select_nodes(spec, names)
+        self._spec, self._key = spec, key
+        self._children: dict[Child, RpcServer] = {}
+        self._stopping = False
+        self._listeners: Listeners | None = None
+
+    def stop(self) -> None:
+        """Make `run` stop the nodes and return; safe in a signal handler or another thread."""
+        self._stopping = True
+
+    def run(
+        self, on_ready: Callable[[], None], *, new: bool = False, accept_damaged_tail: bool = False
+    ) -> None:
+        """Run the nodes until `stop`.
+
+        Args:
+            on_ready: called once every node has read its disk and listens.
+            new: create the disks.
+            accept_damaged_tail: see `read_log`.
+
+        Raises:
+            ConfigError: the cluster file differs from that of the peers, or has a mistake.
+            StorageError: a disk is missing or unusable, or a node is already running.
+            PortInUse: a node cannot listen on its address.
+            NodeFailure: a node could not start, or all are broken.
+        """
+        spec, key = self._spec, self._key
+        allow_open_files(FILES_PER_NODE * len(spec.nodes))
+        with contextlib.ExitStack() as resources:
+            stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
+            preflight.check_not_retired(spec)
+            preflight.check_addresses(spec, self.names)
+            seen = preflight.check_peers(spec, key, self.names)
+            preflight.prepare_disks(spec, stores, seen, new=new)
+            listeners = resources.enter_context(contextlib.closing(Listeners(key)))
+            self._listeners = listeners
+            resources.callback(self._stop_children)
+            for store in stores:
+                server = RpcServer(listeners, spec, store.name, "control", ControlRequest)
+                self._children[Child(spec, key, store, accept_damaged_tail)] = server
+            if self._start_children():
+                on_ready()
+                self._watch_children()
+        _log.info("stopped")
+
+    def _start_children(self) -> bool:
+        """Start all nodes and wait for them; return False if `stop` came first."""
+        for child in self._children:
+            child.start()
+        while not self._stopping:
+            nodes = self._serve()
+            for child, node in zip(self._children, nodes, strict=True):
+                if node.status == "broken" or (child.will_restart and not self._stopping):
+                    raise NodeFailure(f"{node.name} cannot start: {node.reason}")
+            if all(node.status != "starting" for node in nodes):
+                return True
+        return False
+
+    def _watch_children(self) -> None:
+        log = _ChangeLog(self._spec)
+        while not self._stopping:
+            nodes = self._serve()
+            log.update(nodes)
+            if all(node.status == "broken" for node in nodes):
+                self._linger()
+                raise NodeFailure(f"every node here is broken ({nodes[0].name}: {nodes[0].reason})")
+
+    def _linger(self) -> None:
+        deadline = time.monotonic() + LINGER_SECONDS
+        while not self._stopping and time.monotonic() < deadline:
+            self._serve()
+
+    def _serve(self) -> list[NodeStatus]:
+        """Handle reports and requests for at most one tick; return the status of each node."""
+        assert self._listeners is not None
+        self._listeners.reserve.tick()
+        poller = zmq.Poller()
+        for child, server in self._children.items():
+            poller.register(server.socket, READABLE)
+            if child.channel is not None:
+                poller.register(child.channel.fileno(), READABLE)
+        ready = dict(poller.poll(TICK_MILLISECONDS))
+        for child, server in self._children.items():
+            if child.channel is not None and child.channel.fileno() in ready:
+                child.read_report()
+            child.tick()
+            if server.socket in ready:
+                server.serve(partial(self._handle, child))
+        return [child.status for child in self._children]
+
+    def _handle(self, child: Child, caller: Caller, request: ControlRequest) -> object:
+        match request:
+            case GetSettings():
+                return self._spec.settings
+            case ReadEvents():
+                return child.read_events(request)
+            case Control():
+                child.control(request.action)
+            case SetFaults():
+                child.set_faults(request)
+        return child.status
+
+    def _stop_children(self) -> None:
+        for child in self._children:
+            child.terminate()
+        deadline = time.monotonic() + STOP_SECONDS
+        for child in self._children:
+            child.wait(max(0.0, deadline - time.monotonic()))
+
+
+class _ChangeLog:
+    """Logs each change of a node's status, of the primary, and of which peers are reachable."""
+
+    def __init__(self, spec: ClusterSpec) -> None:
+        self._spec = spec
+        self._last = {name: NodeStatus(name, "starting") for name in spec.nodes}
+        self._unreachable_since: dict[str, float] = {}
+        self._logged_unreachable: set[str] = set()
+
+    def update(self, nodes: Sequence[NodeStatus]) -> None:
+        for node in nodes:
+            self._log_node(node, self._last[node.name])
+            self._last[node.name] = node
+        self._log_peers(nodes)
+
+    def _log_node(self, node: NodeStatus, last: NodeStatus) -> None:
+        if node.status != last.status:
+            level = logging.WARNING if node.reason else logging.INFO
+            _log.log(level, "%s: %s (%s)", node.name, node.status, node.reason or f"pid {node.pid}")
+        if node.leading != last.leading:
+            _log.info("%s %s", node.name, "is the primary" if node.leading else "no longer leads")
+        if node.refusal and not last.refusal:
+            _log.warning("%s refused %s", node.name, node.refusal)
+        if node.size_error and not last.size_error:
+            _log.warning("%s cannot take a snapshot: %s", node.name, node.size_error)
+        if node.log_full and not last.log_full:
+            _log.warning(
+                "the log of %s is full: it waits for snapshots of other leaders", node.name
+            )
+
+    def _log_peers(self, nodes: Sequence[NodeStatus]) -> None:
+        now = time.monotonic()
+        since = {p: self._unreachable_since.get(p, now) for n in nodes for p in n.unreachable}
+        self._unreachable_since = since
+        for peer, at in since.items():
+            if now - at >= UNREACHABLE_SECONDS and peer not in self._logged_unreachable:
+                self._logged_unreachable.add(peer)
+                address = self._spec.nodes[peer]
+                problems = unresolved_names([address.host], TICK_MILLISECONDS / 1000)
+                reason = problems.get(address.host, "it is down, cut off, or has another key")
+                _log.warning("cannot reach %s at %s: %s", peer, address, reason)
+        if all(node.status == "up" for node in nodes):  # a node that is down reports no peers
+            for peer in sorted(self._logged_unreachable - since.keys()):
+                self._logged_unreachable.remove(peer)
+                _log.info("%s is reachable again", peer)

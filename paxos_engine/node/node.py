@@ -1,0 +1,375 @@
+"""The layer between a driver and a role: node status, failures and crash recovery.
+
+A driver (a thread over UDP, or the simulator) supplies messages and the time. This module defines,
+for both drivers, which state a crash loses, how the WAL is replayed, and when a node may rejoin.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable
+from itertools import islice
+from typing import Final, Literal, TypeAlias
+
+from paxos_engine.node.cycle import NodeCycle, Publish, Transport
+from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn, dispatch_call, written_off
+from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.effects import (
+    AcceptRecord,
+    ChosenRecord,
+    Effects,
+    PromiseRecord,
+    Record,
+    Role,
+    earliest,
+)
+from paxos_engine.roles.events import (
+    Crashed,
+    Failed,
+    Lost,
+    Paused,
+    Recovered,
+    Restarted,
+    Resumed,
+    Synced,
+)
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.messages import AcceptedReport, Envelope
+from paxos_engine.roles.values import value_size
+from paxos_engine.storage.disk import EMPTY_NOTE, Disk, DiskFailure, StorageError
+
+Action: TypeAlias = Callable[[float], Effects]
+"""A call into the role: now -> effects. It must use `Node.call` to be replayable."""
+
+InputSink: TypeAlias = Callable[[Input], None]
+"""Called with each input of a node, in order."""
+
+Status: TypeAlias = Literal["up", "failed", "paused", "crashed", "broken"]
+"""A node's status.
+
+A failed node neither sends nor receives but keeps its memory, a paused node does not run, a crashed
+node has lost its memory, and a broken node has had a disk failure or hit a bug.
+"""
+
+MAX_REPORTED: Final = 500
+MAX_REPORTED_BYTES: Final = 100_000
+"""Limits on the instances, and value bytes, in the `Restarted` event at the start of a trace."""
+
+CRASHES: Final = ("crash", "power cut", "wipe")
+
+
+class Node:
+    """One node, without a thread or a clock of its own.
+
+    If `on_input` is set, it is called with every input, for the journal. The driver must then
+    append the received datagram payloads to `payloads`.
+
+    Args:
+        make_role: creates the role, at the start and after each crash.
+        disk: the node's WAL, which survives crashes.
+        transport: sends the node's messages.
+        publish: publishes events to the trace.
+        sync_after: returns the seconds by which a sync is delayed (a slow disk).
+        allow_empty: allow a restart with an empty disk after a wipe; traced as unsafe.
+        traces_messages: whether deliveries and losses of incoming messages are published.
+    """
+
+    def __init__(
+        self,
+        make_role: Callable[[], Role],
+        disk: Disk,
+        transport: Transport,
+        publish: Publish,
+        sync_after: Callable[[], float] = lambda: 0.0,
+        allow_empty: bool = False,
+        traces_messages: bool = True,
+    ) -> None:
+        self.on_input: InputSink | None = None
+        self.payloads: list[bytes] = []  # received since the last turn
+        self._consumed = 0  # messages of this turn
+        self._calls: list[Call] = []  # of this turn
+        self._in_turn = False
+        self.status: Status = "up"
+        self.defect = ""  # why it is broken
+        self.error: BaseException | None = None  # the exception behind `defect`
+        self.disk = disk
+        self.incarnation = 1  # incremented by each crash
+        self.role = make_role()
+        self._make_role = make_role
+        self._transport = transport
+        self._publish = publish
+        self._sync_after = sync_after
+        self._allow_empty = allow_empty
+        self._traces_messages = traces_messages
+        self._cycle = self._new_cycle()
+        self._has_to_start = True
+
+    @property
+    def name(self) -> str:
+        """The node id."""
+        return self.role.name
+
+    @property
+    def deadline(self) -> float | None:
+        """The time of the next timer or sync; None if there is none or the node is down."""
+        if self.status != "up":
+            return None
+        return earliest((self.role.deadline, self._cycle.sync_at))
+
+    @property
+    def awaits_sync(self) -> bool:
+        """Whether outgoing messages are waiting for a WAL sync."""
+        return self._cycle.awaits_sync
+
+    def turn(
+        self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
+    ) -> float | None:
+        """Handle messages, actions and expired timers, then sync once and send.
+
+        A node that is not up loses the messages. A paused one must not be given any.
+
+        Returns:
+            The new `deadline`, so that the driver need not compute it again.
+        """
+        self._consumed, self._in_turn = 0, True
+        failure, deadline = "", None
+        try:
+            if self.status == "up":
+                deadline = self._run_turn(envelopes, actions, now)
+            else:
+                self._drop_messages(envelopes)
+        except DiskFailure as error:
+            failure, self.error = str(error), error
+        finally:
+            self._in_turn = False
+            self._journal_turn(now, failure)
+        if failure:
+            self._break(f"disk: {failure}")
+        return deadline
+
+    def resume(self, other: Node) -> None:
+        """Continue from the state of another node between two turns.
+
+        The role has to be a copy of that node's; what is on its disk is not copied.
+        """
+        self.status, self.defect, self.incarnation = other.status, other.defect, other.incarnation
+        self._has_to_start = other._has_to_start
+        self._cycle.resume(other._cycle)
+
+    def call(self, call: Call, now: float) -> Effects:
+        """Call the role, and journal the call as an input.
+
+        Within a turn, the calling action returns the effects for the turn to apply. Between turns,
+        the caller is responsible for them.
+        """
+        if self.on_input is not None:
+            if self._in_turn:
+                self._calls.append(call)
+            else:
+                self.on_input(RoleCall(now, call))
+        return dispatch_call(call, self.role, now)
+
+    def forgets(self, kind: str) -> str:
+        """Describe in one line the state that a crash of this kind would lose now."""
+        counts = Counter(_record_label(record) for record in [*self.disk.pending])
+        unsynced = ", ".join(f"{n} {word}{'s' if n > 1 else ''}" for word, n in counts.items())
+        waiting = f"{unsynced} not yet on disk" if unsynced else "nothing else: all is on disk"
+        match kind:
+            case "wipe":
+                held = self.disk.held
+                return f"its memory and its disk: {held} record{'' if held == 1 else 's'} on it"
+            case "power cut":
+                return f"its memory, and {waiting}"
+            case _:
+                return f"its memory; {waiting}, but written" if unsynced else "its memory"
+
+    # --- failures ------------------------------------------------------------------------
+
+    def fail(self) -> None:
+        """Stop sending and receiving, and keep the memory. A broken node stays broken."""
+        if self.status == "broken":
+            return
+        self._journal_order(Order("fail"))
+        self.status = "failed"
+        self._publish(self.name, Failed())
+
+    def pause(self) -> None:
+        """Stop running."""
+        if self.status == "broken":
+            return
+        self._journal_order(Order("pause"))
+        self.status = "paused"
+        self._publish(self.name, Paused())
+
+    def crash(self, kind: str) -> None:
+        """Lose the memory (`crash`), unsynced records too (`power cut`), or the disk (`wipe`)."""
+        if self.status == "broken":
+            return
+        self.status = "crashed"
+        forgotten = self.forgets(kind)
+        if kind == "wipe":
+            try:
+                self.disk.wipe()
+            except StorageError as error:
+                self._journal_order(Order(kind, failure=str(error)))
+                self.error = error
+                self._break(f"disk: {error}")
+                return
+        elif kind == "power cut":
+            self.disk.power_cut()
+        self._publish(self.name, Crashed(kind, forgotten))
+        # No volatile state may survive: neither the role, nor messages that were waiting for a
+        # sync.
+        self.incarnation += 1
+        self.role = self._make_role()
+        self._cycle = self._new_cycle()
+        self._journal_order(Order(kind, written_off=written_off(self.role)))
+
+    def recover(self) -> None:
+        """Resume a failed or paused node, or restart a crashed node from its WAL."""
+        match self.status:
+            case "crashed":
+                self.restore()
+            case "failed":
+                self._journal_order(Order("recover"))
+                self.status, self._has_to_start = "up", True
+                self._publish(self.name, Recovered())
+            case "paused":
+                self._journal_order(Order("recover"))
+                self.status = "up"
+                self._publish(self.name, Resumed())
+
+    def restore(self, note: str = "", *, is_first: bool = False) -> None:
+        """Sync any pending records, then replay the WAL into the role.
+
+        Args:
+            note: any anomaly of the disk, for the `Restarted` event.
+            is_first: whether the trace starts here, so that the event must carry the log's tail.
+        """
+        disk, role, self.status = self.disk, self.role, "up"
+        mark, records, failure = disk.mark, None, ""
+        disk_results: list[int | float] = []
+        try:
+            if disk.wiped:
+                self._renew()
+                disk_results.append(0)
+                note = EMPTY_NOTE
+            unsynced = len(disk.pending)
+            if unsynced:
+                disk_results.append(written := disk.sync())
+                self._publish(self.name, Synced(disk.mark, unsynced, written, disk.kind))
+            records = disk.records()
+            role.restore(records, disk.mark)
+        except StorageError as error:
+            failure, self.error = str(error), error
+        self._journal_order(
+            Order("restore", note, is_first, mark, records, (), disk_results, failure)
+        )
+        if failure:
+            self._break(f"disk: {failure}")
+            return
+        self._has_to_start = True
+        promised, accepted, applied, state = None, 0, 0, ""
+        newest: Iterable[AcceptedReport] = ()
+        if isinstance(role, PaxosAcceptor):
+            promised, accepted = role.highest, role.votes
+            newest = role.newest()
+        elif isinstance(role, PaxosLeader):
+            applied, state = role.log.applied_up_to, role.log.state
+            newest = role.log.newest()
+        reports = _limit_reports(newest) if is_first else ()
+        self._publish(
+            self.name, Restarted(promised, accepted, applied, disk.mark, note, state, reports)
+        )
+
+    def break_down(self, reason: str) -> None:
+        """Stop permanently and report `reason`: a wrong answer would be worse than none."""
+        self._journal_order(Order("break down", reason))
+        self._break(reason)
+
+    def _break(self, reason: str) -> None:
+        self.status, self.defect = "broken", reason
+        self._publish(self.name, Crashed(reason, "everything in memory"))
+
+    def _renew(self) -> None:
+        """Begin with an empty disk, if that is allowed; raises StorageError if it is not."""
+        if not self._allow_empty:
+            raise StorageError(f"the disk of {self.name} was wiped, so it does not vote again")
+        self.disk.renew()
+
+    # --- inside --------------------------------------------------------------------------
+
+    def _run_turn(
+        self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
+    ) -> float | None:
+        cycle, role = self._cycle, self.role
+        if self._has_to_start:
+            self._has_to_start = False
+            cycle.apply_effects(role.start(now))
+        for envelope in envelopes:
+            self._consumed += 1
+            cycle.receive(envelope, now)
+        for action in actions:
+            cycle.apply_effects(action(now))
+        deadline = role.deadline
+        if deadline is not None and deadline <= now:
+            cycle.tick(now)
+            deadline = role.deadline
+        cycle.end_turn(now)
+        return earliest((deadline, cycle.sync_at))
+
+    def _drop_messages(self, envelopes: Iterable[Envelope]) -> None:
+        """Consume and drop the messages; any left in the inbox would trigger another turn."""
+        for envelope in envelopes:
+            self._consumed += 1
+            if self._traces_messages:
+                self._publish(self.name, Lost(envelope.id, envelope.sender, self.status))
+
+    def _journal_turn(self, now: float, failure: str) -> None:
+        """Pass the inputs of this turn to `on_input`."""
+        disk_results = self._cycle.disk_results
+        if self.on_input is not None:
+            recorded = tuple(disk_results) if failure or any(disk_results) else ()
+            payloads, calls = tuple(self.payloads), tuple(self._calls)
+            self.on_input(Turn(now, payloads, self._consumed, calls, recorded, failure))
+            self.payloads.clear()
+            self._calls.clear()
+        disk_results.clear()
+
+    def _journal_order(self, order: Order) -> None:
+        if self.on_input is not None:
+            self.on_input(order)
+
+    def _new_cycle(self) -> NodeCycle:
+        return NodeCycle(
+            self.role,
+            self.disk,
+            self._transport,
+            self._publish,
+            self._sync_after,
+            self._traces_messages,
+        )
+
+
+def _limit_reports(newest: Iterable[AcceptedReport]) -> tuple[AcceptedReport, ...]:
+    """Return as many of the newest reports as fit one event, in ascending order of instance."""
+    reports: list[AcceptedReport] = []
+    budget = MAX_REPORTED_BYTES
+    for report in islice(newest, MAX_REPORTED):
+        budget -= value_size(report.value)
+        if budget < 0:
+            break
+        reports.append(report)
+    return tuple(reversed(reports))
+
+
+def _record_label(record: Record) -> str:
+    match record:
+        case PromiseRecord():
+            return "promise"
+        case AcceptRecord():
+            return "accepted value"
+        case ChosenRecord():
+            return "chosen value"
+        case _:
+            return "record"

@@ -1,0 +1,1 @@
+"""Recordings: traces in files, and how they are written, read and indexed."""

@@ -1,0 +1,252 @@
+"""Reads and compresses trace files: plain, gzip or zstd.
+
+A compressed trace is a sequence of blocks, each a self-contained gzip member or zstd frame with a
+checksum. Flushed data is therefore readable while the file grows. A flipped bit loses its block and
+all later ones, but never yields a wrong value. Standard tools (`zcat`, `zstdcat`) read the blocks
+as one file.
+"""
+
+from __future__ import annotations
+
+import gzip
+import io
+import zlib
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Final, NamedTuple, Protocol, TypeAlias
+
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.zstandard import zstd
+
+READ_BYTES: Final = 256 << 10
+"""Chunk size for reading and for decompressing."""
+
+MAX_UNVERIFIED_BYTES: Final = 8 << 20
+"""Maximum bytes of a block that are buffered until its checksum is verified.
+
+Our blocks are smaller; a larger block from another tool is yielded in parts, unverified.
+"""
+
+MAX_LINE_BYTES: Final = 256 << 20
+"""Maximum line length. It is large because a promise may report all votes of an acceptor."""
+
+GZIP_MAGIC: Final = b"\x1f\x8b"
+ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
+"""The magic bytes at the start of each compressed block."""
+
+Compress: TypeAlias = Callable[[bytes], bytes]
+
+
+class DamagedFile(ValueError):
+    """The file is truncated or corrupt; the message gives the reason."""
+
+
+class FileChunk(NamedTuple):
+    """A chunk of a file's decompressed content.
+
+    `start` is the file offset to seek to for this chunk, or None in the middle of a compressed
+    block. `is_plain` means that the chunk is uncompressed, so reading can start at any byte of it.
+    """
+
+    start: int | None
+    data: bytes
+    is_plain: bool = False
+
+
+class Decompressor(Protocol):
+    """The interface of the standard library's decompressors, for a single block."""
+
+    @property
+    def eof(self) -> bool:
+        """Whether the block has ended, and its checksum was right."""
+
+    @property
+    def needs_input(self) -> bool:
+        """Whether more input is required to produce more output."""
+
+    @property
+    def unused_data(self) -> bytes:
+        """The input bytes that follow the end of the block."""
+
+    def decompress(self, data: bytes, max_length: int = -1) -> bytes:
+        """Feed in `data`, and return at most `max_length` decompressed bytes."""
+
+
+def compressor(path: Path) -> Compress | None:
+    """Return the compression function for the suffix of `path`, or None for a plain file."""
+    match path.suffix.lower():
+        case ".gz":
+            return _gzip_block
+        case ".zst":
+            return _zstd_block
+    return None
+
+
+def file_lines(file: Path | PinnedFile, start: int = 0) -> Iterator[bytes]:
+    """Yield the lines of a file, each with its newline; only the last may lack one.
+
+    Args:
+        file: the file. A path is read once from the start, and may be a pipe.
+        start: for a `PinnedFile`, the byte offset of a line, or of a compressed block that
+            starts with a line.
+
+    Raises:
+        DamagedFile: after the last readable line.
+        OSError: the file cannot be read.
+    """
+    rest: list[bytes] = []  # fragments of the current, incomplete line
+    length = 0
+    for chunk in file_chunks(file, start):
+        lines = io.BytesIO(chunk.data).readlines()
+        tail = lines.pop() if lines and not lines[-1].endswith(b"\n") else b""
+        if lines:
+            lines[0] = b"".join([*rest, lines[0]])
+            rest, length = [], 0
+            yield from lines
+        rest.append(tail)
+        length += len(tail)
+        if length > MAX_LINE_BYTES:
+            raise DamagedFile(f"the next line is longer than {MAX_LINE_BYTES >> 20} MiB")
+    if length:
+        yield b"".join(rest)
+
+
+def file_chunks(file: Path | PinnedFile, start: int = 0) -> Iterator[FileChunk]:
+    """Yield a file's decompressed content in chunks, from the byte offset `start`.
+
+    Raises:
+        DamagedFile: after the last readable chunk.
+        OSError: the file cannot be read.
+    """
+    if isinstance(file, PinnedFile):
+        yield from _chunks(_ByteSource(file.reader(start), start), file.path)
+    else:
+        with file.open("rb", buffering=0) as raw:
+            yield from _chunks(_ByteSource(raw.read), file)
+
+
+class _ByteSource:
+    """A sequential byte reader that tracks its file offset.
+
+    Args:
+        read: returns up to the given number of bytes, and no bytes at the end of the file.
+        offset: the file offset of the first byte.
+    """
+
+    def __init__(self, read: Callable[[int], bytes], offset: int = 0) -> None:
+        self._read = read
+        self.offset = offset  # of the next byte to read
+
+    def next(self) -> bytes:
+        """Return the next chunk, which is empty at the end of the file."""
+        data = self._read(READ_BYTES)
+        self.offset += len(data)
+        return data
+
+
+def _chunks(source: _ByteSource, path: Path) -> Iterator[FileChunk]:
+    data = source.next()
+    while 0 < len(data) < len(ZSTD_MAGIC) and (more := source.next()):
+        data += more
+    new_decompressor = _decompressor(data, path)
+    if new_decompressor is not None:
+        yield from _decompressed(source, data, new_decompressor)
+        return
+    while data:
+        yield FileChunk(source.offset - len(data), data, is_plain=True)
+        data = source.next()
+
+
+def _decompressor(head: bytes, path: Path) -> Callable[[], Decompressor] | None:
+    """Return the decompressor class for the magic bytes in `head`, or None if uncompressed.
+
+    The magic bytes decide, because a pipe has no suffix. If they are corrupt, the suffix decides.
+    """
+    if head.startswith(GZIP_MAGIC):
+        kind = ".gz"
+    elif head.startswith(ZSTD_MAGIC):
+        kind = ".zst"
+    else:
+        is_text = all(0x20 <= byte < 0x7F or byte in b"\t\n\r" for byte in head[:16])
+        kind = "" if is_text else path.suffix.lower()
+    match kind:
+        case ".gz":
+            return _GzipDecompressor
+        case ".zst":
+            return zstd.ZstdDecompressor
+    return None
+
+
+def _decompressed(
+    source: _ByteSource, data: bytes, new_decompressor: Callable[[], Decompressor]
+) -> Iterator[FileChunk]:
+    """Yield each block's content once verified; `data` is the input already read."""
+    while data := _without_padding(source, data):
+        start: int | None = source.offset - len(data)
+        block = new_decompressor()
+        unverified: list[FileChunk] = []
+        size = 0
+        while not block.eof:
+            if block.needs_input and not data:
+                data = source.next()
+                if not data:
+                    yield from unverified  # the checksum is missing, not wrong
+                    raise DamagedFile("the file ends inside a compressed block")
+            try:
+                chunk = block.decompress(data, READ_BYTES)
+            except (zlib.error, zstd.ZstdError) as error:
+                raise DamagedFile(f"the next compressed block is damaged ({error})") from None
+            data = b""
+            unverified.append(FileChunk(start, chunk))
+            start = None
+            size += len(chunk)
+            if size > MAX_UNVERIFIED_BYTES:
+                yield from unverified
+                unverified.clear()
+                size = 0
+        yield from unverified
+        data = block.unused_data or source.next()
+
+
+def _without_padding(source: _ByteSource, data: bytes) -> bytes:
+    """Skip the zero padding that tapes and block devices add after a block."""
+    while data and not (data := data.lstrip(b"\0")):
+        data = source.next()
+    return data
+
+
+class _GzipDecompressor:
+    """Adapts zlib to the `Decompressor` interface, for one gzip member."""
+
+    def __init__(self) -> None:
+        self._inflate = zlib.decompressobj(wbits=16 + zlib.MAX_WBITS)
+        self._full = False
+
+    @property
+    def eof(self) -> bool:
+        """Whether the member has ended, and its checksum was right."""
+        return self._inflate.eof
+
+    @property
+    def needs_input(self) -> bool:
+        """Whether more input is required to produce more output."""
+        return not self._full and not self._inflate.unconsumed_tail
+
+    @property
+    def unused_data(self) -> bytes:
+        """The input bytes that follow the end of the member."""
+        return self._inflate.unused_data
+
+    def decompress(self, data: bytes, max_length: int = -1) -> bytes:
+        """Feed in `data`, and return at most `max_length` decompressed bytes."""
+        chunk = self._inflate.decompress(self._inflate.unconsumed_tail + data, max_length)
+        self._full = len(chunk) == max_length
+        return chunk
+
+
+def _gzip_block(lines: bytes) -> bytes:
+    return gzip.compress(lines, compresslevel=6, mtime=0)  # no timestamp: reproducible output
+
+
+def _zstd_block(lines: bytes) -> bytes:
+    return zstd.compress(lines, options={zstd.CompressionParameter.checksum_flag: 1})

@@ -1,0 +1,154 @@
+"""Writes a trace to a file as JSON lines, appended in complete blocks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Final
+
+from paxos_engine.roles.events import Entry
+from paxos_engine.roles.machine import error_text
+from paxos_engine.trace.hub import TraceReader
+from paxos_engine.trace.poller import Poller
+from paxos_engine.trace.recording.files import compressor
+from paxos_engine.trace.recording.instance_index import InstanceIndex
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.trace.recording.newfile import close_file, new_file
+
+POLL_SECONDS: Final = 0.05
+
+CHUNK: Final = 2_000
+"""Maximum entries per write; small enough to keep `backlog` nearly accurate."""
+
+
+class RecorderError(OSError):
+    """The recording cannot be written; the text names the file and the reason."""
+
+
+class TraceWriter:
+    """Appends entries to a trace file; readers see them as soon as `write` returns.
+
+    Args:
+        path: the file. A name that ends in `.gz` or `.zst` compresses it. An existing one is
+            replaced by a new one, and stays intact for readers that have it open.
+
+    Raises:
+        RecorderError: the file cannot be opened, or another recording is being written to it.
+    """
+
+    def __init__(self, path: Path) -> None:
+        self._compress = compressor(path)
+        try:
+            if self._compress:
+                self._compress(b"")  # fails if this Python has no zstd
+            self._file = new_file(path)
+        except OSError as error:
+            raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
+
+    def write(self, entries: Iterable[Entry]) -> list[int]:
+        """Write entries as one block; return each line's uncompressed length in bytes.
+
+        Raises:
+            OSError: the write failed.
+        """
+        lines = [to_line(entry) for entry in entries]
+        block = b"".join(lines)
+        self._file.write(self._compress(block) if self._compress else block)
+        self._file.flush()
+        return [len(line) for line in lines]
+
+    def close(self) -> None:
+        """Close the file. Idempotent."""
+        close_file(self._file)
+
+
+def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
+    """Write a complete trace to a file.
+
+    Args:
+        path: see `TraceWriter`.
+        entries: all entries, starting with the header.
+
+    Raises:
+        RecorderError: the file cannot be opened or written.
+    """
+    writer = TraceWriter(Path(path))
+    try:
+        writer.write(entries)
+    except OSError as error:
+        raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
+    finally:
+        writer.close()
+
+
+class Recorder:
+    """Drains a trace reader into a file, on a background thread.
+
+    Args:
+        path: see `TraceWriter`.
+        reader: a lossless reader.
+        on_error: called on the recorder's thread with a one-line message if a write fails.
+            The cluster keeps running.
+        index: receives the byte range of each line; only for an uncompressed file.
+
+    Raises:
+        RecorderError: the file cannot be opened.
+    """
+
+    def __init__(
+        self,
+        path: Path,
+        reader: TraceReader,
+        on_error: Callable[[str], None] = lambda text: None,
+        index: InstanceIndex | None = None,
+    ) -> None:
+        try:
+            self._writer = TraceWriter(path)
+        except RecorderError:
+            reader.close()
+            raise
+        if index is not None:
+            index.open()
+        self.error = ""
+        self.written = 0
+        self._path = path
+        self._reader = reader
+        self._on_error = on_error
+        self._index = index
+        self._end = 0
+        self._poller = Poller("paxos-recorder", POLL_SECONDS, self._write_all, self._on_failure)
+
+    @property
+    def backlog(self) -> int:
+        """How many entries are not written yet."""
+        return 0 if self.error else self._reader.backlog
+
+    def start(self) -> None:
+        """Start the writer thread."""
+        self._poller.start()
+
+    def stop(self) -> None:
+        """Flush the backlog and close the file. Idempotent, and safe before `start`."""
+        self._poller.stop()
+        self._reader.close()
+        self._writer.close()
+
+    def _on_failure(self, error: Exception) -> None:
+        reason = error.strerror if isinstance(error, OSError) else None
+        self.error = f"recording to {self._path} stopped: {reason or error_text(error)}"
+        self._on_error(self.error)
+
+    def _write_all(self) -> None:
+        while entries := self._reader.drain(CHUNK):
+            if self.error:
+                continue  # keep draining, so that the queue does not grow without bound
+            lengths = self._writer.write(entries)
+            self.written += len(entries)
+            self._update_index(entries, lengths)
+
+    def _update_index(self, entries: list[Entry], lengths: list[int]) -> None:
+        if self._index is None:
+            return
+        for entry, length in zip(entries, lengths, strict=True):
+            start, self._end = self._end, self._end + length
+            self._index.add(entry, start, self._end)

@@ -1,0 +1,130 @@
+"""Random access to a trace file, even while it is being written.
+
+The file is held open, so it survives being replaced by another recording. If a program overwrites
+it in place, the next read reports damage.
+
+Only seek points are kept in memory: one per chunk of a plain file, one per block of a compressed
+file. A file that another tool compressed as a single block is always read from the start.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator
+from itertools import islice
+from pathlib import Path
+from time import time
+from typing import Final, NamedTuple
+
+from paxos_engine.roles.events import Entry, Header
+from paxos_engine.trace.recording.files import DamagedFile, FileChunk, file_chunks, file_lines
+from paxos_engine.trace.recording.json_codec import TraceFormatError, UnknownEvent, from_line
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.reader import EntryReader, Recording
+
+GROWING_SECONDS: Final = 3.0
+"""Seconds since the last write for which a file counts as one that is still being written."""
+
+
+class Place(NamedTuple):
+    """A position in a trace: just after `line` (the header is line 1), which holds `entry`."""
+
+    line: int
+    entry: Entry
+
+
+class TraceFile:
+    """A recorded trace on disk.
+
+    Args:
+        path: the file.
+
+    Raises:
+        TraceFormatError: it is not a trace; the text names the file, the line and the reason.
+        OSError: the file cannot be read.
+    """
+
+    def __init__(self, path: Path | str) -> None:
+        self.path = Path(path)
+        self._file = PinnedFile(self.path)
+        recording = Recording(file_lines(self._file), str(path))
+        self.start = Place(1, next(recording))
+        self.lines = 1
+        self._header = recording.header
+        self._seek_lines = [0]  # number of lines before each seek point
+        self._seek_offsets = [0]
+        self._size = 0
+        self._scanner: Iterator[None] | None = None
+
+    @property
+    def header(self) -> Header:
+        """The configuration of the recorded run."""
+        return self._header
+
+    @property
+    def is_growing(self) -> bool:
+        """Whether the file is still being written."""
+        return time() - self._file.mtime < GROWING_SECONDS
+
+    def look(self) -> bool:
+        """Index the next chunk of the file; return False if there is nothing new.
+
+        `lines` is the count so far. At the end of the file, call this again to find what was
+        written since.
+        """
+        if self._scanner is None:
+            size = self._file.size
+            if size == self._size:
+                return False
+            self._size = size
+            self._scanner = self._scan()
+        if next(self._scanner, self) is self:
+            self._scanner = None
+        return True
+
+    def read(self, place: Place) -> EntryReader:
+        """Return the entries that follow `place`."""
+        return EntryReader(self._lines_after(place), *place)
+
+    def _lines_after(self, position: Place) -> Iterator[bytes]:
+        """Yield the lines after `position`, first checking that its own line is unchanged."""
+        index = bisect_right(self._seek_lines, position.line - 1) - 1
+        lines = file_lines(self._file, self._seek_offsets[index])
+        line = next(islice(lines, position.line - 1 - self._seek_lines[index], None), b"")
+        if not _line_matches(line, position.entry):
+            raise DamagedFile("another program has overwritten the file")
+        yield from lines
+
+    def _scan(self) -> Iterator[None]:
+        """Count lines from the last seek point and add seek points, yielding per chunk."""
+        count, begins_line = self._seek_lines[-1], True
+        try:
+            for chunk in file_chunks(self._file, self._seek_offsets[-1]):
+                self._add_seek_point(chunk, count, begins_line)
+                count += chunk.data.count(b"\n")
+                begins_line = chunk.data.endswith(b"\n")
+                self.lines = max(self.lines, count)
+                yield
+        except (DamagedFile, OSError):
+            return  # `EntryReader` will hit the same error and report it
+
+    def _add_seek_point(self, chunk: FileChunk, count: int, begins_line: bool) -> None:
+        if chunk.start is None or count <= self._seek_lines[-1]:
+            return
+        offset = 0
+        if not begins_line:
+            offset = chunk.data.find(b"\n") + 1
+            if offset == 0 or not chunk.is_plain:
+                return  # no seekable line start in this chunk
+            count += 1
+        self._seek_lines.append(count)
+        self._seek_offsets.append(chunk.start + offset)
+
+
+def _line_matches(line: bytes, entry: Entry) -> bool:
+    try:
+        return from_line(line) == entry
+    except UnknownEvent as error:  # `entry` is then a `Skipped` placeholder
+        return error.seq == entry.seq
+    except TraceFormatError:
+        return False

@@ -1,0 +1,1 @@
+"""Keeps old events and checkpoints compressed, in temporary files."""

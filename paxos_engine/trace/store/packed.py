@@ -1,0 +1,109 @@
+"""Holds a value that no longer changes, first as objects and later as compressed bytes.
+
+A checkpoint of a busy run has some 100,000 objects. Packed, it takes some hundred kilobytes of a
+temporary file, which has no name and which only this process reads.
+"""
+
+from __future__ import annotations
+
+import io
+import pickle
+import zlib
+from types import FunctionType
+from typing import Any, Final, Generic, NamedTuple, TypeVar
+
+from paxos_engine.trace.store.spill import SpilledBytes
+
+T = TypeVar("T")
+
+COMPRESSION_LEVEL: Final = 1
+
+
+class Shared:
+    """Marks a class whose instances are not packed: an unpacked value refers to the original."""
+
+    __slots__ = ()
+
+
+class _Pickle(NamedTuple):
+    data: SpilledBytes
+    shared: list[object]
+
+
+class Packable(Generic[T]):
+    """A value that one thread may pack while others load it.
+
+    Args:
+        value: must not change any more.
+    """
+
+    def __init__(self, value: T) -> None:
+        self._content: T | _Pickle = value
+
+    @property
+    def is_packed(self) -> bool:
+        """Whether the value is held as bytes."""
+        return isinstance(self._content, _Pickle)
+
+    def load(self) -> T:
+        """Return the value, which the caller must not change."""
+        content = self._content
+        if not isinstance(content, _Pickle):
+            return content
+        value: T = _Unpickler(content).load()
+        return value
+
+    def pack(self) -> None:
+        """Replace the objects with compressed bytes; idempotent."""
+        value = self._content
+        if not isinstance(value, _Pickle):
+            output = _Compressor()
+            pickler = _Pickler(output)
+            pickler.dump(value)
+            self._content = _Pickle(SpilledBytes(output.finish()), pickler.shared)
+
+
+class _Compressor:
+    """A file for `pickle`, which writes 64 KiB at a time. Other threads run in between."""
+
+    def __init__(self) -> None:
+        self._stream = zlib.compressobj(COMPRESSION_LEVEL)
+        self._parts: list[bytes] = []
+
+    def write(self, data: bytes) -> None:
+        self._parts.append(self._stream.compress(data))
+
+    def finish(self) -> bytes:
+        return b"".join([*self._parts, self._stream.flush()])
+
+
+class _Reference:
+    """Stands in a pickle for the function that looks up a shared object."""
+
+
+class _Pickler(pickle.Pickler):
+    """Pickles data, but only refers to code, which may have no importable name."""
+
+    def __init__(self, output: _Compressor) -> None:
+        super().__init__(output, pickle.HIGHEST_PROTOCOL)
+        self.shared: list[object] = []
+
+    def reducer_override(self, obj: object) -> Any:
+        if not isinstance(obj, _NOT_PICKLED) or obj is _Reference:
+            return NotImplemented
+        self.shared.append(obj)
+        return _Reference, (len(self.shared) - 1,)
+
+
+_NOT_PICKLED: Final = (Shared, type, FunctionType, BaseException)
+
+
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, content: _Pickle) -> None:
+        super().__init__(io.BytesIO(zlib.decompress(content.data.read())))
+        self._shared = content.shared
+
+    def find_class(self, module: str, name: str) -> Any:
+        if (module, name) == (__name__, _Reference.__name__):
+            return self._shared.__getitem__
+        return super().find_class(module, name)

@@ -1,0 +1,1 @@
+"""Views: the state of a cluster and its nodes, computed from events."""

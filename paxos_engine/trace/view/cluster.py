@@ -1,0 +1,535 @@
+"""`ClusterView`: the cluster state, computed from the trace, that the console displays.
+
+A view is the widgets' only data source. It is plain data, bounded wherever it could grow with the
+number of messages.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any, ClassVar, Final, Protocol, runtime_checkable
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.attributes import copy_attributes
+from paxos_engine.roles.messages import Heartbeat, SnapshotChunk
+from paxos_engine.roles.values import commands_of
+from paxos_engine.trace.level import TraceLevel
+from paxos_engine.trace.view.gaplog import GapLine, GapLog
+from paxos_engine.trace.view.historyview import HistoryView
+from paxos_engine.trace.view.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
+from paxos_engine.trace.view.messagelog import LogLine, MessageLog
+from paxos_engine.trace.view.nodeview import ANY_NODE_EVENTS, NodeView
+from paxos_engine.trace.view.resync import UNSEEN, invalidate, resync
+from paxos_engine.trace.view.takeovers import Takeovers
+
+__all__ = [
+    "EMPTY_CELL", "AnswerLine", "Cell", "CellState", "ClusterView",
+    "GapLine", "LogLine", "NodeView", "PendingCommand",
+]  # fmt: skip
+
+NOT_SEEN: Final = "(not seen)"
+"""Placeholder for the value of a command of which only the sequence number is known."""
+
+MAX_IN_FLIGHT_LAG = 256
+"""Instances by which a leader may trail without counting as lagging: they may be in flight."""
+
+COUNT_ONLY_EVENTS: Final = (
+    *(ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked),
+    *(ev.Waiting, ev.SessionOpened, ev.TurnsTaken),
+)
+"""Events that a view only counts, per node."""
+
+
+@dataclass(slots=True)
+class PendingCommand:
+    """A submitted command that has no reply yet."""
+
+    client: str
+    sequence: int
+    value: str | bytes
+    since: float
+    retries: int = 0
+    seq: int = 0  # `seq` of the `Submitted` entry
+    node: str = ""  # the submitting node; in later runs the client's name differs from it
+
+
+@dataclass(frozen=True, slots=True)
+class AnswerLine:
+    """A completed command, with its result, outcome and latency."""
+
+    client: str
+    sequence: int
+    value: str | bytes
+    instance: int
+    result: str
+    outcome: str
+    seconds: float
+
+
+def format_fault_plan(plan: Mapping[str, Any]) -> str:
+    """Summarise a serialised fault plan for the status line."""
+    parts = [str(plan.get("profile", "calm"))]
+    groups = plan.get("groups") or []
+    if groups:
+        parts.append("partition " + " | ".join(",".join(group) for group in groups))
+    parts += [f"cut {a}->{b}" for a, b in plan.get("cuts") or []]
+    if plan.get("disk_delay"):
+        parts.append(f"disks {plan['disk_delay']:g} s slow")
+    slow = plan.get("disk_delays") or {}
+    parts += [f"disk of {node} {seconds:g} s slow" for node, seconds in sorted(slow.items())]
+    return ", ".join(parts)
+
+
+@runtime_checkable
+class _KnowsSkips(Protocol):
+    """A reader of a recording, which can mark where entries are missing."""
+
+    def with_skips(self) -> Iterator[ev.Entry]: ...
+
+
+class ClusterView(HistoryView):
+    """The state of a cluster, computed from its trace.
+
+    `now` is the time of the last entry or `advance` call, in seconds since the start.
+
+    Args:
+        older: loads the matrix around an evicted instance; returns None if it is not recorded.
+        past: text that completes "instances before N ...", about evicted instances.
+        kept: the minimum number of instances in memory; None for a live cluster's default.
+    """
+
+    def __init__(
+        self,
+        older: Callable[[int], Matrix | None] = lambda instance: None,
+        past: str = "are dropped (an uncompressed --record keeps them)",
+        kept: int | None = None,
+    ) -> None:
+        super().__init__(older, past, kept)
+        self.now = 0.0
+        self.version = 0
+        self.header: ev.Header | None = None
+        self._header_seq = 0
+        self.messages = MessageLog()
+        self._gaps = GapLog()
+        self.takeovers = Takeovers()
+        self.pending: dict[tuple[str, int], PendingCommand] = {}
+        self.answered = 0
+        self.unknown = 0
+        self.retried = 0
+        self.duplicates_suppressed = 0
+        self.latencies: deque[float] = deque(maxlen=256)
+        self.answers: deque[AnswerLine] = deque(maxlen=256)
+        self.faults: dict[str, Any] = {}
+        self.faults_at = 0  # `seq` of the last `FaultsChanged` entry
+        self.written_off: tuple[str, ...] = ()  # leaders that compaction does not wait for
+        self.skipped = 0
+        self.is_skipped_exact = True  # False after a hole of unknown size
+        self.skipped_at = -1  # the number of the last `Skipped` entry
+        self.violation: ev.Violation | None = None
+
+    # --- updates -------------------------------------------------------------------------
+
+    def apply(self, entry: ev.Entry) -> None:
+        """Update the view with one trace entry."""
+        if entry.t > self.now:
+            self.now = entry.t
+        self.version += 1
+        if self.version == 2:
+            self._note_late_start(entry)
+        if self.skipped:
+            self._resync(entry)
+        handler = self._handlers.get(type(entry.event))
+        if handler is not None and (
+            entry.node in self.nodes or type(entry.event) in ANY_NODE_EVENTS
+        ):
+            handler(self, entry, entry.event)
+
+    def apply_all(self, entries: Iterable[ev.Entry]) -> None:
+        """Apply entries in order; lines that a recording lacks count as skipped."""
+        for entry in entries.with_skips() if isinstance(entries, _KnowsSkips) else entries:
+            self.apply(entry)
+
+    def advance(self, now: float) -> None:
+        """Advance the clock to `now`, in seconds since the start, without an event."""
+        self.now = max(self.now, now)
+
+    def copy(self) -> ClusterView:
+        """Return an independent copy, for use as a checkpoint."""
+        clone = ClusterView(self._load_older)
+        copy_attributes(clone, self)
+        clone.nodes = {name: node.copy() for name, node in self.nodes.items()}
+        clone.matrix, clone.messages = self.matrix.copy(), self.messages.copy()
+        clone._gaps = self._gaps.copy()
+        clone.takeovers = self.takeovers.copy()
+        clone.pending = {key: replace(command) for key, command in self.pending.items()}
+        clone.latencies, clone.answers = self.latencies.copy(), self.answers.copy()
+        return clone
+
+    # --- queries -------------------------------------------------------------------------
+
+    @property
+    def acceptors(self) -> list[NodeView]:
+        """The acceptors."""
+        return [node for node in self.nodes.values() if node.role == "acceptor"]
+
+    @property
+    def primaries(self) -> list[str]:
+        """The live leaders that consider themselves primary; two hurt progress, not safety."""
+        return [n.name for n in self.leaders if n.is_primary and n.status == "up"]
+
+    @property
+    def is_primary_unseen(self) -> bool:
+        """Whether no primary is known, but missing events may hide one."""
+        return not self.primaries and any(
+            not node.role_seen and (node.status == "up" or not node.status_seen)
+            for node in self.leaders
+        )
+
+    @property
+    def gaps(self) -> deque[GapLine]:
+        """The last gaps, newest last."""
+        return self._gaps.lines
+
+    @property
+    def open_gaps(self) -> list[GapLine]:
+        """The gaps that are not filled yet."""
+        return list(self._gaps.open.values())
+
+    @property
+    def log(self) -> deque[LogLine]:
+        """The last messages, newest last."""
+        return self.messages.lines
+
+    @property
+    def tells_messages(self) -> bool:
+        """Whether this trace has messages; see `TraceLevel`."""
+        return self.header is None or self.header.level == TraceLevel.EVERYTHING
+
+    @property
+    def fault_text(self) -> str:
+        """A short summary of the fault plan."""
+        return format_fault_plan(self.faults)
+
+    def behind(self, node: NodeView) -> int:
+        """Return the instance up to which a leader has to catch up; 0 if it need not."""
+        if self.skipped and node.applied is None:
+            return 0  # its progress was not seen
+        ahead = max((n.chosen_up_to for n in self.leaders), default=0)
+        lags = node.status == "up" and ahead - node.chosen_up_to > MAX_IN_FLIGHT_LAG
+        return ahead if lags else 0
+
+    # --- event handlers ------------------------------------------------------------------
+
+    def _count(self, entry: ev.Entry, event: ev.Event) -> None:
+        node = self.nodes.get(entry.node)
+        if node is not None:
+            node.counters[event.name] += 1
+
+    def _header(self, entry: ev.Entry, event: ev.Header) -> None:
+        self.header, self._header_seq = event, entry.seq
+        ports = event.ports or {}
+        for role, names in (("leader", event.leaders), ("acceptor", event.acceptors)):
+            for name in names:
+                self.nodes[name] = NodeView(name, role, ports.get(name, 0))
+        for name in ports:
+            self.nodes.setdefault(name, NodeView(name, "client", ports[name]))
+        for node in self.leaders:
+            node.phase = "following"
+        self.matrix.begin(tuple(self.nodes), event.quorum[1])
+        self.faults = event.faults
+
+    def _sent(self, entry: ev.Entry, event: ev.Sent) -> None:
+        sender, receiver = self.nodes.get(entry.node), self.nodes.get(event.to)
+        if receiver is not None:
+            receiver.counters["addressed"] += 1
+            if type(event.body) is SnapshotChunk:
+                chunk = event.body
+                receiver.fetched = (chunk.offset + len(chunk.data)) / max(1, chunk.size)
+        if sender is not None:
+            sender.counters["sent"] += 1
+            if type(event.body) is Heartbeat and self._is_first_acceptor(event.to):
+                sender.beat(entry.t, entry.node)
+        self.messages.sent(entry.seq, entry.t, entry.node, event)
+
+    def _is_first_acceptor(self, node: str) -> bool:
+        # A heartbeat is broadcast, so count only the copy to the first acceptor.
+        return self.header is not None and node in self.header.acceptors[:1]
+
+    def _message_fate(self, entry: ev.Entry, event: Any) -> None:
+        node = self.nodes.get(entry.node)
+        if node is not None:
+            node.counters["received" if event.name == "delivered" else event.name] += 1
+        self.messages.fate(event)
+
+    def _prepared(self, entry: ev.Entry, event: ev.Prepared) -> None:
+        self.takeovers.observe(entry)
+        node = self.nodes[entry.node]
+        node.number = event.number
+        node.written = max(node.written, event.mark)
+        if event.reason == "takeover":  # a textbook proposer starts over without stepping down
+            node.is_primary = False
+        if not node.is_primary and node.phase != UNSEEN:  # a primary may prepare, too
+            node.phase = "preparing"
+
+    def _promised(self, entry: ev.Entry, event: ev.Promised) -> None:
+        self.takeovers.observe(entry)
+        node = self.nodes[entry.node]
+        node.number = max(node.number or event.number, event.number)
+        node.counters["promised"] += 1
+        node.written = max(node.written, event.mark)
+        self.matrix.promised(entry.node, event)
+        if event.mark <= node.synced:  # a repeated promise is already durable
+            self.matrix.synced(entry.node, node.synced)
+
+    def _accepted(self, entry: ev.Entry, event: ev.AcceptedValue) -> None:
+        node = self.nodes[entry.node]
+        if node.number is None or event.number > node.number:
+            node.number = event.number
+        node.counters["accepted"] += 1
+        if event.mark > node.written:
+            node.written = event.mark
+        self.matrix.accepted(entry.node, event)
+
+    def _synced(self, entry: ev.Entry, event: ev.Synced) -> None:
+        self._count(entry, event)
+        node = self.nodes[entry.node]
+        node.disk, node.synced, node.synced_at = event.disk, event.mark, entry.t
+        node.written = max(node.written, event.mark)
+        node.disk_bytes += event.bytes
+        self.matrix.synced(entry.node, event.mark)
+
+    def _proposed(self, entry: ev.Entry, event: ev.Proposed) -> None:
+        self._count(entry, event)
+        self.matrix.proposed(entry.node, event)
+
+    def _learned(self, entry: ev.Entry, event: ev.Learned) -> None:
+        self._count(entry, event)
+        node = self.nodes[entry.node]
+        if event.mark > node.written:
+            node.written = event.mark
+        self.matrix.learned(entry.node, event)
+        if not node.is_primary:  # a primary emits `GapFilled` instead
+            self._gaps.close(entry.node, event.instance, "learned", event.value)
+
+    def _applied(self, entry: ev.Entry, event: ev.Applied) -> None:
+        node = self.nodes[entry.node]
+        if not event.more:
+            node.applied_up_to = node.chosen_up_to = event.instance
+            node.applied, node.state_hash = entry, event.state
+        node.take_changes(event.changed)
+        self.matrix.applied(event)
+        if event.command is None and not self.skipped:
+            self.matrix.applied_noop(entry.node, event.instance)
+        if event.duplicate_of is not None:
+            node.counters["duplicates"] += 1
+            counts = [leader.counters["duplicates"] for leader in self.leaders]
+            self.duplicates_suppressed = max(counts)
+
+    def _snapshot_made(self, entry: ev.Entry, event: ev.SnapshotMade) -> None:
+        self._count(entry, event)
+        node = self.nodes[entry.node]
+        node.snapshot, node.fetched = event.applied, None
+        node.lacks_keys |= event.kind == "installed"
+        node.written = max(node.written, event.mark)
+        if event.applied >= node.applied_up_to:
+            node.applied, node.state_hash = entry, event.state
+            self._gaps.close_all(entry.node, "covered by a snapshot", event.applied)
+        node.applied_up_to = max(node.applied_up_to, event.applied)
+        node.chosen_up_to = max(node.chosen_up_to, event.applied)
+
+    def _dropped(self, entry: ev.Entry, event: ev.Dropped) -> None:
+        self.nodes[entry.node].compacted = event.up_to
+
+    def _gap_found(self, entry: ev.Entry, event: ev.GapFound) -> None:
+        self.matrix.gap(entry.node, event.instance)
+        self._gaps.on_found(entry.t, entry.node, event)
+
+    def _gap_filled(self, entry: ev.Entry, event: ev.GapFilled) -> None:
+        self._gaps.on_filled(entry.t, entry.node, event)
+
+    def _submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
+        if event.command.opens_session:
+            return  # internal to the client, not a command of the user
+        key = (event.client, event.sequence)
+        value = event.command.value
+        self.pending[key] = PendingCommand(*key, value, entry.t, seq=entry.seq, node=entry.node)
+
+    def _retried(self, entry: ev.Entry, event: ev.Retried) -> None:
+        self.retried += 1
+        key = (event.client, event.sequence)
+        if event.sequence == 0:
+            return
+        # If the `Submitted` entry was skipped, the command's value is unknown.
+        unseen = PendingCommand(*key, NOT_SEEN, entry.t, seq=entry.seq, node=entry.node)
+        pending = self.pending.setdefault(key, unseen)
+        pending.retries += 1
+
+    def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
+        command = self.pending.pop((event.client, event.sequence), None)
+        if event.outcome == "chosen":
+            self.answered += 1
+            self.latencies.append(event.seconds)
+        else:
+            self.unknown += 1
+        value = command.value if command else NOT_SEEN
+        reply = (event.instance, event.result, event.outcome, event.seconds)
+        self.answers.append(AnswerLine(event.client, event.sequence, value, *reply))
+
+    def _suspected(self, entry: ev.Entry, event: ev.Suspected) -> None:
+        self._count(entry, event)
+        self.takeovers.observe(entry)
+
+    def _fell_silent(self, entry: ev.Entry, event: ev.FellSilent) -> None:
+        self._count(entry, event)
+        self.nodes[entry.node].silent = None if event.over else entry
+
+    def _became_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
+        self.takeovers.observe(entry)
+        node = self.nodes[entry.node]
+        node.is_primary, node.phase, node.number = True, "primary", event.number
+
+    def _yielded(self, entry: ev.Entry, event: ev.Yielded) -> None:
+        self.takeovers.observe(entry)
+        node = self.nodes[entry.node]
+        node.silent = None
+        node.is_primary, node.phase = False, "following"
+        self._gaps.close_all(entry.node, "left to the next primary")
+
+    def _heartbeat(self, entry: ev.Entry, event: ev.HeartbeatHeard) -> None:
+        self.nodes[entry.node].beat(entry.t, event.from_)
+        sender = self.nodes.get(event.from_)
+        if sender is not None and not self.tells_messages and self._is_first_acceptor(entry.node):
+            sender.beat(entry.t, event.from_)  # this trace has no `Sent` events
+
+    def _failed(self, entry: ev.Entry, event: ev.Failed) -> None:
+        node = self.nodes[entry.node]
+        node.changed = entry
+        node.status, node.status_reason = event.name, event.kind
+
+    def _recovered(self, entry: ev.Entry, event: ev.Recovered) -> None:
+        node = self.nodes[entry.node]
+        node.changed = entry
+        node.status, node.status_reason = "up", ""
+
+    def _crashed(self, entry: ev.Entry, event: ev.Crashed) -> None:
+        node = self.nodes.get(entry.node)
+        if node is None:
+            return
+        self.takeovers.observe(entry)
+        node.changed, node.silent = entry, None
+        known = event.kind in ("crash", "power cut", "wipe")
+        node.status, node.status_reason = "crashed" if known else "broken", event.kind
+        node.is_primary = False
+        self._gaps.close_all(entry.node, "forgotten in a crash")
+        if event.kind == "wipe":
+            self.matrix.forget_all(entry.node)
+            node.once_applied = max(node.once_applied, node.applied_up_to)
+            node.written = node.synced = node.disk_bytes = node.counters["accepted"] = 0
+            node.number, node.applied_up_to, node.chosen_up_to, node.state_hash = None, 0, 0, ""
+            node.snapshot = node.compacted = 0
+        elif event.kind != "crash":
+            node.written = node.synced
+            node.counters["accepted"] -= self.matrix.forget_unsynced(entry.node)
+
+    def _restarted(self, entry: ev.Entry, event: ev.Restarted) -> None:
+        node = self.nodes[entry.node]
+        node.changed = entry
+        node.status, node.status_reason, node.is_primary = "up", event.note, False
+        node.phase = "following" if node.role == "leader" else ""
+        node.number = event.promised
+        if event.applied > node.applied_up_to:
+            self.before_trace = max(self.before_trace, event.applied)
+            node.lacks_keys = True
+        node.applied_up_to = node.chosen_up_to = event.applied
+        node.fetched = None
+        node.state_hash = event.state or node.state_hash
+        node.counters["accepted"] = max(node.counters["accepted"], event.accepted)
+        self.matrix.restored(entry.node, event.newest, chosen=node.role == "leader")
+        node.written = node.synced = event.mark
+
+    def _faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
+        self.faults, self.faults_at = event.plan, entry.seq
+
+    def _leaders_written_off(self, entry: ev.Entry, event: ev.WrittenOff) -> None:
+        self.written_off = event.leaders
+
+    def _skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
+        self.skipped += event.count
+        self.is_skipped_exact &= not event.reason
+        if not event.count:
+            return
+        # The skipped entries may include replies and deliveries, so `pending` and the backlogs are
+        # stale. A command that is still pending reappears when it is retried.
+        self.pending.clear()
+        self.skipped_at = entry.seq
+        self.matrix.complete_from = NO_INSTANCE
+        for node in self.nodes.values():
+            invalidate(node)
+            self._gaps.close_all(node.name, "not seen")
+        for node in self.acceptors:  # a missed power cut may have taken these votes back
+            self.matrix.forget_unsynced(node.name)
+
+    def _note_late_start(self, first: ev.Entry) -> None:
+        """Count the entries between the header and the first one after it as skipped."""
+        missing = first.seq - self._header_seq - 1
+        if self.header is not None and missing > 0 and not isinstance(first.event, ev.Skipped):
+            skipped = ev.Skipped(missing)
+            self._skipped(ev.Entry(self._header_seq + 1, first.t, "trace", skipped), skipped)
+
+    def _resync(self, entry: ev.Entry) -> None:
+        """Infer from an entry the state changes of skipped entries."""
+        resync(self.nodes, entry, has_messages=self.tells_messages)
+        match entry.event:
+            case ev.Sent(body=Heartbeat(chosen_up_to=chosen)) if entry.node in self.nodes:
+                self.nodes[entry.node].chosen_up_to = chosen
+            case ev.Proposed(instance, _, value) if self.matrix.complete_from == NO_INSTANCE:
+                # A command that was submitted after the skip gets the first unused instance.
+                asked = (self.pending.get((c.client, c.sequence)) for c in commands_of(value))
+                if any(command and command.value != NOT_SEEN for command in asked):
+                    self.matrix.complete_from = max(instance, self.matrix.highest)
+
+    def _violated(self, entry: ev.Entry, event: ev.Violation) -> None:
+        self.violation = self.violation or event
+
+    # Bound methods would make a reference cycle, which only a full collection frees.
+    _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {
+        **dict.fromkeys(COUNT_ONLY_EVENTS, _count),
+        ev.Header: _header,
+        ev.Sent: _sent,
+        ev.Delivered: _message_fate,
+        ev.Lost: _message_fate,
+        ev.Refused: _message_fate,
+        ev.Duplicated: _message_fate,
+        ev.Delayed: _message_fate,
+        ev.Prepared: _prepared,
+        ev.Promised: _promised,
+        ev.Proposed: _proposed,
+        ev.AcceptedValue: _accepted,
+        ev.Synced: _synced,
+        ev.Learned: _learned,
+        ev.Applied: _applied,
+        ev.SnapshotMade: _snapshot_made,
+        ev.Dropped: _dropped,
+        ev.GapFound: _gap_found,
+        ev.GapFilled: _gap_filled,
+        ev.Submitted: _submitted,
+        ev.Retried: _retried,
+        ev.Answered: _answered,
+        ev.Suspected: _suspected,
+        ev.FellSilent: _fell_silent,
+        ev.BecamePrimary: _became_primary,
+        ev.Yielded: _yielded,
+        ev.HeartbeatHeard: _heartbeat,
+        ev.Failed: _failed,
+        ev.Recovered: _recovered,
+        ev.Crashed: _crashed,
+        ev.Restarted: _restarted,
+        ev.Paused: _failed,
+        ev.Resumed: _recovered,
+        ev.FaultsChanged: _faults_changed,
+        ev.WrittenOff: _leaders_written_off,
+        ev.Skipped: _skipped,
+        ev.Violation: _violated,
+    }

@@ -1,0 +1,135 @@
+"""Per-instance queries on a view: each node's state, and the chosen value."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from paxos_engine.roles.values import Command, ProposalNumber, Value
+from paxos_engine.trace.view.matrix import EMPTY_CELL, Cell, CellState, Matrix, decided_cell
+from paxos_engine.trace.view.nodeview import NodeView
+
+
+class HistoryView:
+    """Answers queries about instances, loading evicted ones from the recording.
+
+    Args:
+        older: loads the matrix around an evicted instance; returns None if it is not recorded.
+        past: text that completes "instances before N ...", about evicted instances.
+        kept: the minimum number of instances in memory; None for a live cluster's default.
+    """
+
+    def __init__(self, older: Callable[[int], Matrix | None], past: str, kept: int | None) -> None:
+        self._load_older = older
+        self._evicted_text = past
+        self.nodes: dict[str, NodeView] = {}
+        self.matrix = Matrix(kept)
+        self.before_trace = 0  # instances that were applied before this trace began
+
+    @property
+    def leaders(self) -> list[NodeView]:
+        """The leaders, in ascending rank."""
+        return [node for node in self.nodes.values() if node.role == "leader"]
+
+    @property
+    def highest_instance(self) -> int:
+        """The highest instance that any node has touched."""
+        return max(self.matrix.highest, self.before_trace)
+
+    @property
+    def chosen_count(self) -> int:
+        """The number of instances in which a quorum has voted for a value."""
+        return self.matrix.chosen_count
+
+    def cell(self, node: str, instance: int) -> Cell:
+        """Return the state of `instance` on `node`."""
+        matrix = self._matrix_of(instance)
+        if matrix is None:
+            return Cell(CellState.UNSEEN)
+        cell = matrix.cell(node, instance)
+        holder = self.nodes.get(node)
+        if holder is None:
+            return cell
+        if instance < matrix.complete_from and (
+            cell.value is None or cell.state is CellState.PROPOSED
+        ):
+            if instance <= holder.applied_up_to and instance in matrix.chosen:
+                return self._leaders_cell(holder, instance)
+            return Cell(CellState.UNSEEN)
+        if cell.value is None and instance <= self.before_trace and instance not in matrix.chosen:
+            return Cell(CellState.UNSEEN)
+        if cell.state is not CellState.EMPTY:
+            return cell
+        if holder.role == "leader":
+            return self._leaders_cell(holder, instance)
+        return cell
+
+    def _leaders_cell(self, leader: NodeView, instance: int) -> Cell:
+        """Infer a leader's cell for an instance about which it has emitted no event."""
+        if instance <= leader.applied_up_to:  # it came with a snapshot
+            value = self.chosen_value(instance)
+            return decided_cell(self.chosen_number(instance), value) if value else EMPTY_CELL
+        return Cell(CellState.GAP) if instance < self.matrix.highest_chosen else EMPTY_CELL
+
+    def is_unsynced(self, node: str, instance: int) -> bool:
+        """Return whether `node` has an unsynced vote or promise for `instance`."""
+        return instance >= self.matrix.oldest and self.matrix.is_unsynced(node, instance)
+
+    def candidate(self, instance: int) -> Value | None:
+        """Return the value of the highest-numbered vote; None if decided or without votes."""
+        matrix = self._matrix_of(instance)
+        if matrix is None or instance in matrix.chosen:
+            return None
+        vote = matrix.highest_vote(instance)
+        return vote.value if vote else None
+
+    def chosen_value(self, instance: int) -> Value | None:
+        """Return the value chosen for `instance`, even if no leader has learned it yet."""
+        matrix = self._matrix_of(instance)
+        found = matrix.chosen.get(instance) if matrix else None
+        return found[1] if found else None
+
+    def chosen_values(self, instance: int) -> list[tuple[ProposalNumber, Value]]:
+        """Return all values chosen for `instance`; more than one is a safety violation."""
+        matrix = self._matrix_of(instance)
+        found = matrix.chosen.get(instance) if matrix else None
+        return [found, *matrix.conflicts.get(instance, ())] if matrix and found else []
+
+    def chosen_number(self, instance: int) -> ProposalNumber | None:
+        """Return the number under which `instance` was decided."""
+        matrix = self._matrix_of(instance)
+        found = matrix.chosen.get(instance) if matrix else None
+        return found[0] if found else None
+
+    def done_before(self, instance: int) -> Mapping[Command, int]:
+        """Map each duplicate command in `instance` to the instance that first applied it.
+
+        The result is 0 for a command whose original instance is no longer known.
+        """
+        matrix = self._matrix_of(instance)
+        return matrix.duplicates.get(instance, {}) if matrix else {}
+
+    def known_by(self, instance: int) -> int:
+        """Return how many leaders have learned `instance`."""
+        matrix = self._matrix_of(instance)
+        applied = [node.name for node in self.leaders if node.applied_up_to >= instance]
+        return matrix.known_by(instance, applied) if matrix else 0
+
+    def is_incomplete(self, instance: int) -> bool:
+        """Return whether events about `instance` may be missing, so that absence proves nothing."""
+        matrix = self._matrix_of(instance)
+        return matrix is not None and instance < matrix.complete_from
+
+    def is_kept(self, instance: int) -> bool:
+        """Return whether `instance` is still available, in memory or in the recording."""
+        return self._matrix_of(instance) is not None
+
+    @property
+    def scope(self) -> str:
+        """A short note on the instances evicted from memory; empty if there are none."""
+        oldest = self.matrix.oldest
+        if oldest <= self.before_trace + 1:
+            return ""
+        return f"instances before {oldest:,} {self._evicted_text}"
+
+    def _matrix_of(self, instance: int) -> Matrix | None:
+        return self.matrix if instance >= self.matrix.oldest else self._load_older(instance)

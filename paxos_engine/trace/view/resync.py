@@ -1,0 +1,77 @@
+"""Rebuilds the status and role of each node after a view has missed events.
+
+Failures and takeovers are reported once, so a view that missed one has to infer it from what the
+nodes do afterwards.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Heartbeat
+from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.view.nodeview import NodeView
+
+UNSEEN: Final = "not seen"
+"""The phase of a leader that has not shown its role since events went missing."""
+
+_SIGNS_OF_LIFE: Final = (
+    *(ev.Delivered, ev.HeartbeatHeard, ev.Promised, ev.AcceptedValue),
+    *(ev.Prepared, ev.Proposed, ev.Learned),
+)
+_STATUS_CHANGES: Final = (ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted)
+_ROLE_CHANGES: Final = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
+
+
+def invalidate(node: NodeView) -> None:
+    """Mark a node's status and role as unknown, because events are missing."""
+    node.status_seen = False
+    node.counters["addressed"] -= node.backlog
+    if node.role == "leader":
+        node.is_primary, node.phase, node.role_seen = False, UNSEEN, False
+        node.silent = node.fetched = node.applied = None
+        node.items.clear()
+        node.lacks_keys = True
+
+
+def resync(nodes: Mapping[str, NodeView], entry: ev.Entry, *, has_messages: bool) -> None:
+    """Update the nodes with what an entry implies about their status and role."""
+    node, event = nodes.get(entry.node), entry.event
+    if node is None:
+        return
+    if not node.status_seen:
+        _infer_status(node, event)
+    if isinstance(event, _ROLE_CHANGES):
+        node.role_seen = True
+    match event:
+        case ev.Sent(body=Heartbeat(number=number)) | ev.Proposed(number=number):
+            _infer_primary(node, number)
+        case ev.HeartbeatHeard(number=number, from_=sender):
+            if node.phase == UNSEEN:
+                node.phase = "following"
+            if not has_messages and sender in nodes:
+                _infer_primary(nodes[sender], number)
+
+
+def _infer_status(node: NodeView, event: ev.Event) -> None:
+    if isinstance(event, _STATUS_CHANGES):
+        node.status_seen = True
+    elif isinstance(event, _SIGNS_OF_LIFE):
+        _set_status(node, "up")
+    elif isinstance(event, ev.Lost) and event.reason in ("failed", "crashed", "broken"):
+        _set_status(node, event.reason)
+
+
+def _set_status(node: NodeView, status: str) -> None:
+    if node.status != status:
+        node.status, node.status_reason = status, "cause not seen" if status == "broken" else ""
+    node.status_seen, node.changed = True, None
+
+
+def _infer_primary(node: NodeView, number: ProposalNumber) -> None:
+    if not node.role_seen:
+        node.is_primary, node.phase, node.number, node.role_seen = True, "primary", number, True
+        if not node.status_seen:
+            _set_status(node, "up")
