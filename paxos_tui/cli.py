@@ -28,9 +28,13 @@ from paxos_engine import (
     TraceLevel,
     relax_collector,
 )
-from paxos_tui.commands.cluster_dir import directory_argument, finite_seconds, one_line_errors
-from paxos_tui.commands.files import record_option, trace_argument
-from paxos_tui.commands.options import (
+from paxos_tui.commands.shared.cluster_dir import (
+    directory_argument,
+    finite_seconds,
+    one_line_errors,
+)
+from paxos_tui.commands.shared.files import record_option, trace_argument
+from paxos_tui.commands.shared.options import (
     EXHAUSTIVE_OPTIONS,
     SHARED_OPTIONS,
     campaign_options,
@@ -40,9 +44,9 @@ from paxos_tui.commands.options import (
     node_names,
     rule_option,
 )
-from paxos_tui.commands.repeats import check_repeats
-from paxos_tui.commands.usage_errors import simplify_message, with_flag_name
-from paxos_tui.commands.workloads import WORKLOADS
+from paxos_tui.commands.shared.repeats import check_repeats
+from paxos_tui.commands.shared.usage_errors import simplify_message, with_flag_name
+from paxos_tui.commands.shared.workloads import WORKLOADS
 from paxos_tui.picture.selection import Span, parse_span
 from paxos_tui.signals import handle_signals
 from paxos_tui.startup import importing
@@ -246,7 +250,7 @@ def run(
     It prints the leaders' histories, throughput and latency. The exit code is 0 only if every
     command is chosen, all histories agree, and neither the cluster nor its recording had an error.
     """
-    from paxos_tui.commands.run import run_demo  # noqa: PLC0415 - the console does not need it
+    from paxos_tui.commands.reports.run import run_demo  # noqa: PLC0415 - the console does not need it
 
     config = make_config(**options)
     known = [*config.shape.leader_names, *config.shape.acceptor_names]
@@ -275,7 +279,7 @@ def check(file: Path, as_json: bool) -> None:
     The exit code is 0 if it is safe, 1 if an invariant is violated, 2 if FILE is not a recording,
     and 3 if it cannot be fully checked, because entries are missing or the file is damaged.
     """
-    from paxos_tui.commands.check import EXIT_CODES, check_file, show  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show  # noqa: PLC0415 - as above
 
     try:
         judgement = check_file(file)
@@ -339,7 +343,7 @@ def replay(
         require_terminal(f"paxos-tui replay {file} --ladder")
     try:
         if ladder or mermaid:
-            from paxos_tui.commands.ladder import show  # noqa: PLC0415 - as above
+            from paxos_tui.commands.reports.ladder import show  # noqa: PLC0415 - as above
 
             show(
                 file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
@@ -396,7 +400,7 @@ def attach(
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON list.")
 def scenarios(as_json: bool) -> None:
     """List the scenarios, which show why each rule matters."""
-    from paxos_tui.commands.scenarios import list_scenarios  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.scenarios import list_scenarios  # noqa: PLC0415 - as above
 
     list_scenarios(as_json=as_json)
 
@@ -431,7 +435,7 @@ def play(
     if not. It is 2 if there is no such scenario or its file has a mistake.
     """
     from paxos_engine.scenarios import ScenarioError  # noqa: PLC0415 - as above
-    from paxos_tui.commands.scenarios import (  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.scenarios import (  # noqa: PLC0415 - as above
         find_scenario,
         play_all,
         play_one,
@@ -455,7 +459,7 @@ def play(
         if headless:
             sys.exit(0 if play_one(scenario, wrong, record) else 1)
         if ladder or mermaid:
-            from paxos_tui.commands.ladder import show_scenario  # noqa: PLC0415 - as above
+            from paxos_tui.commands.reports.ladder import show_scenario  # noqa: PLC0415 - as above
 
             sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
         require_terminal(f"paxos-tui play {name} --headless")
@@ -525,7 +529,7 @@ def learn(
 
     With --check, the exit code is 1 if a lesson does not work, and 2 if a file is invalid.
     """
-    from paxos_tui.commands.learn import check_lessons, list_lessons, select  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.learn import check_lessons, list_lessons, select  # noqa: PLC0415 - as above
 
     if listing and checking:
         fail("choose one of --list and --check")
@@ -573,13 +577,13 @@ def explore(
         fail(f"{'--phase1' if phase1 else '--phase2'} needs --acceptors, which otherwise varies")
     quorums = make_config(acceptors=acceptors or 3, phase1=phase1, phase2=phase2).shape.quorums
     if exhaustive:
-        from paxos_tui.commands.exhaustive import exhaustive_command  # noqa: PLC0415 - as above
+        from paxos_tui.commands.reports.exhaustive import exhaustive_command  # noqa: PLC0415 - as above
 
         both = {name: options[name] for name in SHARED_OPTIONS}
         sys.exit(
             exhaustive_command(**search_options, **both, quorums=quorums, command=command_line())
         )
-    from paxos_tui.commands.explore import explore_command  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.explore import explore_command  # noqa: PLC0415 - as above
 
     sys.exit(explore_command(**options, quorums=quorums if acceptors else None))
 

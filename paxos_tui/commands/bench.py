@@ -11,7 +11,7 @@ from pathlib import Path
 
 import click
 
-from paxos_tui.commands.repeats import merge_lists
+from paxos_tui.commands.shared.repeats import merge_lists
 
 BENCHMARKS_DIR = Path(__file__).resolve().parents[2] / "benchmarks"
 

@@ -29,8 +29,8 @@ from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.glossary import TERMS
 from paxos_engine.why.sentences import unseen
-from paxos_tui.commands.files import INCOMPLETE, trace_argument
-from paxos_tui.commands.progress import read_with_progress
+from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument
+from paxos_tui.commands.shared.progress import read_with_progress
 from paxos_tui.picture.legend import meanings
 from paxos_tui.text import visible
 

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from paxos_engine.trace.wording import counted
-from paxos_tui.commands.cluster_dir import directory_argument, one_line_errors
-from paxos_tui.commands.options import quorum_options
-from paxos_tui.commands.repeats import merge_lists
+from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.options import quorum_options
+from paxos_tui.commands.shared.repeats import merge_lists
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.spec import ClusterSpec

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from paxos_tui.commands.cluster_dir import (
+from paxos_tui.commands.shared.cluster_dir import (
     directory_argument,
     json_option,
     one_line_errors,

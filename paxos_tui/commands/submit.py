@@ -20,7 +20,7 @@ import click
 
 from paxos_engine import ClusterFailed, Connection, OutcomeUnknown, Reply, check_value, connect
 from paxos_engine.roles.typed import is_store_command, parse_value, parse_words
-from paxos_tui.commands.cluster_dir import (
+from paxos_tui.commands.shared.cluster_dir import (
     directory_argument,
     json_option,
     one_line_errors,

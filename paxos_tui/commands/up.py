@@ -10,8 +10,8 @@ from pathlib import Path
 
 import click
 
-from paxos_tui.commands.cluster_dir import directory_argument, one_line_errors
-from paxos_tui.commands.options import node_names
+from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.options import node_names
 from paxos_tui.signals import handle_signals
 
 

@@ -18,7 +18,7 @@ from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.spec import CLUSTER_FILE, MIN_EVENT_BYTES, Options
 from paxos_engine.roles.events import AcceptedValue, Synced
 from paxos_engine.roles.values import Command, ProposalNumber
-from paxos_tui.commands.check import check_file
+from paxos_tui.commands.reports.check import check_file
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 
 SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}

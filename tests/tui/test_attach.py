@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from paxos_engine.distributed.attach.attached import AttachedCluster
-from paxos_tui.commands.check import check_file
+from paxos_tui.commands.reports.check import check_file
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.handlers.processes import left_down_text

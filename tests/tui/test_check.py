@@ -23,7 +23,7 @@ from paxos_engine.roles.events import Entry, Header, Skipped, Violation
 from paxos_engine.roles.machine import Outcome
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.recorder import TraceWriter
-from paxos_tui.commands.check import lines
+from paxos_tui.commands.reports.check import lines
 from tests.bundled_scenarios import played
 from tests.checks.histories import History, cmd, n
 from tests.tui.command import call

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import judge_trace
-from paxos_tui.commands.exhaustive import WIDTH, _violated
+from paxos_tui.commands.reports.exhaustive import WIDTH, _violated
 from tests.tui.command import call
 
 

@@ -21,9 +21,9 @@ import pytest
 
 from paxos_engine import Rules
 from paxos_engine.simulation import BREAKS_OFF, LIVENESS, Failures, Tally
-from paxos_tui.commands.explore import NothingToShrink, explore, explore_shrunk
-from paxos_tui.commands.explore_report import CampaignReport, CampaignRequest, SavedFailure
-from paxos_tui.commands.explore_text import WIDTH, lines
+from paxos_tui.commands.reports.explore import NothingToShrink, explore, explore_shrunk
+from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
+from paxos_tui.commands.reports.explore_text import WIDTH, lines
 from tests.tui.command import PROGRAM, call
 from tests.tui.terminals import TIMEOUT, Terminal
 

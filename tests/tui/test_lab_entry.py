@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine import Lab, TraceFile
 from paxos_engine.scenarios import perform, read_scenario
-from paxos_tui.commands.scenarios import run_and_record
+from paxos_tui.commands.reports.scenarios import run_and_record
 from paxos_tui.console.handlers.lab import entry
 from paxos_tui.console.screens import work
 from paxos_tui.timeline.story import NarratedScenario

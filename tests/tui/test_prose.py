@@ -8,7 +8,7 @@ import unicodedata
 import pytest
 
 from paxos_engine.scenarios import parse_scenario
-from paxos_tui.commands.scenarios import play_one
+from paxos_tui.commands.reports.scenarios import play_one
 from paxos_tui.prose import prose_width, readable, wrap_prose
 
 WORDS = ["बहुमत", "स्वीकारकर्ता", "เสียงข้างมาก" * 5, "می\u200cشود", "多数派" * 9, "a\xa0b", "vote"]

@@ -10,8 +10,8 @@ import pytest
 
 from paxos_engine import Cluster
 from paxos_engine.roles.machine import KeyValueStore
-from paxos_tui.commands.run import run_demo
-from paxos_tui.commands.workloads import KEYS, WORKLOADS
+from paxos_tui.commands.reports.run import run_demo
+from paxos_tui.commands.shared.workloads import KEYS, WORKLOADS
 from tests.tui.command import call
 
 SMALL = ("--snapshot-every", "50", "--retain", "200")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_tui.commands import scenarios
+from paxos_tui.commands.reports import scenarios
 from tests.bundled_scenarios import BUNDLED_SCENARIOS
 from tests.tui.command import call
 

@@ -9,7 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from paxos_tui.cli import stopping
-from paxos_tui.commands.explore import _stopping
+from paxos_tui.commands.reports.explore import _stopping
 
 
 @pytest.fixture(autouse=True)

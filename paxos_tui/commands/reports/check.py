@@ -12,7 +12,7 @@ from typing import Any, Final
 import click
 
 from paxos_engine import LINEARIZABLE, Judgement, SafetyChecker, judge_trace, warn_of
-from paxos_tui.commands.progress import event_progress
+from paxos_tui.commands.shared.progress import event_progress
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}

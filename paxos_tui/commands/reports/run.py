@@ -24,7 +24,7 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
 from paxos_engine import Cluster, Reply, why_waiting
-from paxos_tui.commands.workloads import Workload, opaque
+from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
 

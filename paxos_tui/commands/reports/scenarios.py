@@ -22,7 +22,7 @@ from paxos_engine.scenarios import (
     shipped_scenarios,
 )
 from paxos_engine.scenarios.shipped import scenarios_by_topic
-from paxos_tui.commands.files import source
+from paxos_tui.commands.shared.files import source
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
 

@@ -9,8 +9,8 @@ from typing import Any, Final, TypeVar
 import click
 
 from paxos_engine import PROFILES, TraceLevel
-from paxos_tui.commands.files import record_option
-from paxos_tui.commands.repeats import merge_lists
+from paxos_tui.commands.shared.files import record_option
+from paxos_tui.commands.shared.repeats import merge_lists
 
 F = TypeVar("F", bound=Callable[..., Any])
 

@@ -13,8 +13,8 @@ import click
 
 from paxos_engine import Header, Recording
 from paxos_engine.ladder.rows import Row
-from paxos_tui.commands.files import INCOMPLETE
-from paxos_tui.commands.progress import read_with_progress
+from paxos_tui.commands.shared.files import INCOMPLETE
+from paxos_tui.commands.shared.progress import read_with_progress
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for

@@ -8,7 +8,7 @@ from typing import Final
 
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import PATTERNS, PHASES, Coverage, Failures, Tally
-from paxos_tui.commands.explore_report import CampaignReport
+from paxos_tui.commands.reports.explore_report import CampaignReport
 from paxos_tui.text import counted
 
 WIDTH: Final = 80

@@ -41,8 +41,8 @@ from paxos_engine.simulation import (
     shrunken_plan,
     smallest_of,
 )
-from paxos_tui.commands.explore_report import CampaignReport, CampaignRequest, SavedFailure
-from paxos_tui.commands.explore_text import lines
+from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
+from paxos_tui.commands.reports.explore_text import lines
 from paxos_tui.signals import handle_signals
 
 MAX_SAVED: Final = 8

@@ -1,0 +1,1 @@
+"""What several commands use: options, errors, files, and opening a console."""
