@@ -2,77 +2,19 @@
 
 from __future__ import annotations
 
-import json
-import re
 import sys
-from collections import deque
-from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any
 
 import click
 
 from paxos_engine import (
-    ClusterView,
-    Entry,
-    Evidence,
-    Explanation,
     TraceFormatError,
-    explain_cell,
-    explain_command,
-    explain_event,
-    explain_instance,
-    explain_node,
-    instance_of,
 )
-from paxos_engine.trace.view.matrix import NO_INSTANCE
-from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.glossary import TERMS
-from paxos_engine.why.sentences import unseen
+from paxos_tui.commands.reports.explain import answer_from, question_of, show
 from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument
-from paxos_tui.commands.shared.progress import read_with_progress
 from paxos_tui.picture.legend import meanings
-from paxos_tui.text import visible
-
-EVIDENCE_ENTRIES: Final = 50_000
-"""Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
-
-_COMMAND: Final = re.compile(
-    r"(?P<client>C\d+(?:-\w+)?)[#. ]+(?P<sequence>\d{1,20})", re.IGNORECASE
-)
-
-
-class Question(NamedTuple):
-    """The subject to explain; `at` is the last event to read, or None to read to the end."""
-
-    instance: int | None = None
-    node: str = ""
-    command: tuple[str, int] | None = None
-    event: int | None = None
-    at: int | None = None
-
-    @property
-    def last(self) -> int | None:
-        """The `seq` of the last event to read, or None for all."""
-        return self.event if self.event is not None else self.at
-
-    def matches(self, entry: Entry) -> bool:
-        """Return whether `entry` concerns the instance or command in question."""
-        if self.instance is not None:
-            return instance_of(entry) == self.instance
-        if self.command is None:
-            return False
-        event = entry.event
-        client, sequence = getattr(event, "client", ""), getattr(event, "sequence", 0)
-        return self.command in ((client, sequence), (node_of(client), sequence))
-
-
-class Answer(NamedTuple):
-    """An explanation, with sentences about what the recording lacks."""
-
-    explanation: Explanation
-    notes: list[str]
-    is_incomplete: bool
 
 
 @click.command()
@@ -115,115 +57,3 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
     show(answer.explanation, answer.notes, as_json=as_json)
     if answer.is_incomplete:
         sys.exit(INCOMPLETE)
-
-
-def question_of(
-    instance: int | None, node: str, asked: str | None, event: int | None, at: int | None
-) -> Question:
-    """Build a `Question`; raise ClickException unless exactly one subject is given."""
-    if sum(each is not None for each in (instance or node or None, asked, event)) != 1:
-        raise click.ClickException("ask about one thing: --instance, --node, --command or --event")
-    return Question(
-        instance, _normalise_name(node), parse_command(asked) if asked else None, event, at
-    )
-
-
-def _normalise_name(name: str) -> str:
-    """Return a node name or client id in the letter case that the program uses: C1-3fa9c2."""
-    node, dash, run = name.strip().partition("-")
-    return f"{node.upper()}{dash}{run.lower()}"
-
-
-def parse_command(text: str) -> tuple[str, int]:
-    """Parse a command reference such as "C1#5" into (client, sequence number)."""
-    found = _COMMAND.fullmatch(text.strip())
-    if found is None:
-        raise click.ClickException(
-            f"{text!r} is not a command: write its client and number, such as C1#5"
-        )
-    return _normalise_name(found["client"]), int(found["sequence"])
-
-
-def answer_from(file: Path, question: Question) -> Answer:
-    """Read a recording and explain the subject of `question`.
-
-    Args:
-        file: the recording.
-        question: the subject to explain.
-
-    Raises:
-        ClickException: the node or event is not in the recording.
-        TraceFormatError: the file is not a trace.
-        OSError: the file cannot be read.
-    """
-    view = ClusterView()
-    with read_with_progress(file) as recording:
-        entries, reached = _read_window(view, recording.with_skips(), question)
-    notes = [f"{file} {omission}." for omission in recording.omissions]
-    if question.event is not None and (not entries or entries[-1].seq != question.event):
-        causes = "".join(f"; the file {omission}" for omission in recording.omissions)
-        raise click.ClickException(f"there is no event {question.event}{causes}")
-    if recording.damage or (question.at is not None and reached < question.at):
-        notes.append(f"This is the state after event {reached}. Later events were not seen.")
-    if recording.damage:
-        view.matrix.complete_from = NO_INSTANCE
-    found = _explain(Evidence(view, entries), question)
-    is_unseen = found.title.kind in unseen.SENTENCES or (
-        view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
-    )
-    return Answer(found, notes, is_unseen or recording.damage is not None)
-
-
-def _explain(evidence: Evidence, question: Question) -> Explanation:
-    view = evidence.view
-    if question.node and not (question.node in view.nodes or is_client(evidence, question.node)):
-        raise click.ClickException(
-            f"there is no node {question.node}: choose from {', '.join(view.nodes)}"
-        )
-    if question.event is not None and evidence.last is not None:
-        return explain_event(evidence, evidence.last)
-    if question.instance is not None:
-        if question.node:
-            return explain_cell(evidence, question.node, question.instance)
-        return explain_instance(evidence, question.instance)
-    if question.command is not None:
-        return explain_command(evidence, *question.command)
-    return explain_node(evidence, question.node)
-
-
-def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) -> None:
-    """Print each sentence of an explanation with its supporting events."""
-    if as_json:
-        extra = {"not_seen": notes} if notes else {}
-        click.echo(json.dumps({**explanation.to_plain(), **extra}))
-        return
-    for note in notes:
-        click.echo(visible(note, full=True))
-    for at, reason in enumerate(explanation.lines):
-        events = ", ".join(map(str, reason.events[:6]))
-        more = ", ..." if len(reason.events) > 6 else ""
-        noun = "event" if len(reason.events) == 1 else "events"
-        shown = f"  [{noun} {events}{more}]" if events else ""
-        click.echo(f"{'  ' if at else ''}{visible(reason.text, full=True)}{shown}")
-
-
-def _read_window(
-    view: ClusterView, entries: Iterable[Entry], question: Question
-) -> tuple[list[Entry], int]:
-    """Fold a recording up to the moment asked about; return the evidence and the last `seq`."""
-    kept: deque[Entry] = deque(maxlen=EVIDENCE_ENTRIES)
-    has_begun, reached, last = False, 0, question.last
-    for entry in entries:
-        if last is not None and entry.seq > last:
-            break
-        view.apply(entry)
-        reached = entry.seq
-        if not has_begun and question.matches(entry):
-            has_begun = True
-            while len(kept) > EVIDENCE_ENTRIES // 2:  # make room for what follows
-                kept.popleft()
-        if not (has_begun and len(kept) == EVIDENCE_ENTRIES):
-            kept.append(entry)
-        if entry.seq == last:
-            break  # damage in the next line does not matter
-    return [*kept], reached

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Explanation, Reason
-from paxos_tui.commands import explain
+from paxos_tui.commands.reports import explain
 from tests.tui.command import call
 
 GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_tui import cli
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.lab import LabTimeline
 from tests.tui.command import call
@@ -14,7 +13,7 @@ from tests.tui.command import call
 def opened(monkeypatch: pytest.MonkeyPatch) -> list[LabTimeline]:
     """Collect the timelines that the command would show on a terminal."""
     shown: list[LabTimeline] = []
-    monkeypatch.setattr(cli, "require_terminal", lambda instead: None)
+    monkeypatch.setattr("paxos_tui.commands.lab.require_terminal", lambda instead: None)
     monkeypatch.setattr(
         PaxosApp, "run_on_terminal", lambda app, mouse: shown.append(app.timeline) or 0
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from benchmarks import suite
-from paxos_tui.cli import run
+from paxos_tui.commands.run import run
 from tests.tui.command import call
 
 

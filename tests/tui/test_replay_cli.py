@@ -12,7 +12,6 @@ import pytest
 from paxos_engine import TraceFile
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.recorder import TraceWriter
-from paxos_tui import cli
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
 from tests.tui.command import PROGRAM, call
@@ -116,7 +115,7 @@ def test_without_a_terminal_one_line_says_what_works(arguments: list[str], said:
 def test_a_file_that_is_not_a_trace_gives_a_one_line_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, content: bytes | None, said: str
 ) -> None:
-    monkeypatch.setattr(cli, "require_terminal", lambda instead: None)
+    monkeypatch.setattr("paxos_tui.commands.replay.require_terminal", lambda instead: None)
     path = tmp_path / "f"
     if content is not None:
         path.write_bytes(content)
@@ -129,7 +128,7 @@ def test_a_file_that_is_not_a_trace_gives_a_one_line_error(
 def test_a_broken_theme_file_is_one_clear_line(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(cli, "require_terminal", lambda instead: None)
+    monkeypatch.setattr("paxos_tui.cli.require_terminal", lambda instead: None)
     theme = tmp_path / "mine.toml"
     theme.write_text('name = "mine"\n[colors]\nprimary = "no-colour"\n')
     done = call("--theme", str(theme))

@@ -8,8 +8,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from paxos_tui.cli import stopping
 from paxos_tui.commands.reports.explore import _stopping
+from paxos_tui.commands.shared.cluster import stopping
 
 
 @pytest.fixture(autouse=True)

@@ -1,0 +1,60 @@
+"""`paxos-tui attach`: opens the console on a cluster of processes."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import sys
+from pathlib import Path
+
+import click
+
+from paxos_tui.commands.shared.cluster import (
+    command_line,
+)
+from paxos_tui.commands.shared.cluster_dir import (
+    directory_argument,
+    one_line_errors,
+)
+from paxos_tui.commands.shared.console import (
+    appearance_options,
+    refuse_recording_to_screen,
+    require_terminal,
+)
+from paxos_tui.commands.shared.files import record_option
+from paxos_tui.commands.shared.options import (
+    console_options,
+)
+
+
+@click.command()
+@directory_argument
+@click.option("--readonly", is_flag=True, help="Turn off every key that changes the cluster.")
+@record_option("Record the events of all nodes to this file.")
+@console_options
+def attach(
+    directory: Path, readonly: bool, record: Path | None, theme: str, no_mouse: bool, plain: bool
+) -> None:
+    """Open the console on a cluster that "paxos-tui up" runs.
+
+    DIR holds cluster.toml and cluster.key. The keys act on the real nodes: C kills a process with
+    SIGKILL, and what you submit stays in the history. Quitting leaves the cluster running.
+    """
+    require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
+    refuse_recording_to_screen(record)
+    from paxos_engine.distributed.attach.attached import AttachedCluster  # noqa: PLC0415 - ZeroMQ
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.console.handlers.processes import left_down_text  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.attached import AttachedTimeline  # noqa: PLC0415 - as above
+
+    appearance = appearance_options(theme, plain)
+    with one_line_errors():
+        cluster = AttachedCluster(
+            directory, record=record, readonly=readonly, command=command_line()
+        )
+    app = PaxosApp(cluster, timeline=AttachedTimeline(cluster), **appearance)
+    code = app.run_on_terminal(mouse=not no_mouse)
+    if reminder := left_down_text(cluster):
+        with contextlib.suppress(OSError):  # the terminal may be gone
+            click.echo(f"paxos-tui: {reminder}", err=True)
+    sys.exit(code)

@@ -1,0 +1,48 @@
+"""`paxos-tui lab`: opens the lab, where the user delivers each message."""
+
+from __future__ import annotations
+
+import sys
+
+import click
+
+from paxos_tui.commands.shared.console import (
+    appearance_options,
+    require_terminal,
+)
+from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.options import (
+    console_options,
+    rule_option,
+)
+
+
+@click.command()
+@click.option("--single", is_flag=True, help="The textbook case: one instance, two proposers.")
+@click.option("--acceptors", default=3, show_default=True, help="Number of acceptors.")
+@click.option("--leaders", default=2, show_default=True, help="Number of leaders.")
+@rule_option("Start under this wrong rule, such as own-value.")
+@console_options
+def lab(
+    single: bool, acceptors: int, leaders: int, rule: str, theme: str, no_mouse: bool, plain: bool
+) -> None:
+    """Stop time, and decide what happens to each message.
+
+    First keys: . delivers the selected message and > its whole row, l and L lose them, p fails the
+    primary, T lets another leader take over, space runs on, backspace undoes, ? lists all keys.
+
+    In a running cluster, a recording or a scenario, O opens the lab at the cursor.
+    """
+    require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
+    from paxos_engine.lab import Lab, LabError  # noqa: PLC0415 - as above
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.lab import LabTimeline, welcome  # noqa: PLC0415 - as above
+
+    start = Lab.single if single else Lab
+    try:
+        timeline = LabTimeline(start(rule, acceptors=acceptors, leaders=leaders))
+    except LabError as error:
+        fail(str(error))
+    timeline.remark = welcome(timeline.lab)
+    app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
+    sys.exit(app.run_on_terminal(mouse=not no_mouse))

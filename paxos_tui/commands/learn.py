@@ -1,0 +1,62 @@
+"""`paxos-tui learn`: opens the course, or lists or checks its lessons."""
+
+from __future__ import annotations
+
+import sys
+
+import click
+
+from paxos_tui.commands.shared.console import (
+    appearance_options,
+    require_terminal,
+)
+from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.options import (
+    console_options,
+)
+
+
+@click.command()
+@click.argument("names", metavar="[DIR] [LESSON]", nargs=-1)
+@click.option("--list", "listing", is_flag=True, help="Print the lessons and your progress.")
+@click.option("--json", "as_json", is_flag=True, help="With --list: print a JSON list.")
+@click.option("--check", "checking", is_flag=True, help="Verify the lessons, without a console.")
+@console_options
+def learn(
+    names: tuple[str, ...],
+    listing: bool,
+    as_json: bool,
+    checking: bool,
+    theme: str,
+    no_mouse: bool,
+    plain: bool,
+) -> None:
+    """Learn Paxos in half an hour, by solving puzzles.
+
+    The course continues where you left it. LESSON is a number or an id. DIR is a folder of your own
+    lessons: see "paxos-tui help lessons".
+
+    With --check, the exit code is 1 if a lesson does not work, and 2 if a file is invalid.
+    """
+    from paxos_tui.commands.reports.learn import check_lessons, list_lessons, select  # noqa: PLC0415 - as above
+
+    if listing and checking:
+        fail("choose one of --list and --check")
+    if as_json and not listing:
+        fail("--json needs --list")
+    course, lesson = select(names, tolerant=checking)
+    lessons = course.lessons if lesson is None else (lesson,)
+    if checking:
+        sys.exit(check_lessons(course, lessons))
+    if listing:
+        list_lessons(course, lessons, as_json=as_json)
+        return
+    require_terminal("paxos-tui learn --list")
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.course.progress import CourseProgress  # noqa: PLC0415 - as above
+    from paxos_tui.course.session import LessonSession  # noqa: PLC0415 - as above
+
+    progress = CourseProgress(course)
+    session = LessonSession(course, lesson or progress.first_unfinished(), progress)
+    app = PaxosApp(timeline=session.timeline, **appearance_options(theme, plain))
+    sys.exit(app.run_on_terminal(mouse=not no_mouse))

@@ -1,0 +1,92 @@
+"""`paxos-tui play`: plays a scenario in the console, or prints it."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import click
+
+from paxos_engine import (
+    RecorderError,
+)
+from paxos_tui.commands.shared.console import (
+    appearance_options,
+    require_terminal,
+)
+from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import record_option
+from paxos_tui.commands.shared.options import (
+    console_options,
+)
+
+
+@click.command()
+@click.argument("name", metavar="ID|FILE", default="")
+@click.option("--headless", is_flag=True, help="Print it as text, without a console.")
+@click.option("--wrong", is_flag=True, help="Play it under its wrong rule.")
+@click.option("--all", "every", is_flag=True, help="With --headless: play every scenario.")
+@click.option("--ladder", is_flag=True, help="Print its messages and narration as text.")
+@click.option("--mermaid", is_flag=True, help="Print them as a Mermaid sequence diagram.")
+@record_option("Record it to this file.")
+@console_options
+def play(
+    name: str,
+    headless: bool,
+    wrong: bool,
+    every: bool,
+    ladder: bool,
+    mermaid: bool,
+    record: Path | None,
+    theme: str,
+    no_mouse: bool,
+    plain: bool,
+) -> None:
+    """Play a built-in scenario, such as S04, or your own file.
+
+    It opens in the console: > goes to the next line of the story, space plays, R switches to the
+    wrong rule, i describes the scenario. "paxos-tui help scenarios" defines the format of a file.
+
+    With --headless, --ladder or --mermaid, the exit code is 0 if everything went as expected, and 1
+    if not. It is 2 if there is no such scenario or its file has a mistake.
+    """
+    from paxos_engine.scenarios import ScenarioError  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.scenarios import (  # noqa: PLC0415 - as above
+        find_scenario,
+        play_all,
+        play_one,
+        run_and_record,
+    )
+
+    if headless + ladder + mermaid > 1:
+        fail("choose one of --headless, --ladder and --mermaid")
+    if every and not headless:
+        fail("--all plays without a console: add --headless")
+    if every and (name or wrong or record):
+        fail("--all plays every scenario under both rules: leave out ID, --wrong and --record")
+    if not (every or name):
+        fail("which scenario? give an id, a file, or --all; paxos-tui scenarios lists them")
+    try:
+        if every:
+            sys.exit(0 if play_all() else 1)
+        scenario = find_scenario(name)
+        if wrong and not scenario.wrong_rule:
+            fail(f"{scenario.id} has no wrong rule: leave out --wrong")
+        if headless:
+            sys.exit(0 if play_one(scenario, wrong, record) else 1)
+        if ladder or mermaid:
+            from paxos_tui.commands.reports.ladder import show_scenario  # noqa: PLC0415 - as above
+
+            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
+        require_terminal(f"paxos-tui play {name} --headless")
+        performance = run_and_record(scenario, wrong, record)
+    except (ScenarioError, RecorderError) as error:
+        fail(str(error))
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.story import NarratedScenario  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.timeline import ScenarioTimeline  # noqa: PLC0415 - as above
+
+    app = PaxosApp(
+        timeline=ScenarioTimeline(NarratedScenario(performance)), **appearance_options(theme, plain)
+    )
+    sys.exit(app.run_on_terminal(mouse=not no_mouse))

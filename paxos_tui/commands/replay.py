@@ -1,0 +1,102 @@
+"""`paxos-tui replay`: opens a recording in the console, or prints it."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import click
+
+from paxos_engine import (
+    TraceFile,
+    TraceFormatError,
+)
+from paxos_tui.commands.shared.console import (
+    appearance_options,
+    require_terminal,
+)
+from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import trace_argument
+from paxos_tui.commands.shared.options import (
+    console_options,
+)
+from paxos_tui.picture.selection import Span, parse_span
+
+
+def _span(context: click.Context, parameter: click.Parameter, text: str | None) -> Span | None:
+    try:
+        return None if text is None else parse_span(text)
+    except ValueError as error:
+        raise click.BadParameter(str(error)) from error
+
+
+@click.command()
+@trace_argument()
+@click.option("--ladder", is_flag=True, help="Print what happened as text, without a console.")
+@click.option("--mermaid", is_flag=True, help="Print it as a Mermaid sequence diagram.")
+@click.option(
+    "--width",
+    type=click.IntRange(40, 500),
+    help="With --ladder: columns of the text; by default, those of the terminal.",
+)
+@click.option(
+    "--instance",
+    "instances",
+    metavar="N[-M]",
+    callback=_span,
+    help="Print only the rows about this instance, or this range of instances.",
+)
+@click.option(
+    "--events", metavar="N-M", callback=_span, help="Print only the rows of this range of events."
+)
+@console_options
+def replay(
+    file: Path,
+    ladder: bool,
+    mermaid: bool,
+    width: int | None,
+    instances: Span | None,
+    events: Span | None,
+    theme: str,
+    no_mouse: bool,
+    plain: bool,
+) -> None:
+    """Open a recording in the console, or print it.
+
+    The console opens at the first violation, if there is one. With --ladder or --mermaid, the exit
+    code is 3 if the file is damaged or the printed part lacks events.
+
+    FILE may come from another program, and may still be growing. A damaged file is read up to the
+    damage. It may be compressed with gzip or zstd. With --ladder or --mermaid, - is standard input.
+
+    First keys: space plays, . and , step, ! goes to a violation, # to an event, ? explains all.
+    "paxos-tui help console" explains them too.
+    """
+    if width is not None and not ladder:
+        fail("--width needs --ladder")
+    if ladder and mermaid:
+        fail("--ladder prints text and --mermaid a diagram: choose one")
+    if not (ladder or mermaid):
+        if instances or events:
+            fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
+        require_terminal(f"paxos-tui replay {file} --ladder")
+    try:
+        if ladder or mermaid:
+            from paxos_tui.commands.reports.ladder import show  # noqa: PLC0415 - as above
+
+            show(
+                file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
+            )
+            return
+        trace = TraceFile(file)
+    except TraceFormatError as error:
+        fail(str(error))
+    except OSError as error:
+        fail(f"cannot read {file}: {error.strerror or error}")
+    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
+    from paxos_tui.text import visible  # noqa: PLC0415 - as above
+    from paxos_tui.timeline.timeline import RecordedTimeline  # noqa: PLC0415 - as above
+
+    timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
+    app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
+    sys.exit(app.run_on_terminal(mouse=not no_mouse))

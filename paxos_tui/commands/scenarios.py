@@ -1,0 +1,14 @@
+"""`paxos-tui scenarios`: lists the built-in scenarios."""
+
+from __future__ import annotations
+
+import click
+
+
+@click.command()
+@click.option("--json", "as_json", is_flag=True, help="Print a JSON list.")
+def scenarios(as_json: bool) -> None:
+    """List the scenarios, which show why each rule matters."""
+    from paxos_tui.commands.reports.scenarios import list_scenarios  # noqa: PLC0415 - as above
+
+    list_scenarios(as_json=as_json)

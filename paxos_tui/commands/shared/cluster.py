@@ -1,0 +1,64 @@
+"""Builds a cluster in this process from the options of the console or of `run`."""
+
+from __future__ import annotations
+
+import contextlib
+import signal
+import sys
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from paxos_engine import (
+    ClusterConfig,
+    ConfigError,
+    RecorderError,
+    StorageError,
+)
+from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.usage_errors import with_flag_name
+from paxos_tui.signals import handle_signals
+
+if TYPE_CHECKING:
+    from paxos_engine import Cluster
+
+
+def make_config(**options: Any) -> ClusterConfig:
+    """Build a `ClusterConfig` from the options, or exit with a one-line error."""
+    try:
+        return ClusterConfig(command=command_line(), **options)
+    except ConfigError as error:
+        fail(with_flag_name(error, click.get_current_context().command))
+
+
+def make_cluster(config: ClusterConfig) -> Cluster:
+    """Create the cluster, or exit with a one-line error."""
+    from paxos_engine import Cluster, PortInUse  # noqa: PLC0415 - as above
+
+    try:
+        return Cluster(config)
+    except (PortInUse, RecorderError, StorageError) as error:
+        fail(str(error))
+    except OSError as error:
+        fail(f"the cluster cannot start: {error.strerror or error}")
+
+
+def quorum_notice(config: ClusterConfig) -> str:
+    """Return how many acceptors may fail, unless it is the usual minority of an odd number."""
+    return config.explain() if config.acceptors % 2 == 0 or config.phase1 or config.phase2 else ""
+
+
+def command_line() -> str:
+    """Return the full command line, for the header of a trace."""
+    return str(click.get_current_context().find_root().obj or "")
+
+
+@contextlib.contextmanager
+def stopping(cluster: Cluster) -> Iterator[None]:
+    """Stop the cluster when the context exits, also on Ctrl-C, SIGTERM or SIGHUP."""
+    with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
+        try:
+            yield
+        finally:
+            cluster.stop()
