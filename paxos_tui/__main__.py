@@ -18,10 +18,10 @@ def main() -> None:
         sys.exit(2)
     try:
         with importing():
-            from paxos_tui import output  # noqa: PLC0415 - takes long enough to be interrupted
+            from paxos_tui import output
 
             output.protect_streams()
-            from paxos_tui import cli  # noqa: PLC0415 - as above
+            from paxos_tui import cli
 
         with output.checked_output():
             cli.main()

@@ -13,25 +13,15 @@ from typing import Any, Final
 
 import click
 
-from paxos_engine import (
-    TraceLevel,
-    relax_collector,
-)
-from paxos_tui.commands.shared.cluster import (
-    make_cluster,
-    make_config,
-    quorum_notice,
-)
+from paxos_engine import TraceLevel, relax_collector
+from paxos_tui.commands.shared.cluster import make_cluster, make_config, quorum_notice
 from paxos_tui.commands.shared.console import (
     appearance_options,
     refuse_recording_to_screen,
     require_terminal,
 )
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.options import (
-    cluster_options,
-    console_options,
-)
+from paxos_tui.commands.shared.options import cluster_options, console_options
 from paxos_tui.commands.shared.repeats import check_repeats
 from paxos_tui.commands.shared.usage_errors import simplify_message
 from paxos_tui.startup import importing

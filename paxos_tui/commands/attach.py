@@ -9,22 +9,15 @@ from pathlib import Path
 
 import click
 
-from paxos_tui.commands.shared.cluster import (
-    command_line,
-)
-from paxos_tui.commands.shared.cluster_dir import (
-    directory_argument,
-    one_line_errors,
-)
+from paxos_tui.commands.shared.cluster import command_line
+from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
 from paxos_tui.commands.shared.console import (
     appearance_options,
     refuse_recording_to_screen,
     require_terminal,
 )
 from paxos_tui.commands.shared.files import record_option
-from paxos_tui.commands.shared.options import (
-    console_options,
-)
+from paxos_tui.commands.shared.options import console_options
 
 
 @click.command()
@@ -42,10 +35,10 @@ def attach(
     """
     require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
     refuse_recording_to_screen(record)
-    from paxos_engine.distributed.attach.attached import AttachedCluster  # noqa: PLC0415 - ZeroMQ
-    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.console.handlers.processes import left_down_text  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.attached import AttachedTimeline  # noqa: PLC0415 - as above
+    from paxos_engine.distributed.attach.attached import AttachedCluster
+    from paxos_tui.console.app import PaxosApp
+    from paxos_tui.console.handlers.processes import left_down_text
+    from paxos_tui.timeline.attached import AttachedTimeline
 
     appearance = appearance_options(theme, plain)
     with one_line_errors():

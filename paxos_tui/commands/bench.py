@@ -48,7 +48,7 @@ def bench(
         raise click.ClickException(
             "bench needs a checkout of paxos-tui, which has the benchmarks: run it there"
         )
-    from benchmarks import runner, suite  # noqa: PLC0415 - only a checkout has them
+    from benchmarks import runner, suite  # only a checkout has them
 
     if listing:
         for name, each in suite.BENCHMARKS.items():

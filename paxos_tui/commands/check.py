@@ -7,9 +7,7 @@ from pathlib import Path
 
 import click
 
-from paxos_engine import (
-    TraceFormatError,
-)
+from paxos_engine import TraceFormatError
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import trace_argument
 
@@ -26,7 +24,7 @@ def check(file: Path, as_json: bool) -> None:
     The exit code is 0 if it is safe, 1 if an invariant is violated, 2 if FILE is not a recording,
     and 3 if it cannot be fully checked, because entries are missing or the file is damaged.
     """
-    from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show
 
     try:
         judgement = check_file(file)

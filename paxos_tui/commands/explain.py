@@ -8,9 +8,7 @@ from typing import Any
 
 import click
 
-from paxos_engine import (
-    TraceFormatError,
-)
+from paxos_engine import TraceFormatError
 from paxos_engine.why.glossary import TERMS
 from paxos_tui.commands.reports.explain import answer_from, question_of, show
 from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument

@@ -7,10 +7,7 @@ from typing import Any
 
 import click
 
-from paxos_tui.commands.shared.cluster import (
-    command_line,
-    make_config,
-)
+from paxos_tui.commands.shared.cluster import command_line, make_config
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import (
     EXHAUSTIVE_OPTIONS,
@@ -44,13 +41,13 @@ def explore(
         fail(f"{'--phase1' if phase1 else '--phase2'} needs --acceptors, which otherwise varies")
     quorums = make_config(acceptors=acceptors or 3, phase1=phase1, phase2=phase2).shape.quorums
     if exhaustive:
-        from paxos_tui.commands.reports.exhaustive import exhaustive_command  # noqa: PLC0415 - as above
+        from paxos_tui.commands.reports.exhaustive import exhaustive_command
 
         both = {name: options[name] for name in SHARED_OPTIONS}
         sys.exit(
             exhaustive_command(**search_options, **both, quorums=quorums, command=command_line())
         )
-    from paxos_tui.commands.reports.explore import explore_command  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.explore import explore_command
 
     sys.exit(explore_command(**options, quorums=quorums if acceptors else None))
 

@@ -57,9 +57,9 @@ def title_of(page: Traversable) -> str:
 def render_markdown(text: str) -> str:
     """Return Markdown as plain text that fits the terminal."""
     # Rich takes a while to import, and only this needs it.
-    from rich.console import Console, ConsoleOptions, RenderResult  # noqa: PLC0415
-    from rich.markdown import Markdown, TableElement  # noqa: PLC0415
-    from rich.table import Table  # noqa: PLC0415
+    from rich.console import Console, ConsoleOptions, RenderResult
+    from rich.markdown import Markdown, TableElement
+    from rich.table import Table
 
     class WholeWords(TableElement):
         """A table that wraps overlong words, which Rich would truncate."""

@@ -1,7 +1,5 @@
 """`paxos-tui init`: writes the files of a cluster whose nodes are processes."""
 
-# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
-
 from __future__ import annotations
 
 import shlex

@@ -6,15 +6,9 @@ import sys
 
 import click
 
-from paxos_tui.commands.shared.console import (
-    appearance_options,
-    require_terminal,
-)
+from paxos_tui.commands.shared.console import appearance_options, require_terminal
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.options import (
-    console_options,
-    rule_option,
-)
+from paxos_tui.commands.shared.options import console_options, rule_option
 
 
 @click.command()
@@ -34,9 +28,9 @@ def lab(
     In a running cluster, a recording or a scenario, O opens the lab at the cursor.
     """
     require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
-    from paxos_engine.lab import Lab, LabError  # noqa: PLC0415 - as above
-    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.lab import LabTimeline, welcome  # noqa: PLC0415 - as above
+    from paxos_engine.lab import Lab, LabError
+    from paxos_tui.console.app import PaxosApp
+    from paxos_tui.timeline.lab import LabTimeline, welcome
 
     start = Lab.single if single else Lab
     try:

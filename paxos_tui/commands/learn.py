@@ -6,14 +6,9 @@ import sys
 
 import click
 
-from paxos_tui.commands.shared.console import (
-    appearance_options,
-    require_terminal,
-)
+from paxos_tui.commands.shared.console import appearance_options, require_terminal
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.options import (
-    console_options,
-)
+from paxos_tui.commands.shared.options import console_options
 
 
 @click.command()
@@ -38,7 +33,7 @@ def learn(
 
     With --check, the exit code is 1 if a lesson does not work, and 2 if a file is invalid.
     """
-    from paxos_tui.commands.reports.learn import check_lessons, list_lessons, select  # noqa: PLC0415 - as above
+    from paxos_tui.commands.reports.learn import check_lessons, list_lessons, select
 
     if listing and checking:
         fail("choose one of --list and --check")
@@ -52,9 +47,9 @@ def learn(
         list_lessons(course, lessons, as_json=as_json)
         return
     require_terminal("paxos-tui learn --list")
-    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.course.progress import CourseProgress  # noqa: PLC0415 - as above
-    from paxos_tui.course.session import LessonSession  # noqa: PLC0415 - as above
+    from paxos_tui.console.app import PaxosApp
+    from paxos_tui.course.progress import CourseProgress
+    from paxos_tui.course.session import LessonSession
 
     progress = CourseProgress(course)
     session = LessonSession(course, lesson or progress.first_unfinished(), progress)

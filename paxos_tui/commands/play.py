@@ -7,18 +7,11 @@ from pathlib import Path
 
 import click
 
-from paxos_engine import (
-    RecorderError,
-)
-from paxos_tui.commands.shared.console import (
-    appearance_options,
-    require_terminal,
-)
+from paxos_engine import RecorderError
+from paxos_tui.commands.shared.console import appearance_options, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import record_option
-from paxos_tui.commands.shared.options import (
-    console_options,
-)
+from paxos_tui.commands.shared.options import console_options
 
 
 @click.command()
@@ -50,8 +43,8 @@ def play(
     With --headless, --ladder or --mermaid, the exit code is 0 if everything went as expected, and 1
     if not. It is 2 if there is no such scenario or its file has a mistake.
     """
-    from paxos_engine.scenarios import ScenarioError  # noqa: PLC0415 - as above
-    from paxos_tui.commands.reports.scenarios import (  # noqa: PLC0415 - as above
+    from paxos_engine.scenarios import ScenarioError
+    from paxos_tui.commands.reports.scenarios import (
         find_scenario,
         play_all,
         play_one,
@@ -75,16 +68,16 @@ def play(
         if headless:
             sys.exit(0 if play_one(scenario, wrong, record) else 1)
         if ladder or mermaid:
-            from paxos_tui.commands.reports.ladder import show_scenario  # noqa: PLC0415 - as above
+            from paxos_tui.commands.reports.ladder import show_scenario
 
             sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
         require_terminal(f"paxos-tui play {name} --headless")
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
-    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.story import NarratedScenario  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.timeline import ScenarioTimeline  # noqa: PLC0415 - as above
+    from paxos_tui.console.app import PaxosApp
+    from paxos_tui.timeline.story import NarratedScenario
+    from paxos_tui.timeline.timeline import ScenarioTimeline
 
     app = PaxosApp(
         timeline=ScenarioTimeline(NarratedScenario(performance)), **appearance_options(theme, plain)

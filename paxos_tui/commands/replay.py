@@ -7,19 +7,11 @@ from pathlib import Path
 
 import click
 
-from paxos_engine import (
-    TraceFile,
-    TraceFormatError,
-)
-from paxos_tui.commands.shared.console import (
-    appearance_options,
-    require_terminal,
-)
+from paxos_engine import TraceFile, TraceFormatError
+from paxos_tui.commands.shared.console import appearance_options, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import trace_argument
-from paxos_tui.commands.shared.options import (
-    console_options,
-)
+from paxos_tui.commands.shared.options import console_options
 from paxos_tui.picture.selection import Span, parse_span
 
 
@@ -82,7 +74,7 @@ def replay(
         require_terminal(f"paxos-tui replay {file} --ladder")
     try:
         if ladder or mermaid:
-            from paxos_tui.commands.reports.ladder import show  # noqa: PLC0415 - as above
+            from paxos_tui.commands.reports.ladder import show
 
             show(
                 file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
@@ -93,9 +85,9 @@ def replay(
         fail(str(error))
     except OSError as error:
         fail(f"cannot read {file}: {error.strerror or error}")
-    from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - as above
-    from paxos_tui.text import visible  # noqa: PLC0415 - as above
-    from paxos_tui.timeline.timeline import RecordedTimeline  # noqa: PLC0415 - as above
+    from paxos_tui.console.app import PaxosApp
+    from paxos_tui.text import visible
+    from paxos_tui.timeline.timeline import RecordedTimeline
 
     timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
     app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))

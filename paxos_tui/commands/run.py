@@ -7,20 +7,10 @@ from typing import Any
 
 import click
 
-from paxos_tui.commands.shared.cluster import (
-    make_cluster,
-    make_config,
-    quorum_notice,
-    stopping,
-)
-from paxos_tui.commands.shared.cluster_dir import (
-    finite_seconds,
-)
+from paxos_tui.commands.shared.cluster import make_cluster, make_config, quorum_notice, stopping
+from paxos_tui.commands.shared.cluster_dir import finite_seconds
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.options import (
-    cluster_options,
-    node_names,
-)
+from paxos_tui.commands.shared.options import cluster_options, node_names
 from paxos_tui.commands.shared.workloads import WORKLOADS
 
 
@@ -68,7 +58,7 @@ def run(
     It prints the leaders' histories, throughput and latency. The exit code is 0 only if every
     command is chosen, all histories agree, and neither the cluster nor its recording had an error.
     """
-    from paxos_tui.commands.reports.run import run_demo  # noqa: PLC0415 - the console does not need it
+    from paxos_tui.commands.reports.run import run_demo
 
     config = make_config(**options)
     known = [*config.shape.leader_names, *config.shape.acceptor_names]

@@ -1,7 +1,5 @@
 """`paxos-tui status`: shows every node of a cluster of processes."""
 
-# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
-
 from __future__ import annotations
 
 import json

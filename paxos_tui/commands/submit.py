@@ -1,7 +1,5 @@
 """`paxos-tui submit`: submits a value, or each line of its input, to a cluster of processes."""
 
-# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
-
 from __future__ import annotations
 
 import contextlib

@@ -1,7 +1,5 @@
 """`paxos-tui up`: runs this machine's nodes in the foreground."""
 
-# ruff: noqa: PLC0415 - other commands must not import ZeroMQ
-
 from __future__ import annotations
 
 import logging

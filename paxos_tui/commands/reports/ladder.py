@@ -100,7 +100,7 @@ def _selected_rows(
 
 def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:
     """Print the ladder rows of a scenario with its narration; return the exit code."""
-    from paxos_tui.timeline.story import NarratedScenario  # noqa: PLC0415 - loads the simulator
+    from paxos_tui.timeline.story import NarratedScenario
 
     header = performance.entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"

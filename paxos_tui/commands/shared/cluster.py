@@ -10,12 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from paxos_engine import (
-    ClusterConfig,
-    ConfigError,
-    RecorderError,
-    StorageError,
-)
+from paxos_engine import ClusterConfig, ConfigError, RecorderError, StorageError
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.usage_errors import with_flag_name
 from paxos_tui.signals import handle_signals
@@ -34,7 +29,7 @@ def make_config(**options: Any) -> ClusterConfig:
 
 def make_cluster(config: ClusterConfig) -> Cluster:
     """Create the cluster, or exit with a one-line error."""
-    from paxos_engine import Cluster, PortInUse  # noqa: PLC0415 - as above
+    from paxos_engine import Cluster, PortInUse
 
     try:
         return Cluster(config)

@@ -45,6 +45,6 @@ def one_line_errors(*also: type[Exception]) -> Iterator[None]:
     try:
         yield
     except expected as error:
-        from paxos_engine.distributed.log_format import printable  # noqa: PLC0415 - slow to import
+        from paxos_engine.distributed.log_format import printable
 
         raise click.ClickException(printable(str(error))) from error

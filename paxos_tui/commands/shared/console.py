@@ -32,8 +32,8 @@ def appearance_options(theme: str, plain: bool) -> dict[str, Any]:
         theme: the name of a built-in theme, or the path of a theme file.
         plain: whether to draw only ASCII glyphs.
     """
-    from paxos_tui.console.terminal import draws_wide  # noqa: PLC0415 - as above
-    from paxos_tui.picture.parts import GLYPHS, glyphs_for  # noqa: PLC0415 - as above
+    from paxos_tui.console.terminal import draws_wide
+    from paxos_tui.picture.parts import GLYPHS, glyphs_for
 
     # Only in CJK locales do some terminals draw these glyphs two cells wide.
     is_eastern = str(locale.getlocale(locale.LC_CTYPE)[0])[:2] in ("ja", "ko", "zh")
@@ -42,7 +42,7 @@ def appearance_options(theme: str, plain: bool) -> dict[str, Any]:
 
 
 def _theme_options(theme: str) -> dict[str, Any]:
-    from paxos_tui.console.themes import ThemeError, load_shipped, load_theme  # noqa: PLC0415 - as above
+    from paxos_tui.console.themes import ThemeError, load_shipped, load_theme
 
     shipped = [each.name for each in load_shipped()]
     if theme in shipped:

@@ -130,7 +130,7 @@ def known_rule(name: str) -> str:
     Raises:
         click.UsageError: there is no such rule.
     """
-    from paxos_engine.scenarios import WRONG_RULES  # noqa: PLC0415 - not for `run` and `--help`
+    from paxos_engine.scenarios import WRONG_RULES
 
     if name and name not in WRONG_RULES:
         raise click.UsageError(
