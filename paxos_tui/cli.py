@@ -16,7 +16,8 @@ import click
 from paxos_engine import TraceLevel, relax_collector
 from paxos_tui.commands.shared.cluster import make_cluster, make_config, quorum_notice
 from paxos_tui.commands.shared.console import (
-    appearance_options,
+    open_console,
+    prepare_console,
     refuse_recording_to_screen,
     require_terminal,
 )
@@ -106,14 +107,11 @@ def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **op
     require_terminal("paxos-tui run")
     refuse_recording_to_screen(options["record"])
     with importing():
-        from paxos_tui.console.app import PaxosApp  # noqa: PLC0415 - slow to import
-
-    appearance = appearance_options(theme, plain)
+        setup = prepare_console(theme, no_mouse, plain)
     if options["threads"] == "auto":
         options["threads"] = "each"
     cluster = make_cluster(make_config(**options, past_bytes=PAST_BYTES))
-    app = PaxosApp(cluster, notice=quorum_notice(cluster.config), **appearance)
-    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+    sys.exit(open_console(setup, cluster, notice=quorum_notice(cluster.config)))
 
 
 def _refuse_misplaced(context: click.Context) -> None:

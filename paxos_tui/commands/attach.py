@@ -12,7 +12,8 @@ import click
 from paxos_tui.commands.shared.cluster import command_line
 from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
 from paxos_tui.commands.shared.console import (
-    appearance_options,
+    open_console,
+    prepare_console,
     refuse_recording_to_screen,
     require_terminal,
 )
@@ -36,17 +37,15 @@ def attach(
     require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
     refuse_recording_to_screen(record)
     from paxos_engine.distributed.attach.attached import AttachedCluster
-    from paxos_tui.console.app import PaxosApp
     from paxos_tui.console.handlers.processes import left_down_text
     from paxos_tui.timeline.attached import AttachedTimeline
 
-    appearance = appearance_options(theme, plain)
+    setup = prepare_console(theme, no_mouse, plain)
     with one_line_errors():
         cluster = AttachedCluster(
             directory, record=record, readonly=readonly, command=command_line()
         )
-    app = PaxosApp(cluster, timeline=AttachedTimeline(cluster), **appearance)
-    code = app.run_on_terminal(mouse=not no_mouse)
+    code = open_console(setup, cluster, timeline=AttachedTimeline(cluster))
     if reminder := left_down_text(cluster):
         with contextlib.suppress(OSError):  # the terminal may be gone
             click.echo(f"paxos-tui: {reminder}", err=True)

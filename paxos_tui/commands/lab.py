@@ -6,7 +6,7 @@ import sys
 
 import click
 
-from paxos_tui.commands.shared.console import appearance_options, require_terminal
+from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options, rule_option
 
@@ -29,7 +29,6 @@ def lab(
     """
     require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
     from paxos_engine.lab import Lab, LabError
-    from paxos_tui.console.app import PaxosApp
     from paxos_tui.timeline.lab import LabTimeline, welcome
 
     start = Lab.single if single else Lab
@@ -38,5 +37,4 @@ def lab(
     except LabError as error:
         fail(str(error))
     timeline.remark = welcome(timeline.lab)
-    app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
-    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))

@@ -6,7 +6,7 @@ import sys
 
 import click
 
-from paxos_tui.commands.shared.console import appearance_options, require_terminal
+from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options
 
@@ -47,11 +47,9 @@ def learn(
         list_lessons(course, lessons, as_json=as_json)
         return
     require_terminal("paxos-tui learn --list")
-    from paxos_tui.console.app import PaxosApp
     from paxos_tui.course.progress import CourseProgress
     from paxos_tui.course.session import LessonSession
 
     progress = CourseProgress(course)
     session = LessonSession(course, lesson or progress.first_unfinished(), progress)
-    app = PaxosApp(timeline=session.timeline, **appearance_options(theme, plain))
-    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=session.timeline))

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from paxos_engine import RecorderError
-from paxos_tui.commands.shared.console import appearance_options, require_terminal
+from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import record_option
 from paxos_tui.commands.shared.options import console_options
@@ -75,11 +75,8 @@ def play(
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
-    from paxos_tui.console.app import PaxosApp
     from paxos_tui.timeline.story import NarratedScenario
     from paxos_tui.timeline.timeline import ScenarioTimeline
 
-    app = PaxosApp(
-        timeline=ScenarioTimeline(NarratedScenario(performance)), **appearance_options(theme, plain)
-    )
-    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+    timeline = ScenarioTimeline(NarratedScenario(performance))
+    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))

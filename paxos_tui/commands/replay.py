@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from paxos_engine import TraceFile, TraceFormatError
-from paxos_tui.commands.shared.console import appearance_options, require_terminal
+from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import trace_argument
 from paxos_tui.commands.shared.options import console_options
@@ -85,10 +85,8 @@ def replay(
         fail(str(error))
     except OSError as error:
         fail(f"cannot read {file}: {error.strerror or error}")
-    from paxos_tui.console.app import PaxosApp
     from paxos_tui.text import visible
     from paxos_tui.timeline.timeline import RecordedTimeline
 
     timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
-    app = PaxosApp(timeline=timeline, **appearance_options(theme, plain))
-    sys.exit(app.run_on_terminal(mouse=not no_mouse))
+    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))

@@ -5,10 +5,24 @@ from __future__ import annotations
 import locale
 import os
 import sys
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from paxos_tui.commands.shared.errors import fail
+
+if TYPE_CHECKING:
+    from paxos_tui.console.app import PaxosApp
+    from paxos_tui.live_cluster import LiveCluster
+    from paxos_tui.timeline.timeline import Timeline
+
+
+class ConsoleSetup(NamedTuple):
+    """The result of `--theme`, `--ascii` and `--no-mouse`."""
+
+    make_app: Callable[..., PaxosApp]
+    mouse: bool
 
 
 def require_terminal(instead: str) -> None:
@@ -25,20 +39,37 @@ def refuse_recording_to_screen(record: Path | None) -> None:
         fail("--record - would write over the console: redirect standard output, or name a file")
 
 
-def appearance_options(theme: str, plain: bool) -> dict[str, Any]:
-    """Return the `PaxosApp` keyword arguments for the theme and the glyph set.
+def prepare_console(theme: str, no_mouse: bool, plain: bool) -> ConsoleSetup:
+    """Import the console and load its theme and glyphs, or exit with a one-line error.
+
+    Call it before creating a cluster, so that a bad theme leaves recordings and disks untouched.
 
     Args:
         theme: the name of a built-in theme, or the path of a theme file.
+        no_mouse: whether to leave the mouse to the terminal.
         plain: whether to draw only ASCII glyphs.
     """
+    from paxos_tui.console.app import PaxosApp
     from paxos_tui.console.terminal import draws_wide
     from paxos_tui.picture.parts import GLYPHS, glyphs_for
 
     # Only in CJK locales do some terminals draw these glyphs two cells wide.
     is_eastern = str(locale.getlocale(locale.LC_CTYPE)[0])[:2] in ("ja", "ko", "zh")
     wide = is_eastern and not plain and draws_wide("".join(GLYPHS))
-    return {**_theme_options(theme), "glyphs": glyphs_for(plain=plain or wide)}
+    make_app = partial(PaxosApp, glyphs=glyphs_for(plain=plain or wide), **_theme_options(theme))
+    return ConsoleSetup(make_app, mouse=not no_mouse)
+
+
+def open_console(
+    setup: ConsoleSetup,
+    cluster: LiveCluster | None = None,
+    *,
+    timeline: Timeline | None = None,
+    notice: str = "",
+) -> int:
+    """Show a cluster or a timeline until the user quits, and return the exit code."""
+    app = setup.make_app(cluster, timeline=timeline, notice=notice)
+    return app.run_on_terminal(mouse=setup.mouse)
 
 
 def _theme_options(theme: str) -> dict[str, Any]:
