@@ -9,10 +9,7 @@ from typing import Any
 import click
 
 from paxos_engine import TraceFormatError
-from paxos_engine.why.glossary import TERMS
-from paxos_tui.commands.reports.explain import answer_from, question_of, show
 from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument
-from paxos_tui.picture.legend import meanings
 
 
 @click.command()
@@ -38,6 +35,10 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
 
     The exit code is 3 if the recording is damaged, or lacks the events that hold the answer.
     """
+    from paxos_engine.why.glossary import TERMS
+    from paxos_tui.commands.reports.explain import answer_from, question_of, show
+    from paxos_tui.picture.legend import meanings
+
     if word is not None:
         if not meanings(word):
             known = ", ".join(TERMS)

@@ -12,11 +12,11 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import wait
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import click
 
-from paxos_engine import ClusterFailed, Connection, OutcomeUnknown, Reply, check_value, connect
+from paxos_engine import check_value
 from paxos_engine.roles.typed import is_store_command, parse_value, parse_words
 from paxos_tui.commands.shared.cluster_dir import (
     directory_argument,
@@ -24,6 +24,9 @@ from paxos_tui.commands.shared.cluster_dir import (
     one_line_errors,
     timeout_option,
 )
+
+if TYPE_CHECKING:
+    from paxos_engine import Connection, Reply
 
 MAX_LINE_LENGTH: Final = 100_000
 """Characters in a line of input: the longest value, and room for its padding and quotes."""
@@ -113,6 +116,7 @@ class _Session:
             click.echo("paxos-tui: nothing was submitted, because the input is empty", err=True)
 
     def submit(self, value: str) -> None:
+        from paxos_engine import OutcomeUnknown
         from paxos_engine.distributed.client.submitter import NotSent
 
         with one_line_errors(ValueError):
@@ -139,6 +143,8 @@ class _Session:
         return line
 
     def _request(self, value: str) -> Reply:
+        from paxos_engine import ClusterFailed, OutcomeUnknown, connect
+
         deadline = time.monotonic() + self._timeout
         if self._connection is None:
             self._connection = connect(self._directory, self._timeout)

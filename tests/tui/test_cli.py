@@ -207,7 +207,7 @@ def test_help_and_version_read_well_and_load_no_textual() -> None:
     program = (
         "import sys\n"
         "from paxos_tui.cli import cli\n"
-        "import paxos_tui.commands.reports.run\n"
+        "import paxos_tui.commands.run, paxos_tui.commands.reports.run\n"
         "assert not any(m.split('.')[0] == 'textual' for m in sys.modules)\n"
     )
     subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
