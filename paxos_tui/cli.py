@@ -1,4 +1,4 @@
-"""The command line: `paxos-tui` opens the console, and `paxos-tui run` runs headless.
+"""The command line: `paxos-tui` alone opens the console, and the commands are in `commands/`.
 
 Textual is imported only when the console opens, so that `run` and `--help` start quickly.
 """
@@ -22,6 +22,7 @@ from paxos_tui.commands.shared.console import (
     require_terminal,
 )
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.help_layout import write_options, write_sections
 from paxos_tui.commands.shared.options import cluster_options, console_options
 from paxos_tui.commands.shared.repeats import check_repeats
 from paxos_tui.commands.shared.usage_errors import simplify_message
@@ -31,28 +32,55 @@ PAST_BYTES: Final = 256 << 20
 """Size limit of the console's temporary journal: about twenty million events."""
 
 LAZY_COMMANDS: Final = {
-    **{name: name for name in ("bench", "explain", "init", "status", "submit", "up")},
-    **{name: name for name in ("run", "check", "replay", "attach", "scenarios", "play")},
-    **{name: name for name in ("lab", "learn", "explore")},
-    "help": "show_help",
+    "learn": "Watch and learn",
+    "scenarios": "Watch and learn",
+    "play": "Watch and learn",
+    "lab": "Watch and learn",
+    "run": "Watch and learn",
+    "replay": "Recordings",
+    "explain": "Recordings",
+    "check": "Recordings",
+    "explore": "Search",
+    "init": "Processes",
+    "up": "Processes",
+    "status": "Processes",
+    "submit": "Processes",
+    "attach": "Processes",
+    "help": "Other commands",
+    "bench": "Other commands",
 }
-"""The commands that are imported on first use: module in `commands/` -> function."""
+"""Each command and its heading in `--help`. Its module in `commands/` is imported on first use."""
 
 
 class CommandGroup(click.Group):
-    """A click group that suggests the right command when given a file name instead."""
+    """A click group that imports commands on first use, and lists them under headings."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         """Return the names of all commands, including those that are not imported yet."""
-        return sorted({*self.commands, *LAZY_COMMANDS})
+        return sorted(LAZY_COMMANDS)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         """Return a command. An unknown name imports them all, so that click can suggest one."""
         if cmd_name not in self.commands:
             for name in [cmd_name] if cmd_name in LAZY_COMMANDS else LAZY_COMMANDS:
                 module = import_module(f"paxos_tui.commands.{name}")
-                self.add_command(getattr(module, LAZY_COMMANDS[name]))
+                self.add_command(getattr(module, name))
         return super().get_command(ctx, cmd_name)
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the commands, then the options."""
+        self.format_commands(ctx, formatter)
+        write_options(ctx, formatter)
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the commands under their headings, aligned in one column."""
+        width = max(map(len, LAZY_COMMANDS))
+        sections: dict[str, list[tuple[str, str]]] = {}
+        for name, heading in LAZY_COMMANDS.items():
+            if command := self.get_command(ctx, name):
+                summary = command.get_short_help_str(formatter.width - width - 6)
+                sections.setdefault(heading, []).append((name.ljust(width), summary))
+        write_sections(formatter, sections)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the options of the console."""
@@ -63,7 +91,7 @@ class CommandGroup(click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Return the command that was named."""
+        """Return the command that was named. For a file name, suggest the command that opens it."""
         is_unknown = self.get_command(ctx, args[0]) is None and not ctx.resilient_parsing
         if is_unknown and os.path.isfile(args[0]):
             opens = "play" if args[0].endswith(".toml") else "replay"

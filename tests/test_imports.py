@@ -232,6 +232,12 @@ def test_only_the_command_that_runs_them_imports_the_benchmarks() -> None:
     assert users == {"paxos_tui/commands/bench.py"}
 
 
+def test_no_command_imports_the_cli_module() -> None:
+    for path in (TUI / "commands").rglob("*.py"):
+        # `from paxos_tui import cli` counts as the package.
+        assert not imports(path.read_text(encoding="utf-8")) & {"paxos_tui", "paxos_tui.cli"}, path
+
+
 @pytest.mark.parametrize("name", sorted(PUBLIC_PACKAGES))
 def test_a_public_package_lists_its_exports(name: str) -> None:
     module = importlib.import_module(name)

@@ -15,9 +15,9 @@ MAX_WIDTH: Final = 100
 """Columns beyond which lines of prose are hard to follow."""
 
 
-@click.command("help")
+@click.command()
 @click.argument("page", default="")
-def show_help(page: str) -> None:
+def help(page: str) -> None:  # noqa: A001 - a command is named after its module
     """Show a page of the manual, or list the pages.
 
     On a terminal, the page opens in a pager. Otherwise it is printed as Markdown.

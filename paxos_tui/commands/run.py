@@ -10,11 +10,12 @@ import click
 from paxos_tui.commands.shared.cluster import make_cluster, make_config, quorum_notice, stopping
 from paxos_tui.commands.shared.cluster_dir import finite_seconds
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.help_layout import GroupedOptionsCommand
 from paxos_tui.commands.shared.options import cluster_options, node_names
 from paxos_tui.commands.shared.workloads import WORKLOADS
 
 
-@click.command()
+@click.command(cls=GroupedOptionsCommand)
 @cluster_options
 @click.option(
     "--commands",
