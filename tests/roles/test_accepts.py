@@ -77,7 +77,7 @@ def nacks(effects: Effects) -> list[Message]:
 
 
 @given(before=before, accepts=together)
-def test_an_acceptor_votes_on_each_as_if_it_had_come_alone(
+def test_acceptor_treats_coalesced_accepts_like_separate_ones(
     before: list[Message], accepts: Accepts
 ) -> None:
     one, other = PaxosAcceptor("A1", LEADERS), PaxosAcceptor("A1", LEADERS)
@@ -91,7 +91,7 @@ def test_an_acceptor_votes_on_each_as_if_it_had_come_alone(
     assert one.checkpoint() == other.checkpoint()
 
 
-def test_an_acceptor_acknowledges_at_once_what_it_voted_for_and_nothing_between() -> None:
+def test_one_accepted_message_lists_only_the_instances_voted_for() -> None:
     acceptor = PaxosAcceptor("A1", LEADERS)
     deliver(acceptor, "L2", [Prepare(ProposalNumber(2, 2), 3, 3, 3)])
     effects = deliver(acceptor, "L1", [Accepts(ProposalNumber(1, 1), 1, SEVERAL, 0)])
@@ -135,7 +135,7 @@ def test_a_leader_learns_each_coalesced_accept_from_the_votes(votes_first: bool)
     assert decisions == [*enumerate(SEVERAL, 1)]
 
 
-def test_a_leader_refuses_accepts_under_a_number_of_its_own() -> None:
+def test_leader_refuses_a_peers_accepts_under_its_own_proposal_number() -> None:
     effects = deliver(leader("L1"), "L2", [Accepts(ProposalNumber(1, 1), 1, SEVERAL, 0)])
     [refused] = [event for event in effects.events if isinstance(event, Refused)]
     assert "only L1 proposes under" in refused.reason

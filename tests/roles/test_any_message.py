@@ -109,18 +109,18 @@ def _size(thing: object, seen: set[int]) -> int:
             return sum(_size(item, seen) for item in inside)
 
 
-def test_every_kind_of_message_is_among_those_sent() -> None:
+def test_strategies_cover_every_message_type() -> None:
     assert set(STRATEGY_BY_TYPE) == {message for message, _ in SCHEMA}
 
 
 @given(any_message)
-def test_everything_sent_here_is_something_that_the_wire_lets_through(message: Message) -> None:
+def test_generated_messages_round_trip_through_the_codec(message: Message) -> None:
     assert CODEC.decode(CODEC.encode("L1", 1, ["A1"], [message])[0][0], "A1")[0].message == message
 
 
 @pytest.mark.parametrize("state", one_in(2, STATES))
 @given(forgeries)
-def test_no_message_raises_in_any_role_or_makes_it_hold_more_than_a_window(
+def test_no_message_makes_a_role_raise_or_grow_without_bound(
     state: Callable[[], Stage], story: list[tuple[str, str, Message]]
 ) -> None:
     stage = state()
@@ -136,7 +136,7 @@ def test_no_message_raises_in_any_role_or_makes_it_hold_more_than_a_window(
 
 @pytest.mark.parametrize("state", one_in(2, STATES))
 @given(forgeries)
-def test_after_absurd_messages_the_cluster_goes_on(
+def test_cluster_makes_progress_after_implausible_messages(
     state: Callable[[], Stage], story: list[tuple[str, str, Message]]
 ) -> None:
     stage = state()

@@ -35,26 +35,26 @@ class ConstantBackOff(Election):
         self.suspect_at = now + self.timing.election_timeout
 
 
-def test_each_retransmission_waits_twice_as_long_as_the_one_before_up_to_a_bound() -> None:
+def test_retransmit_timeout_doubles_up_to_a_cap() -> None:
     waits = [TIMING.retransmit_timeout(attempts, FixedRandom(0.5)) for attempts in range(6)]
     assert waits == pytest.approx([0.15, 0.3, 0.6, 0.8, 0.8, 0.8])
 
 
 @pytest.mark.parametrize("attempts", [0, 1, 2, 3, 10, 100, 10**6])
-def test_the_jitter_of_a_retransmission_is_a_quarter_to_both_sides(attempts: int) -> None:
+def test_retransmit_jitter_is_plus_or_minus_25_percent(attempts: int) -> None:
     middle = TIMING.retransmit_timeout(attempts, FixedRandom(0.5))
     assert TIMING.retransmit_timeout(attempts, FixedRandom(0.0)) == pytest.approx(0.75 * middle)
     assert TIMING.retransmit_timeout(attempts, FixedRandom(1.0)) == pytest.approx(1.25 * middle)
     assert middle <= TIMING.retransmit_at_most
 
 
-def test_two_nodes_that_lost_a_message_at_once_do_not_send_again_at_once() -> None:
+def test_retransmit_jitter_differs_between_nodes() -> None:
     one, other = random.Random("1/L1"), random.Random("1/L2")
     waits = {TIMING.retransmit_timeout(3, rng) for rng in (one, other, one, other)}
     assert len(waits) == 4
 
 
-def test_the_same_seed_gives_the_same_waits() -> None:
+def test_same_seed_gives_the_same_retransmit_timeouts() -> None:
     def waits() -> list[float]:
         rng = random.Random(7)
         return [TIMING.retransmit_timeout(attempts, rng) for attempts in range(10)]
@@ -80,20 +80,18 @@ def rounds_of_a_duel(election: type[Election], seed: int) -> int:
     return 100
 
 
-def test_with_constant_back_off_a_duel_goes_on_for_ever() -> None:
+def test_duelling_leaders_livelock_with_constant_backoff() -> None:
     assert all(rounds_of_a_duel(ConstantBackOff, seed) == 100 for seed in range(10))
 
 
-def test_with_random_back_off_a_duel_is_over_soon() -> None:
+def test_random_backoff_ends_a_leader_duel_in_a_few_rounds() -> None:
     rounds = [rounds_of_a_duel(Election, seed) for seed in range(200)]
     assert max(rounds) <= 12
     assert sum(rounds) / len(rounds) < 3
 
 
 @pytest.mark.parametrize("says", [0.0, 0.5, 1.0])
-def test_back_off_is_half_a_time_out_at_least_and_never_more_than_twice_the_patience(
-    says: float,
-) -> None:
+def test_first_backoff_is_between_half_and_twice_the_election_timeout(says: float) -> None:
     election = Election("L2", 2, 2, TIMING, FixedRandom(says))
     election.back_off(10.0)
     min_wait = 0.5 * TIMING.election_timeout
@@ -107,19 +105,19 @@ def first_claim_time(rank: int, leaders: int, begin: Callable[[Election], None])
     return election.suspect_at
 
 
-def test_the_highest_rank_claims_first_and_each_lower_one_waits_longer() -> None:
+def test_lower_ranks_wait_longer_before_starting_phase_1() -> None:
     waits = [first_claim_time(rank, 3, lambda e: e.start(0.0)) for rank in (3, 2, 1)]
     assert waits == sorted(waits)
     assert len(set(waits)) == 3
 
 
-def test_the_first_claim_comes_sooner_than_one_after_a_silence_but_not_before_a_heartbeat() -> None:
+def test_startup_timeout_is_between_heartbeat_interval_and_failover_timeout() -> None:
     new = first_claim_time(1, 2, lambda e: e.start(0.0))
     silent = first_claim_time(1, 2, lambda e: e.on_heartbeat("L2", ProposalNumber(1, 2), 0.0))
     assert TIMING.heartbeat_every < new < 0.7 * silent
 
 
-def test_numbers_go_on_above_every_number_seen() -> None:
+def test_next_proposal_number_exceeds_every_number_seen() -> None:
     election = Election("L1", 1, 2, TIMING, FixedRandom(0.0))
     assert election.observe_number(ProposalNumber(7, 2))
     assert [election.next_number(), election.next_number()] == [(8, 1), (9, 1)]

@@ -46,7 +46,7 @@ def test_commands_arriving_while_an_instance_is_in_flight_share_the_next() -> No
     assert len(stage.chosen) == 2
 
 
-def test_a_command_that_is_asked_for_again_while_it_waits_is_proposed_once() -> None:
+def test_duplicate_request_for_a_queued_command_is_proposed_once() -> None:
     stage = with_primary(batch=8)
     for value in ("a", "b", "c"):
         stage.submit(value)
@@ -56,7 +56,7 @@ def test_a_command_that_is_asked_for_again_while_it_waits_is_proposed_once() -> 
     assert len(stage.chosen) == 2
 
 
-def test_a_command_that_is_asked_for_again_after_its_primary_yielded_is_taken_anew() -> None:
+def test_reelected_primary_proposes_a_retried_command_again() -> None:
     stage = with_primary(batch=8)
     stage.submit("a")
     (request,) = stage.waiting("request")
@@ -73,14 +73,14 @@ def test_a_command_that_is_asked_for_again_after_its_primary_yielded_is_taken_an
     ]
 
 
-def test_a_lone_command_waits_for_nothing() -> None:
+def test_single_command_is_proposed_immediately() -> None:
     stage = with_primary(batch=8)
     stage.submit("a")
     stage.deliver("request")
     assert len(stage.waiting("accept", to="A1")) == 1
 
 
-def test_a_full_batch_waits_for_nothing_either() -> None:
+def test_full_batch_is_proposed_without_waiting_for_earlier_instances() -> None:
     stage = with_primary(batch=2)
     for value in "abcde":
         stage.submit(value)
@@ -101,7 +101,7 @@ def test_without_batching_each_command_has_an_instance_of_its_own() -> None:
     ]
 
 
-def test_every_command_of_a_batch_has_a_reply_of_its_own_that_names_the_instance() -> None:
+def test_each_batched_command_gets_its_own_reply_with_the_shared_instance() -> None:
     stage = with_primary(batch=8)
     for value in ("set k 1", "incr k", "get k"):
         stage.submit(value)
@@ -150,7 +150,7 @@ def test_a_batch_fits_a_datagram() -> None:
     assert queue.next_value(ReplicatedLog()) is None
 
 
-def test_a_command_that_opens_a_session_has_an_instance_of_its_own() -> None:
+def test_open_session_command_is_never_batched() -> None:
     opening = Command("C2", 0, "open session")
     queue = proposals(64, command(1), opening, command(2), command(3))
     log = ReplicatedLog()
@@ -183,7 +183,7 @@ def test_only_the_unchosen_commands_of_a_displaced_batch_are_retried() -> None:
 # --- applying ------------------------------------------------------------------------------------
 
 
-def test_the_commands_of_an_instance_are_applied_in_their_order_and_once() -> None:
+def test_batched_commands_are_applied_in_order_and_deduplicated() -> None:
     log = ReplicatedLog()
     log.learn(1, N, Command("C1", 0, "open session"))
     log.learn(2, N, Batch((command(1, "set k 1"), command(2, "incr k"), command(1, "set k 1"))))
@@ -197,7 +197,7 @@ def test_the_commands_of_an_instance_are_applied_in_their_order_and_once() -> No
     assert (log.reply(command(2)), log.applied_up_to) == ((2, "2"), 2)
 
 
-def test_a_batch_and_its_commands_one_by_one_make_different_histories() -> None:
+def test_batched_and_unbatched_commands_give_different_state_hashes() -> None:
     together, apart = ReplicatedLog(), ReplicatedLog()
     for log in (together, apart):
         log.learn(1, N, Command("C1", 0, "open session"))
@@ -210,7 +210,7 @@ def test_a_batch_and_its_commands_one_by_one_make_different_histories() -> None:
     assert together.state != apart.state
 
 
-def test_a_takeover_finds_a_batch_whole() -> None:
+def test_chosen_batch_is_intact_after_a_takeover() -> None:
     stage = with_primary(batch=8)
     for value in "abc":
         stage.submit(value)

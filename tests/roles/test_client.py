@@ -44,7 +44,7 @@ def names(effects: Effects) -> list[str]:
     return [event.name for event in effects.events]
 
 
-def test_a_new_client_asks_the_leader_of_the_highest_rank() -> None:
+def test_new_client_sends_to_the_highest_ranked_leader() -> None:
     sequence, effects = new_client().submit("x", 0.0)
     assert sequence == 1
     assert requests_sent(effects) == [("L3", 1)]
@@ -58,7 +58,7 @@ def test_a_redirect_is_followed_at_once_and_remembered_for_the_next_command() ->
     assert requests_sent(client.submit("y", 0.0)[1]) == [("L1", 2)]
 
 
-def test_a_redirect_to_nobody_makes_it_ask_again_soon_but_not_at_once() -> None:
+def test_redirect_without_a_primary_is_retried_after_a_short_delay() -> None:
     client = new_client()
     client.submit("x", 0.0)
     assert requests_sent(deliver(client, "L3", Redirect("C1", 1, None))) == []
@@ -68,7 +68,7 @@ def test_a_redirect_to_nobody_makes_it_ask_again_soon_but_not_at_once() -> None:
 
 
 @pytest.mark.parametrize("primary", ["L3", "L9", "A1", ""])
-def test_a_redirect_that_leads_nowhere_new_changes_nothing(primary: str) -> None:
+def test_redirect_to_the_sender_or_an_unknown_leader_is_not_followed(primary: str) -> None:
     client = new_client()
     client.submit("x", 0.0)
     effects = deliver(client, "L3", Redirect("C1", 1, primary))
@@ -76,7 +76,7 @@ def test_a_redirect_that_leads_nowhere_new_changes_nothing(primary: str) -> None
     assert client.unanswered == 1
 
 
-def test_two_leaders_that_point_at_each_other_do_not_keep_the_question_circling() -> None:
+def test_client_breaks_a_redirect_loop_and_retries_later() -> None:
     client = new_client()
     client.submit("x", 0.0)
     asked_whom = "L3"
@@ -119,7 +119,7 @@ def test_nearly_due_retries_are_sent_with_due_ones() -> None:
     assert again == [1, 2]
 
 
-def test_a_second_reply_is_no_second_answer() -> None:
+def test_duplicate_reply_is_ignored() -> None:
     client = new_client()
     client.submit("x", 1.0)
     first = deliver(client, "L3", Reply("C1", 1, 7, "ok"), 1.5)
@@ -128,7 +128,7 @@ def test_a_second_reply_is_no_second_answer() -> None:
     assert client.unanswered == 0
 
 
-def test_an_answered_command_is_never_asked_for_again() -> None:
+def test_answered_command_is_never_retried() -> None:
     client = new_client()
     client.submit("x", 0.0)
     deliver(client, "L3", Reply("C1", 1, 1, "ok"))
@@ -136,7 +136,7 @@ def test_an_answered_command_is_never_asked_for_again() -> None:
     assert client.deadline is None
 
 
-def test_of_thousands_of_answered_commands_only_the_one_without_an_answer_is_asked_again() -> None:
+def test_only_the_unanswered_command_among_thousands_is_retried() -> None:
     client = new_client()
     client.submit("never answered", 0.0)
     for sequence in range(2, 3_000):
@@ -152,14 +152,14 @@ def test_of_thousands_of_answered_commands_only_the_one_without_an_answer_is_ask
     assert requests_sent(client.tick(now)) == []
 
 
-def test_the_retry_of_a_command_is_the_same_command() -> None:
+def test_retry_resends_the_identical_request() -> None:
     client = new_client()
     _, first = client.submit("x", 0.0)
     again = client.tick(client.deadline or 0.0)
     assert first.messages[0].message == again.messages[0].message
 
 
-def test_each_command_names_the_oldest_one_without_an_answer() -> None:
+def test_each_command_carries_the_oldest_unanswered_sequence() -> None:
     client = new_client()
 
     def oldest_named(value: str) -> int:
@@ -204,7 +204,7 @@ def test_the_client_accepts_replies_only_from_leaders(sender: str, message: Mess
     ["x" * (MAX_COMMAND_BYTES + 1), "ü" * 30_001, b"\0" * 60_001],
     ids=["ascii", "utf-8", "bytes"],
 )
-def test_a_value_too_long_for_a_datagram_is_refused_in_one_line(value: str | bytes) -> None:
+def test_value_too_large_for_a_datagram_is_refused(value: str | bytes) -> None:
     client = new_client()
     with pytest.raises(ValueError, match=r"^the value has [\d,]+ bytes.*submit a shorter one$"):
         client.submit(value, 0.0)

@@ -16,7 +16,7 @@ from paxos_engine.simulation.world import World
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_a_copy_is_in_the_same_state_and_stays_there_while_the_role_goes_on(seed: int) -> None:
+def test_clone_equals_the_role_and_is_unaffected_by_its_later_steps(seed: int) -> None:
     plan = generate_plan(seed)
     world = World(plan, ())
     world.run(plan.storm / 2)
@@ -42,7 +42,7 @@ def test_a_clone_preserves_shared_references() -> None:
     assert first.whole is first
 
 
-def test_every_kind_of_container_comes_out_as_it_was() -> None:
+def test_clone_deep_copies_containers_and_keeps_their_types() -> None:
     things = {
         "deque": deque([[1], [2]], maxlen=5),
         "ordered": OrderedDict(a=[1], b=[2]),

@@ -68,7 +68,7 @@ def expand(outgoing: list[Outgoing]) -> list[Message]:
     return alone
 
 
-def test_many_requests_share_a_message_and_a_few_do_not() -> None:
+def test_requests_are_coalesced_only_from_a_minimum_count() -> None:
     many = [request(n) for n in range(1, MIN_COALESCED + 1)]
     assert coalesce(outbox_of(*many)) == [
         Outgoing("L1", Requests(tuple(r.command for r in many)), MIN_COALESCED - 1)
@@ -76,12 +76,12 @@ def test_many_requests_share_a_message_and_a_few_do_not() -> None:
     assert coalesce(outbox_of(*many[1:])) == outbox_of(*many[1:])
 
 
-def test_many_replies_share_a_message_in_which_each_command_has_its_own() -> None:
+def test_replies_are_coalesced_into_one_message() -> None:
     many = [reply(n) for n in range(1, MIN_COALESCED + 1)]
     assert [outgoing.message for outgoing in coalesce(outbox_of(*many))] == [Replies(tuple(many))]
 
 
-def test_many_accepts_for_instances_that_follow_each_other_share_a_message() -> None:
+def test_accepts_for_consecutive_instances_are_coalesced() -> None:
     many = [accept(n) for n in range(3, 3 + MIN_COALESCED)]
     values = tuple(each.value for each in many)
     assert coalesce(outbox_of(*many)) == [
@@ -95,7 +95,7 @@ def test_many_accepts_for_instances_that_follow_each_other_share_a_message() -> 
     [accept(20), accept(3 + MIN_COALESCED, TWO), accept(3 + MIN_COALESCED, chosen_up_to=1)],
     ids=["not the next instance", "another number", "more is known as chosen"],
 )
-def test_an_accept_that_is_not_alike_stays_apart(other: Accept) -> None:
+def test_nonconsecutive_or_mismatched_accept_is_not_coalesced(other: Accept) -> None:
     many = [accept(n) for n in range(3, 3 + MIN_COALESCED)]
     sent = coalesce(outbox_of(*many, other))
     assert [type(outgoing.message) for outgoing in sent] == [Accepts, Accept]
@@ -112,7 +112,7 @@ def test_identical_messages_to_several_peers_are_coalesced_once() -> None:
     assert [outgoing.message for outgoing in sent["L2"]] == many[:3]
 
 
-def test_identical_messages_to_two_peers_keep_their_own_marks() -> None:
+def test_coalesced_messages_keep_each_peers_durability_mark() -> None:
     many = [accept(n) for n in range(1, MIN_COALESCED + 1)]
     outbox = {
         to: [Outgoing(to, each, mark) for each in many] for to, mark in (("A1", 3), ("A2", 5))
@@ -120,12 +120,12 @@ def test_identical_messages_to_two_peers_keep_their_own_marks() -> None:
     assert [each.after for each in coalesce_outbox(outbox)["A2"]] == [5]
 
 
-def test_a_coalesced_message_depends_on_the_records_of_all_its_parts() -> None:
+def test_coalesced_message_takes_the_highest_durability_mark_of_its_parts() -> None:
     votes = [Accepted(ONE, ((n, n),)) for n in (1, 2, 3)]
     assert coalesce(outbox_of(*votes)) == [Outgoing("L1", Accepted(ONE, ((1, 3),)), 2)]
 
 
-def test_requests_that_fit_no_single_message_are_several() -> None:
+def test_oversized_run_of_requests_is_split_into_several_messages() -> None:
     long = "x" * (MAX_COALESCED_BYTES // (2 * MIN_COALESCED))
     sent = coalesce(outbox_of(*(request(n, long) for n in range(1, 8 * MIN_COALESCED))))
     joined = [outgoing.message for outgoing in sent if isinstance(outgoing.message, Requests)]
@@ -186,23 +186,25 @@ def joined(*votes: tuple[int, int], number: ProposalNumber = ONE) -> list[Accept
     return [*acknowledgements((number, low, high) for low, high in votes)]
 
 
-def test_an_acknowledgement_never_vouches_for_what_lies_between() -> None:
+def test_accepted_intervals_do_not_span_gaps() -> None:
     assert joined((1, 1), (3, 4)) == [Accepted(ONE, ((1, 1), (3, 4)))]
 
 
 @pytest.mark.parametrize("second", [(2, 2), (3, 3)])
-def test_an_acknowledgement_out_of_order_stays_one_of_its_own(second: tuple[int, int]) -> None:
+def test_out_of_order_or_duplicate_vote_starts_a_new_accepted_message(
+    second: tuple[int, int],
+) -> None:
     assert joined((3, 3), second) == [Accepted(ONE, ((3, 3),)), Accepted(ONE, (second,))]
 
 
-def test_an_acknowledgement_names_counted_intervals_and_the_next_one_the_others() -> None:
+def test_accepted_message_is_split_at_max_intervals() -> None:
     first, second = joined(*((2 * n, 2 * n) for n in range(1, MAX_INTERVALS + 2)))
     assert len(first.intervals) == MAX_INTERVALS
     assert second.intervals == ((2 * MAX_INTERVALS + 2, 2 * MAX_INTERVALS + 2),)
 
 
 @given(st.lists(st.tuples(st.sampled_from([ONE, TWO]), st.integers(1, 12))))
-def test_joined_acknowledgements_say_what_each_of_them_said_in_the_same_order(
+def test_coalesced_acknowledgements_preserve_votes_and_order(
     votes: list[tuple[ProposalNumber, int]],
 ) -> None:
     expanded = [

@@ -70,7 +70,7 @@ def test_the_key_value_store_answers_each_command(
     assert copy.items == store.items
 
 
-def test_a_session_opens_by_a_chosen_command_and_its_id_is_that_instance() -> None:
+def test_session_id_is_the_instance_that_opened_it() -> None:
     log = ReplicatedLog()
     log.learn(1, N1, NOOP)
     log.learn(2, N1, Command("C1", 0, "open session"))
@@ -80,7 +80,7 @@ def test_a_session_opens_by_a_chosen_command_and_its_id_is_that_instance() -> No
     assert results == [None, "session 2", "1", EXPIRED]
 
 
-def test_a_session_expires_by_the_log_alone_and_never_comes_back() -> None:
+def test_idle_session_expires_after_a_ttl_counted_in_instances() -> None:
     sessions = Sessions()
     sessions.open("C1", 1)
     sessions.open("C2", 2)
@@ -93,7 +93,7 @@ def test_a_session_expires_by_the_log_alone_and_never_comes_back() -> None:
     assert sessions.find(command) is None
 
 
-def test_a_snapshot_holds_state_sessions_and_hash_and_goes_on_as_the_history_would() -> None:
+def test_snapshot_restores_the_state_sessions_and_state_hash() -> None:
     original, rest = ReplicatedLog(), ReplicatedLog()
     commands = [Command("C1", 0, "open")] + [Command("C1", n, "incr n", 1, 1) for n in (1, 2, 3)]
     for instance, command in enumerate(commands, 1):
@@ -109,7 +109,7 @@ def test_a_snapshot_holds_state_sessions_and_hash_and_goes_on_as_the_history_wou
     assert rest.compacted == 4
 
 
-def test_a_snapshot_travels_in_pieces_that_may_come_twice_or_not_at_all() -> None:
+def test_snapshot_is_reassembled_from_chunks_despite_a_duplicate() -> None:
     snapshot = Snapshot(9, "0" * 16, bytes(range(256)) * 500)
     first = make_chunk(snapshot, SnapshotRequest(0, 0))
     transfer = SnapshotTransfer(first)
@@ -135,7 +135,7 @@ def test_a_snapshot_that_does_not_match_its_digest_is_not_installed() -> None:
     assert transfer.add(piece) == snapshot
 
 
-def test_an_acceptor_says_compacted_of_what_it_dropped_never_nothing_accepted() -> None:
+def test_acceptor_answers_compacted_for_instances_it_has_dropped() -> None:
     stage = Stage(acceptors=3)
     for instance in (1, 2, 3):
         stage.inject("L1", "A1", Accept(N1, instance, NOOP, 0))
@@ -166,7 +166,7 @@ def test_an_acceptors_checkpoint_restores_its_promises_and_votes() -> None:
     assert (after.compacted, after.votes, after.highest) == (1, 3, ProposalNumber(5, 1))
 
 
-def test_a_leader_that_lacks_what_an_acceptor_dropped_does_not_propose_before_it_is_told() -> None:
+def test_leader_behind_the_compaction_point_catches_up_before_proposing() -> None:
     stage = Stage(acceptors=3, leaders=2, snapshot_every=5)
     stage.lead("L2")
     stage.settle()
@@ -188,7 +188,7 @@ def test_a_leader_that_lacks_what_an_acceptor_dropped_does_not_propose_before_it
     assert stage.leader("L1").log.state == stage.leader("L2").log.state
 
 
-def test_a_result_that_no_reply_could_carry_is_clipped_alike_on_every_leader() -> None:
+def test_oversized_result_is_clipped_identically_on_every_leader() -> None:
     store = "x" * 50_000
     logs = [ReplicatedLog(), ReplicatedLog()]
     for log in logs:
@@ -202,7 +202,7 @@ def test_a_result_that_no_reply_could_carry_is_clipped_alike_on_every_leader() -
     assert logs[0].state == logs[1].state
 
 
-def test_a_value_that_reads_like_an_expired_session_is_a_value() -> None:
+def test_result_equal_to_the_expiry_text_does_not_expire_the_session() -> None:
     stage = Stage(acceptors=3)
     stage.run(1.0)
     stage.submit(f"set k {EXPIRED}")
@@ -223,7 +223,7 @@ def test_installing_a_snapshot_drops_the_entries_it_covers() -> None:
     assert (fresh.compacted, fresh.rows, fresh.applied_up_to) == (4, [], 4)
 
 
-def test_a_takeover_looks_beyond_what_is_compacted_for_what_was_reported() -> None:
+def test_phase_1_measures_the_instance_limit_from_the_compaction_point() -> None:
     """An acceptor that has dropped up to n vouches for everything below: no jump is too wide."""
     phase = PhaseOne(N2, 1, Quorums.majorities(("A1",)), "takeover")
     far = MAX_INSTANCE_JUMP + 500
@@ -233,7 +233,7 @@ def test_a_takeover_looks_beyond_what_is_compacted_for_what_was_reported() -> No
     assert phase.highest_reported == far
 
 
-def test_a_proposal_names_only_the_pages_that_it_rests_on() -> None:
+def test_proposal_cites_only_the_promise_pages_it_depends_on() -> None:
     phase = PhaseOne(N2, 1, Quorums.majorities(("A1",)), "takeover")
     for instance in range(1, 6):
         last = instance == 5
@@ -245,9 +245,7 @@ def test_a_proposal_names_only_the_pages_that_it_rests_on() -> None:
     assert named == [("A1.1", "A1.5"), ("A1.3", "A1.5"), ("A1.5",), ("A1.5",)]
 
 
-def test_the_digest_of_a_snapshot_is_made_once_for_all_its_pieces(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_snapshot_digest_is_computed_once_for_all_chunks(monkeypatch: pytest.MonkeyPatch) -> None:
     hashes: list[object] = []
 
     def blake2b(digest_size: int) -> object:
@@ -297,7 +295,7 @@ def fetch(stage: Stage, inject_fault: Callable[[int], None]) -> list[int]:
     raise AssertionError(f"never installed; asked for {offsets[:40]}")
 
 
-def test_a_lost_piece_is_asked_for_again_and_nothing_begins_anew() -> None:
+def test_lost_chunks_are_requested_again_without_restarting_the_transfer() -> None:
     stage = late_leader(400_000)
 
     def lose_every_third(piece: int) -> None:
@@ -313,13 +311,13 @@ def test_a_lost_piece_is_asked_for_again_and_nothing_begins_anew() -> None:
     assert stage.leader("L1").log.state == stage.leader("L2").log.state
 
 
-def test_a_piece_that_comes_twice_does_not_double_what_is_asked_for() -> None:
+def test_duplicated_chunks_cause_no_duplicate_requests() -> None:
     stage = late_leader(400_000)
     offsets = fetch(stage, lambda piece: stage.duplicate("snapshot-chunk") and None)
     assert len(offsets) == len(set(offsets)) > 10
 
 
-def test_a_piece_of_an_older_snapshot_starts_no_endless_question() -> None:
+def test_chunk_of_an_older_snapshot_triggers_no_request() -> None:
     stage = late_leader(1_000)
     leader = stage.leader("L1")
     newer, older = Snapshot(20, "0" * 16, bytes(40_000)), Snapshot(15, "0" * 16, bytes(40_000))

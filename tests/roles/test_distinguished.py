@@ -46,7 +46,7 @@ def values(stage: Stage) -> list[str | bytes]:
     return [c.value for _, c in sorted(stage.chosen.items()) if isinstance(c, Command)]
 
 
-def test_votes_go_to_the_leader_that_proposed_and_a_decision_to_the_others() -> None:
+def test_votes_go_only_to_the_proposer_which_sends_decisions_to_its_peers() -> None:
     stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
@@ -88,7 +88,7 @@ def test_a_leader_that_missed_the_accept_fetches_the_value_from_a_peer() -> None
     assert stage.history("L1") == stage.history("L3")
 
 
-def test_a_decision_shows_that_the_primary_leads_and_hears() -> None:
+def test_decision_from_the_primary_resets_the_election_timer() -> None:
     stage = decided()
     election = stage.leader("L1").election
     election.suspect_at = stage.now  # as after a silence: heartbeats wait in a queue
@@ -96,14 +96,14 @@ def test_a_decision_shows_that_the_primary_leads_and_hears() -> None:
     assert election.suspect_at > stage.now
 
 
-def test_a_leader_that_missed_the_decision_finds_out_from_a_heartbeat() -> None:
+def test_leader_that_missed_the_decision_catches_up_after_a_heartbeat() -> None:
     stage = decided()
     stage.drop("decision", to="L1")
     stage.run(2.0)
     assert stage.history("L1") == stage.history("L3") != []
 
 
-def test_a_leader_that_has_yielded_still_tells_what_its_late_votes_have_chosen() -> None:
+def test_preempted_leader_still_sends_decisions_for_late_votes() -> None:
     stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
@@ -116,7 +116,7 @@ def test_a_leader_that_has_yielded_still_tells_what_its_late_votes_have_chosen()
     assert stage.history("L1") == stage.history("L3") == stage.history("L2") != []
 
 
-def test_a_decision_names_no_more_than_the_votes_have_chosen() -> None:
+def test_decision_lists_only_the_chosen_instances() -> None:
     stage = with_primary()
     leader = stage.leader("L3")
     for n in range(4):
@@ -131,7 +131,7 @@ def test_a_decision_names_no_more_than_the_votes_have_chosen() -> None:
     assert decisions == [Decision(number, ((first, first + 1), (first + 3, first + 3)))] * 2
 
 
-def test_a_decision_is_believed_of_the_leader_alone_that_may_propose_under_its_number() -> None:
+def test_decision_is_refused_unless_the_sender_owns_the_proposal_number() -> None:
     stage = with_primary()
     leader = stage.leader("L1")
     primary, own = leader.election.primary_number, ProposalNumber(1, 1)
@@ -141,7 +141,7 @@ def test_a_decision_is_believed_of_the_leader_alone_that_may_propose_under_its_n
         assert [event.name for event in effects.events] == ["refused"]
 
 
-def test_an_absurd_decision_costs_no_more_than_the_window_holds() -> None:
+def test_decision_with_a_huge_interval_uses_bounded_memory() -> None:
     stage = with_primary()
     leader = stage.leader("L1")
     for intervals in ((), ((1, 2**48 - 1),)):

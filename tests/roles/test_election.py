@@ -26,7 +26,7 @@ def waits(claims: int, seed: int) -> list[float]:
     return found
 
 
-def test_the_wait_grows_with_every_claim_that_fails_so_that_some_phase_1_has_time_to_end() -> None:
+def test_backoff_doubles_after_each_failed_election() -> None:
     averages = [
         mean(column) for column in zip(*(waits(6, seed) for seed in range(50)), strict=True)
     ]
@@ -34,11 +34,11 @@ def test_the_wait_grows_with_every_claim_that_fails_so_that_some_phase_1_has_tim
         assert 1.7 < after / before < 2.3
 
 
-def test_the_wait_is_random_so_that_two_leaders_come_apart() -> None:
+def test_election_backoff_is_randomized() -> None:
     assert len({round(waits(3, seed)[-1], 3) for seed in range(20)}) == 20
 
 
-def test_the_wait_is_bounded_and_short_again_once_somebody_leads() -> None:
+def test_election_backoff_is_capped_and_reset_by_a_heartbeat() -> None:
     duel = election()
     for _ in range(40):
         duel.back_off(0.0)

@@ -154,14 +154,12 @@ def states() -> set[State]:
     return StateExplorer(numbers=2).explore()
 
 
-def test_no_order_of_delivery_of_two_proposals_lets_two_values_be_chosen(
-    states: set[State],
-) -> None:
+def test_two_competing_proposals_keep_agreement_in_every_delivery_order(states: set[State]) -> None:
     everyone = [{v for _, _, v in s.votes} for s in states]
     assert any(len(voted) == 2 for voted in everyone), "the two proposals never competed"
 
 
-def test_a_number_never_stands_for_two_values_in_any_reachable_state(states: set[State]) -> None:
+def test_each_proposal_number_has_one_value_in_every_reachable_state(states: set[State]) -> None:
     for state in states:
         numbers = [number for number, _ in state.accepts]
         assert len(numbers) == len(set(numbers))
@@ -176,6 +174,6 @@ def test_a_number_never_stands_for_two_values_in_any_reachable_state(states: set
         pytest.param(StateExplorer(2, acceptor=AcceptsBelowPromise), id="accepts below promise"),
     ],
 )
-def test_the_same_walk_finds_each_wrong_rule(world: StateExplorer) -> None:
+def test_exhaustive_search_finds_disagreement_under_each_wrong_rule(world: StateExplorer) -> None:
     with pytest.raises(Disagreement):
         world.explore()

@@ -48,7 +48,7 @@ def timeout_in_heartbeats(election: Election, last: float) -> float:
     return (election.suspect_at - last) / HEARTBEAT_INTERVAL
 
 
-def test_a_primary_heard_steadily_is_suspected_after_two_and_a_half_heartbeats() -> None:
+def test_primary_is_suspected_after_two_and_a_half_heartbeat_intervals() -> None:
     election = follower()
     last = receive_heartbeats(election, [HEARTBEAT_INTERVAL] * 50)
     assert timeout_in_heartbeats(election, last) == pytest.approx(2.5)
@@ -56,7 +56,7 @@ def test_a_primary_heard_steadily_is_suspected_after_two_and_a_half_heartbeats()
     assert election.suspects(last + 2.51 * HEARTBEAT_INTERVAL)
 
 
-def test_where_every_other_heartbeat_is_lost_two_more_must_be_lost_in_a_row() -> None:
+def test_timeout_grows_when_every_other_heartbeat_is_lost() -> None:
     election = follower()
     last = receive_heartbeats(election, [2 * HEARTBEAT_INTERVAL] * 10)
     assert timeout_in_heartbeats(election, last) > 3.2
@@ -71,7 +71,7 @@ def test_the_timeout_grows_to_a_past_gap_plus_one_heartbeat() -> None:
     assert timeout_in_heartbeats(election, last) > 6.0
 
 
-def test_a_long_silence_is_forgotten_when_heartbeats_are_heard_steadily_again() -> None:
+def test_timeout_returns_to_normal_after_steady_heartbeats() -> None:
     election = follower()
     last = receive_heartbeats(election, [6 * HEARTBEAT_INTERVAL, *[HEARTBEAT_INTERVAL] * 200])
     assert timeout_in_heartbeats(election, last) == pytest.approx(2.5)
@@ -83,14 +83,14 @@ def test_the_timeout_is_capped() -> None:
     assert election.suspect_at - last <= LONGEST_SILENCE * TIMING.election_timeout
 
 
-def test_the_time_between_two_primaries_is_no_silence_of_either() -> None:
+def test_gap_between_two_primaries_does_not_raise_the_timeout() -> None:
     election = follower()
     receive_heartbeats(election, [HEARTBEAT_INTERVAL] * 5)
     election.on_heartbeat("L2", ProposalNumber(7, 2), 100.0)
     assert timeout_in_heartbeats(election, 100.0) == pytest.approx(2.5)
 
 
-def test_a_followers_own_downtime_is_no_heartbeat_gap() -> None:
+def test_followers_own_downtime_does_not_raise_the_timeout() -> None:
     election = follower()
     receive_heartbeats(election, [HEARTBEAT_INTERVAL] * 5)
     election.start(100.0)
@@ -98,7 +98,7 @@ def test_a_followers_own_downtime_is_no_heartbeat_gap() -> None:
     assert timeout_in_heartbeats(election, 100.1) == pytest.approx(2.5)
 
 
-def test_the_next_in_rank_to_the_primary_waits_for_nobody_and_each_lower_one_longer() -> None:
+def test_follower_timeouts_are_staggered_by_rank() -> None:
     timeouts = {}
     for rank in (1, 2, 3):
         election = follower(rank, leaders=4)
@@ -110,7 +110,7 @@ def test_the_next_in_rank_to_the_primary_waits_for_nobody_and_each_lower_one_lon
     assert timeouts[2] + 0.8 < timeouts[1]
 
 
-def test_a_primary_of_low_rank_is_suspected_by_the_highest_first() -> None:
+def test_highest_ranked_follower_suspects_a_low_ranked_primary_first() -> None:
     timeouts = []
     for rank in (3, 2):
         election = follower(rank, leaders=3)
@@ -134,7 +134,7 @@ def test_a_decision_under_the_primarys_number_counts_as_a_heartbeat() -> None:
     assert election.suspects(last + 0.4 + 2.6 * HEARTBEAT_INTERVAL)
 
 
-def test_a_decision_under_another_number_is_no_heartbeat() -> None:
+def test_decision_under_another_number_does_not_count_as_a_heartbeat() -> None:
     election = follower()
     last = receive_heartbeats(election, [HEARTBEAT_INTERVAL] * 5)
     election.on_progress(ProposalNumber(1, 1), last + 0.4)

@@ -60,7 +60,7 @@ def report_in_progress(client: PaxosClient, leader: str, sequence: int, now: flo
     assert client.receive(Envelope(f"{leader}.1", leader, "C1", redirect), now).messages == []
 
 
-def test_where_answers_take_long_the_wait_is_longer_than_they_take() -> None:
+def test_timeout_exceeds_the_latency_of_slow_replies() -> None:
     flow = FlowControl(MIN_TIMEOUT, MAX_TIMEOUT)
     for _ in range(MIN_RTT_SAMPLES):
         flow.on_reply(1.0)
@@ -79,7 +79,7 @@ def test_the_first_replies_do_not_set_the_timeout() -> None:
     assert 0.5 < flow.timeout < 1.5
 
 
-def test_the_wait_is_bounded_and_short_again_when_answers_are_quick_again() -> None:
+def test_timeout_is_capped_and_shrinks_when_replies_are_fast_again() -> None:
     flow = FlowControl(MIN_TIMEOUT, MAX_TIMEOUT)
     for _ in range(20):
         flow.on_reply(60.0)
@@ -92,7 +92,7 @@ def test_the_wait_is_bounded_and_short_again_when_answers_are_quick_again() -> N
 # --- the window ----------------------------------------------------------------------------------
 
 
-def test_every_answer_widens_the_window_by_one_and_after_a_slow_one_every_windowful() -> None:
+def test_window_uses_slow_start_then_additive_increase_after_congestion() -> None:
     flow = FlowControl(MIN_TIMEOUT, MAX_TIMEOUT, 1024)
     for _ in range(600):
         flow.on_reply(0.001)
@@ -104,7 +104,7 @@ def test_every_answer_widens_the_window_by_one_and_after_a_slow_one_every_window
     assert flow.window == narrow + 1
 
 
-def test_a_slow_answer_halves_the_window_once_for_all_that_was_under_way() -> None:
+def test_congestion_halves_the_window_once_for_all_commands_in_flight() -> None:
     flow = FlowControl(MIN_TIMEOUT, MAX_TIMEOUT, 1024)
     for _ in range(1_000):
         flow.on_reply(0.001)
@@ -126,7 +126,7 @@ def test_the_window_stays_within_its_bounds(most: int) -> None:
     assert flow.window == min(MIN_WINDOW, most)
 
 
-def test_a_burst_is_sent_by_the_window_and_each_answer_makes_room_for_two() -> None:
+def test_burst_fills_the_initial_window_and_a_reply_releases_two_commands() -> None:
     client = new_client()
     assert submit(client, 1_000) == INITIAL_WINDOW
     assert len(answer(client, "L2", 1, 0.001).messages) == 2
@@ -143,7 +143,7 @@ def warm_up(client: PaxosClient) -> float:
     return 0.01
 
 
-def test_a_lost_message_is_no_reason_to_wait_longer_or_to_have_less_under_way() -> None:
+def test_message_loss_neither_raises_the_timeout_nor_shrinks_the_window() -> None:
     client = new_client()
     now = warm_up(client)
     window, wait = client.flow.window, client.flow.timeout
@@ -177,7 +177,7 @@ def test_a_duplicated_request_is_no_congestion_signal() -> None:
     assert client.flow.window == window
 
 
-def test_the_wait_doubles_while_nobody_answers_until_any_leader_is_heard() -> None:
+def test_timeout_backs_off_until_any_leader_responds() -> None:
     client = new_client()
     submit(client, 1)
     for _ in range(5):
@@ -187,7 +187,7 @@ def test_the_wait_doubles_while_nobody_answers_until_any_leader_is_heard() -> No
     assert client.flow.timeout == MIN_TIMEOUT
 
 
-def test_a_leader_that_is_gone_says_nothing_of_how_long_answers_take() -> None:
+def test_reply_from_another_leader_after_a_timeout_is_not_an_rtt_sample() -> None:
     client, now, leaders = new_client(), 0.0, ["L2", "L1"]
     for sequence in range(1, 2 * MIN_RTT_SAMPLES):
         submit(client, 1, now)
@@ -197,7 +197,7 @@ def test_a_leader_that_is_gone_says_nothing_of_how_long_answers_take() -> None:
     assert client.flow.timeout == MIN_TIMEOUT
 
 
-def test_a_redirect_is_not_a_timeout() -> None:
+def test_redirect_changes_neither_the_window_nor_the_timeout() -> None:
     client = new_client()
     submit(client, 1)
     before = client.flow.window
@@ -208,7 +208,7 @@ def test_a_redirect_is_not_a_timeout() -> None:
     assert client.flow.timeout == MIN_TIMEOUT
 
 
-def test_a_command_that_is_led_on_is_not_waited_for_any_longer() -> None:
+def test_redirected_command_is_retried_without_backoff() -> None:
     client = new_client()
     submit(client, 1)
     redirect = Redirect("C1", 1, "L1")
@@ -217,7 +217,7 @@ def test_a_command_that_is_led_on_is_not_waited_for_any_longer() -> None:
     assert time_out(client) <= 0.01 + 1.25 * MIN_TIMEOUT
 
 
-def test_commands_name_the_oldest_one_under_way_though_answers_come_in_any_order() -> None:
+def test_commands_carry_the_oldest_sequence_in_flight_despite_reordered_replies() -> None:
     client = new_client(window=4)
     submit(client, 40)
     in_flight, rng = [1, 2, 3, 4], random.Random(1)
@@ -249,14 +249,14 @@ def sequences(effects: Effects) -> list[int]:
     return [message.command.sequence for message in messages if isinstance(message, Request)]
 
 
-def test_no_more_bytes_are_under_way_than_the_buffers_hold_and_the_rest_waits_in_order() -> None:
+def test_commands_beyond_the_byte_limit_are_queued_in_order() -> None:
     client = with_capacity(3 * (4_000 + DATAGRAM_OVERHEAD))
     assert sent_of(client, ["x" * 4_000] * 5) == [1, 2, 3]
     assert sequences(answer(client, "L2", 1, 0.1)) == [4]
     assert sequences(answer(client, "L2", 2, 0.1)) == [5]
 
 
-def test_short_commands_count_for_what_a_datagram_takes_beside_its_bytes() -> None:
+def test_datagram_overhead_counts_toward_the_byte_limit() -> None:
     client = with_capacity(10 * DATAGRAM_OVERHEAD)
     assert len(sent_of(client, ["x"] * 100)) == 9
 
@@ -266,14 +266,14 @@ def test_text_is_measured_in_bytes() -> None:
     assert sent_of(client, ["\U0001f600" * 1_000] * 5) == [1, 2, 3]
 
 
-def test_a_command_that_is_larger_than_the_room_goes_alone() -> None:
+def test_command_larger_than_the_byte_limit_is_sent_alone() -> None:
     client = with_capacity(1_000)
     assert sent_of(client, ["x" * 30_000, "y" * 30_000, "z"]) == [1]
     assert sequences(answer(client, "L2", 1, 0.1)) == [2]
     assert sequences(answer(client, "L2", 2, 0.1)) == [3]
 
 
-def test_where_answers_are_long_the_next_ones_are_expected_to_be() -> None:
+def test_large_replies_reduce_the_commands_in_flight() -> None:
     client = with_capacity(8 * (4_000 + DATAGRAM_OVERHEAD))
     many = sent_of(client, ["get k"] * 200)
     assert len(many) > 60
@@ -300,7 +300,7 @@ def test_abandoned_commands_free_their_capacity() -> None:
     assert sent_of(client, ["y" * 4_000] * 5) == [6, 7]
 
 
-def test_an_answer_that_comes_twice_frees_its_room_once() -> None:
+def test_duplicate_reply_frees_capacity_only_once() -> None:
     client = with_capacity(2 * (4_000 + DATAGRAM_OVERHEAD))
     assert sent_of(client, ["x" * 4_000] * 5) == [1, 2]
     answer(client, "L2", 1, 0.1)

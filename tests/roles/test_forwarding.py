@@ -35,7 +35,7 @@ def command(sequence: int) -> Command:
 @pytest.mark.parametrize(
     "cut", [[("C1", "L2")], [("L2", "C1")], [("C1", "L2"), ("L2", "C1")]], ids=str
 )
-def test_a_client_is_answered_though_the_link_to_the_primary_is_cut(
+def test_follower_forwards_for_a_client_cut_off_from_the_primary(
     cut: list[tuple[str, str]],
 ) -> None:
     stage = led_by("L2", leaders=2)
@@ -46,7 +46,7 @@ def test_a_client_is_answered_though_the_link_to_the_primary_is_cut(
     assert len(stage.chosen) == 7, "each is chosen once, whoever asked for it"
 
 
-def test_a_client_is_later_redirected_again_in_case_its_link_has_healed() -> None:
+def test_client_is_redirected_again_after_the_forwarding_period() -> None:
     stage = led_by("L2", leaders=2)
     stage.cut_off("C1", "L2")
     answered_after(stage)
@@ -68,7 +68,7 @@ def test_a_client_is_redirected_to_a_new_primary_before_any_forwarding() -> None
     assert redirect.message == Redirect("C1", 2, "L2")
 
 
-def test_of_two_primaries_the_one_that_reaches_a_quorum_answers_by_a_follower() -> None:
+def test_forwarded_request_is_answered_despite_an_isolated_stale_primary() -> None:
     # L3 still believes that it leads, and has the command in hand for ever.
     stage = led_by("L3", leaders=3)
     stage.cut_off("L3", "A1", "A2", "A3", "L1", "L2")
@@ -80,7 +80,7 @@ def test_of_two_primaries_the_one_that_reaches_a_quorum_answers_by_a_follower() 
     assert len(stage.chosen) == 1
 
 
-def test_two_followers_that_take_each_other_for_the_primary_do_not_ask_in_circles() -> None:
+def test_followers_do_not_forward_requests_in_a_loop() -> None:
     stage = Stage(acceptors=3, leaders=2)
     for name, other in (("L1", "L2"), ("L2", "L1")):
         stage.leader(name).election.primary = other

@@ -49,20 +49,20 @@ def test_a_takeover_with_thousands_of_undecided_instances_decides_them_all(count
     assert len(pages) > count // 1_000, "a promise of so many reports comes in pages"
 
 
-def test_an_accept_far_beyond_the_window_is_refused_and_holds_nothing() -> None:
+def test_accept_far_beyond_the_instance_window_is_refused() -> None:
     stage = Stage()
     stage.inject("L1", "A1", Accept(N, 10**12, Command("c", 1, "x"), 0))
     assert [e.name for _, e in stage.events] == ["refused"]
     assert stage.acceptor("A1").votes == 0
 
 
-def test_votes_for_an_endless_interval_cost_no_more_than_the_window() -> None:
+def test_votes_for_a_huge_interval_use_bounded_memory() -> None:
     stage = Stage()
     stage.inject("A1", "L1", Accepted(N, ((1, MAX_INSTANCE - 1),)))
     assert len(stage.leader("L1").learner.records) <= 65_536
 
 
-def test_a_report_beyond_any_possible_window_does_not_make_a_leader_fill_a_trillion_gaps() -> None:
+def test_promise_reporting_an_implausible_instance_causes_no_gap_filling() -> None:
     stage = Stage(acceptors=1, leaders=1)
     stage.lead("L1")
     number = stage.leader("L1").number
@@ -74,7 +74,7 @@ def test_a_report_beyond_any_possible_window_does_not_make_a_leader_fill_a_trill
     assert stage.history("L1") == ["C1#1 'mine'"]
 
 
-def test_a_heartbeat_that_claims_a_trillion_chosen_instances_wedges_nobody() -> None:
+def test_heartbeat_with_an_implausible_chosen_up_to_does_not_block_progress() -> None:
     stage = Stage(acceptors=3, leaders=2)
     stage.run(0.5)
     stage.inject("L2", "L1", Heartbeat(stage.leader("L2").number, 10**12))
@@ -91,7 +91,7 @@ def test_a_prepare_for_a_bounded_range_of_many_instances_is_refused() -> None:
     assert [e.name for _, e in stage.events] == ["refused"]
 
 
-def test_an_accept_under_an_own_number_that_comes_from_elsewhere_is_refused() -> None:
+def test_leader_refuses_a_peers_accept_under_its_own_proposal_number() -> None:
     stage = Stage(acceptors=3, leaders=2)
     stage.run(2.0)
     leader = stage.leader("L2")
@@ -102,7 +102,7 @@ def test_an_accept_under_an_own_number_that_comes_from_elsewhere_is_refused() ->
     assert stage.history("L2") == ["C1#1 'x'"]
 
 
-def test_a_promise_for_one_instance_counts_only_when_it_is_whole() -> None:
+def test_incomplete_promise_does_not_count_in_classic_mode() -> None:
     stage = Stage(acceptors=3, leaders=1, classic=True)
     stage.run(2.0)
     stage.submit("x")
@@ -115,7 +115,7 @@ def test_a_promise_for_one_instance_counts_only_when_it_is_whole() -> None:
     assert not any(e.instance == instance for e in stage.happened("proposed"))
 
 
-def test_a_gap_is_due_at_the_very_deadline_that_is_told() -> None:
+def test_gap_timer_fires_at_its_deadline_despite_float_rounding() -> None:
     # Rounding made `now - since` smaller than the wait at the deadline itself: in virtual time
     # the leader then ticked at the same moment for ever.
     for step in range(2_000):
@@ -160,7 +160,7 @@ def refusals(stage: Stage, node: str) -> list[str]:
         Heartbeat(ProposalNumber(1, 2), 0, 1),
     ],
 )
-def test_an_acceptor_drops_nothing_on_a_claim_that_cannot_be(beat: Heartbeat) -> None:
+def test_acceptor_does_not_compact_on_an_implausible_heartbeat(beat: Heartbeat) -> None:
     stage = led_cluster()
     for acceptor in stage.acceptors:
         stage.inject("L2", acceptor, beat)
@@ -170,7 +170,7 @@ def test_an_acceptor_drops_nothing_on_a_claim_that_cannot_be(beat: Heartbeat) ->
     assert makes_progress(stage)
 
 
-def test_an_acceptor_that_missed_more_than_a_window_comes_to_believe_it_and_drops_too() -> None:
+def test_far_behind_acceptor_compacts_after_repeated_heartbeats() -> None:
     stage = Stage(acceptors=3)
     far = 3 * MAX_INSTANCE_JUMP
     for _ in range(2):
@@ -182,7 +182,7 @@ def test_an_acceptor_that_missed_more_than_a_window_comes_to_believe_it_and_drop
     assert stage.acceptor("A1").votes == 1
 
 
-def test_an_acceptor_believes_after_a_restart_what_it_holds_itself() -> None:
+def test_restarted_acceptor_restores_its_instance_window_from_its_votes() -> None:
     stage = Stage(acceptors=3)
     for claim in range(1, 4):
         stage.inject(
@@ -196,16 +196,14 @@ def test_an_acceptor_believes_after_a_restart_what_it_holds_itself() -> None:
 @pytest.mark.parametrize(
     "message", [Prepare(N, 10**12, None, 10**12), Prepare(N, 10**12, 10**12, 10**12)]
 )
-def test_a_prepare_for_an_instance_that_nobody_can_have_reached_holds_nothing(
-    message: Prepare,
-) -> None:
+def test_prepare_for_an_implausible_instance_is_refused_and_not_stored(message: Prepare) -> None:
     stage = Stage()
     stage.inject("L1", "A1", message)
     assert len(refusals(stage, "A1")) == 1
     assert stage.records["A1"] == []
 
 
-def test_a_promise_that_claims_a_trillion_compacted_instances_does_not_count() -> None:
+def test_promise_with_an_implausible_compaction_point_is_refused() -> None:
     stage = Stage(acceptors=3)
     stage.lead("L2")
     number = stage.leader("L2").number
@@ -231,9 +229,7 @@ ABSURD = ProposalNumber(MAX_ROUND - 1, 1)
         ("L1", "A1", Accept(ABSURD, 2, NOOP, 1)),
     ],
 )
-def test_a_round_that_nobody_can_have_reached_is_refused(
-    sender: str, to: str, message: Message
-) -> None:
+def test_implausibly_high_round_is_refused(sender: str, to: str, message: Message) -> None:
     stage = led_cluster()
     stage.inject(sender, to, message)
     assert refusals(stage, to) == [
@@ -244,7 +240,7 @@ def test_a_round_that_nobody_can_have_reached_is_refused(
     assert stage.leader("L1").number.round <= 2 * MAX_ROUND_JUMP
 
 
-def test_a_leader_reaches_acceptors_that_were_led_on_step_by_step() -> None:
+def test_leader_overtakes_promises_raised_by_repeated_maximal_round_jumps() -> None:
     stage = led_cluster()
     for step in range(1, 5):
         for acceptor in stage.acceptors:
@@ -256,7 +252,7 @@ def test_a_leader_reaches_acceptors_that_were_led_on_step_by_step() -> None:
     assert makes_progress(stage)
 
 
-def test_an_accept_from_a_leader_that_knows_the_instance_as_chosen_is_refused() -> None:
+def test_accept_for_an_instance_the_sender_claims_is_chosen_gets_no_vote() -> None:
     stage = Stage()
     stage.inject("L1", "A1", Accept(N, 5, NOOP, 10**12))
     assert stage.acceptor("A1").votes == 0
@@ -298,7 +294,7 @@ def test_a_snapshot_that_cannot_be_read_is_refused_and_changes_nothing(body: byt
     assert makes_progress(stage)
 
 
-def test_a_snapshot_of_a_trillion_instances_is_refused() -> None:
+def test_snapshot_at_an_implausible_instance_is_refused() -> None:
     stage = led_cluster()
     body = json.dumps({"machine": "e30=", "sessions": []}).encode()
     stage.inject("L1", "L2", single_chunk(body, applied=10**12))
@@ -307,13 +303,13 @@ def test_a_snapshot_of_a_trillion_instances_is_refused() -> None:
 
 
 @pytest.mark.parametrize(("size", "offset"), [(2, 0), (2**40, 0), (3, 1)])
-def test_a_piece_that_does_not_fit_its_snapshot_is_refused(size: int, offset: int) -> None:
+def test_chunk_that_does_not_fit_the_snapshot_size_is_refused(size: int, offset: int) -> None:
     stage = led_cluster()
     stage.inject("L1", "L2", SnapshotChunk(3, "0" * 16, size, b"", offset, b"abc"))
     assert len(refusals(stage, "L2")) == 1
 
 
-def test_pieces_of_two_snapshots_and_duplicates_do_not_multiply_questions() -> None:
+def test_duplicate_chunks_and_chunks_of_other_snapshots_trigger_no_requests() -> None:
     stage = led_cluster()
     first = SnapshotChunk(9, "1" * 16, 900, b"other", 0, b"x" * 300)
     stage.inject("L1", "L2", first)
@@ -326,7 +322,7 @@ def test_pieces_of_two_snapshots_and_duplicates_do_not_multiply_questions() -> N
     assert makes_progress(stage)
 
 
-def test_a_question_for_all_of_the_history_costs_no_more_than_a_page() -> None:
+def test_catch_up_request_for_a_huge_range_gets_a_single_reply() -> None:
     stage = led_cluster()
     stage.inject("L1", "L2", CatchUpRequest(1, MAX_INSTANCE - 1))
     (reply,) = stage.waiting("catch-up-reply")

@@ -57,45 +57,45 @@ def test_a_value_that_is_known_as_chosen_is_never_replaced() -> None:
     assert [row.value for row in log.rows] == [NOOP, command(1)]
 
 
-def test_a_command_chosen_twice_has_its_effect_once_and_its_first_reply() -> None:
+def test_command_chosen_twice_is_applied_once_and_keeps_its_first_reply() -> None:
     log, rows = learn(command(1), command(2), command(1))
     assert [row.duplicate_of for row in rows] == [None, None, 1]
     assert log.tail.skipped == {(3, 0)}
     assert log.reply(command(1)) == (1, "ok")
 
 
-def test_the_same_sequence_of_two_clients_is_two_commands() -> None:
+def test_same_sequence_from_two_clients_is_not_a_duplicate() -> None:
     _, rows = learn(command(1, client="c"), command(1, client="d"))
     assert [row.duplicate_of for row in rows] == [None, None]
 
 
-def test_commands_that_are_outstanding_together_are_applied_in_whatever_order_chosen() -> None:
+def test_concurrent_commands_are_applied_in_log_order_not_sequence_order() -> None:
     log, rows = learn(command(3), command(1), command(2))
     assert [row.result for row in rows] == ["ok", "ok", "ok"]
     assert [log.reply(command(s)) for s in (1, 2, 3)] == [(2, "ok"), (3, "ok"), (1, "ok")]
 
 
-def test_a_reply_is_remembered_until_the_client_says_that_it_has_it() -> None:
+def test_reply_is_cached_until_the_client_acknowledges_it() -> None:
     log, _ = learn(command(1), command(2), command(3, oldest=2))
     assert log.reply(command(1)) is None
     assert log.reply(command(2)) == (2, "ok")
 
 
-def test_a_late_copy_of_a_forgotten_command_still_has_no_effect() -> None:
+def test_duplicate_is_skipped_even_after_its_cached_reply_is_dropped() -> None:
     log, rows = learn(command(1), command(2, oldest=2), command(1))
     assert rows[2].duplicate_of is not None
     assert log.tail.skipped == {(3, 0)}
     assert log.reply(command(1)) is None
 
 
-def test_a_no_op_has_no_command_and_no_result_but_moves_the_state() -> None:
+def test_no_op_has_no_result_but_advances_the_state_hash() -> None:
     before = ReplicatedLog().state
     log, (row,) = learn(NOOP)
     assert (row.command, row.result, row.duplicate_of) == (None, None, None)
     assert log.state == row.state != before
 
 
-def test_text_bytes_and_a_no_op_that_look_alike_make_different_histories() -> None:
+def test_similar_text_bytes_and_no_op_give_different_state_hashes() -> None:
     values: list[Value] = [
         Command("c", 1, "0", 1, 1),
         Command("c", 1, b"0", 1, 1),
@@ -109,7 +109,7 @@ def test_text_bytes_and_a_no_op_that_look_alike_make_different_histories() -> No
 
 
 @pytest.mark.parametrize("length", [1, PREHASH_LENGTH])
-def test_results_that_differ_make_different_histories(length: int) -> None:
+def test_different_results_give_different_state_hashes(length: int) -> None:
     states = []
     for word in "xy":
         log = new_log()
@@ -142,7 +142,9 @@ def test_the_order_of_learning_makes_no_difference_to_the_history(
 
 
 @given(histories, histories)
-def test_equal_states_mean_equal_effects(first: list[Value], second: list[Value]) -> None:
+def test_equal_state_hashes_imply_the_same_applied_commands(
+    first: list[Value], second: list[Value]
+) -> None:
     (one, rows_one), (two, rows_two) = learn(*first), learn(*second)
     if rows_one != rows_two:
         assert one.state != two.state or _effects(rows_one) == _effects(rows_two)

@@ -38,7 +38,7 @@ def round_mark(stage: Stage) -> int:
     return max(at for at, record in enumerate(records, 1) if isinstance(record, RoundRecord))
 
 
-def test_an_accept_a_reply_and_a_beat_depend_on_the_round_however_much_was_learned_since() -> None:
+def test_leader_messages_wait_for_the_round_record_but_not_for_chosen_records() -> None:
     stage = with_primary()
     assert isinstance(stage.records["L2"][-1], ChosenRecord)
     command = Command("C1", 2, "second", 1, SESSION)
@@ -55,7 +55,7 @@ def test_an_accept_a_reply_and_a_beat_depend_on_the_round_however_much_was_learn
     assert {out.after for out in (*accepts, *replies, *beats)} == {round_mark(stage)}
 
 
-def test_after_a_restart_everything_said_depends_on_what_the_disk_had() -> None:
+def test_prepare_after_a_restart_waits_for_the_new_round_record() -> None:
     stage = with_primary()
     had = len(stage.records["L2"])
     stage.restart("L2")

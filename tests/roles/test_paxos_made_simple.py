@@ -64,7 +64,7 @@ def test_2_2_p1_an_acceptor_accepts_the_first_proposal_that_it_receives() -> Non
     assert protocol.state is AcceptorState.ACCEPTED
 
 
-def test_2_2_p1a_it_accepts_iff_it_has_not_responded_to_a_higher_prepare() -> None:
+def test_2_2_p1a_an_acceptor_accepts_iff_it_has_not_promised_a_higher_number() -> None:
     """P1a: "... iff it has not responded to a prepare request having a number greater than n"."""
     protocol = PaxosAcceptorProtocol(1)
     protocol.transition(Prepare(HIGH, 1, 1, 1))
@@ -90,7 +90,7 @@ def test_2_2_p2c_the_proposer_takes_the_value_of_the_highest_numbered_report() -
     assert protocol.propose(NOOP) == Y
 
 
-def test_2_2_with_no_report_the_proposer_is_free() -> None:
+def test_2_2_the_proposer_may_pick_any_value_if_no_promise_reports_one() -> None:
     """2.2: "... or is any value if the responses reported no proposals"."""
     protocol = PaxosLeaderProtocol(1, LOW, THREE)
     protocol.transition(PromiseReceived("A1", None))
@@ -106,7 +106,7 @@ def test_2_2_phase_1b_a_promise_reports_the_highest_numbered_proposal_accepted()
     assert protocol.report() == AcceptedReport(1, LOW, X)
 
 
-def test_2_3_every_learner_hears_from_every_acceptor() -> None:
+def test_2_3_an_acceptor_sends_its_vote_to_every_learner() -> None:
     """2.3: "have each acceptor, whenever it accepts a proposal, respond to all learners"."""
     stage = Stage()
     stage.inject("L1", "A1", Accept(LOW, 1, X, 0))
@@ -129,7 +129,7 @@ def test_2_4_progress_needs_one_distinguished_proposer_and_safety_does_not() -> 
     assert len(stage.answers()) == 5
 
 
-def test_2_5_an_acceptor_remembers_across_a_restart() -> None:
+def test_2_5_an_acceptor_keeps_its_vote_across_a_restart() -> None:
     """2.5: it "records its intended response in stable storage before actually sending" it."""
     stage = Stage()
     stage.inject("L1", "A1", Accept(LOW, 1, X, 0))
@@ -161,7 +161,7 @@ def test_3_phase_1_is_executed_once_for_infinitely_many_instances() -> None:
     assert len(stage.history("L2")) == 20
 
 
-def test_3_a_new_leader_proposes_what_it_finds_and_fills_the_gap_with_no_ops() -> None:
+def test_3_a_new_leader_reproposes_reported_values_and_fills_gaps_with_no_ops() -> None:
     """Section 3, the example: commands 1-134, 138 and 139 are known as chosen.
 
     Phase 1 is run for 135-137 and everything above 139. It "determines the value to be proposed in
@@ -213,7 +213,7 @@ def test_3_a_new_leader_proposes_what_it_finds_and_fills_the_gap_with_no_ops() -
     ]
 
 
-def test_3_commands_need_not_wait_for_the_gap_but_are_not_executed_before_it() -> None:
+def test_3_commands_after_a_gap_are_chosen_but_not_executed() -> None:
     """Section 3: a leader may propose 142 before it knows 141 as chosen; execution is in order."""
     stage = Stage()
     stage.run(1.0)

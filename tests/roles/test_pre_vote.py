@@ -42,7 +42,7 @@ def test_a_follower_cut_off_from_the_primary_catches_up_from_another_leader() ->
 
 
 @pytest.mark.parametrize("heard_by", [ACCEPTORS, ("A1", "A2")])
-def test_a_follower_that_is_cut_off_from_the_primary_only_leaves_it_alone(
+def test_follower_cut_off_only_from_the_primary_starts_no_election(
     led_by_l2: Stage, heard_by: tuple[str, ...]
 ) -> None:
     stage = led_by_l2
@@ -64,7 +64,7 @@ def test_pre_vote_does_not_delay_suspecting_a_failed_primary(led_by_l2: Stage) -
     assert len(stage.happened("primary", "L1")) == 1
 
 
-def test_a_deaf_primary_does_not_count_though_every_acceptor_hears_it(led_by_l2: Stage) -> None:
+def test_primary_that_can_send_but_not_receive_from_acceptors_is_replaced(led_by_l2: Stage) -> None:
     stage = led_by_l2
     stage.cut |= {(acceptor, "L2") for acceptor in ACCEPTORS}
     stage.submit("x")
@@ -86,7 +86,9 @@ def test_a_leader_starts_no_election_until_it_reaches_a_quorum(
     assert suspects_at(stage) < 10.0 + 1.0 + 1.1
 
 
-def test_acceptors_that_have_heard_nobody_since_they_started_name_nobody(led_by_l2: Stage) -> None:
+def test_restarted_acceptors_report_no_primary_and_do_not_delay_the_election(
+    led_by_l2: Stage,
+) -> None:
     stage = led_by_l2
     for node in (*ACCEPTORS, "L1", "L2"):
         stage.restart(node)

@@ -70,7 +70,7 @@ def test_no_order_of_delivery_breaks_agreement(story: list[tuple[str, int]], cla
 
 
 @given(stories, st.booleans())
-def test_after_the_storm_every_command_is_answered_exactly_once(
+def test_every_command_is_answered_exactly_once_after_faults_stop(
     story: list[tuple[str, int]], classic: bool
 ) -> None:
     stage = Stage(acceptors=3, leaders=2, classic=classic)
@@ -90,7 +90,7 @@ def test_after_the_storm_every_command_is_answered_exactly_once(
     assert len(applied) == len(set(applied)) == submitted
 
 
-def test_the_same_stories_catch_a_wrong_rule() -> None:
+def test_random_schedules_catch_an_acceptor_that_breaks_its_promise() -> None:
     """The net is not so wide that everything falls through."""
     for seed in range(2_000):
         rng = random.Random(seed)

@@ -25,7 +25,7 @@ def all_pairs_intersect(size: int, count: int) -> bool:
 
 
 @pytest.mark.parametrize("count", range(1, 8))
-def test_a_majority_is_the_smallest_size_of_which_any_two_sets_meet(count: int) -> None:
+def test_majority_is_the_smallest_size_at_which_all_quorums_intersect(count: int) -> None:
     assert all_pairs_intersect(majority(count), count)
     assert not all_pairs_intersect(majority(count) - 1, count) or majority(count) == 1
 

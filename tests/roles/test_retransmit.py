@@ -150,7 +150,7 @@ def test_a_slow_cluster_soon_gets_no_retransmissions() -> None:
         assert primary.window() == {"A1": 1, "A2": 1, "A3": 1}
 
 
-def test_a_slow_acceptor_is_waited_for_while_a_quick_one_is_asked_again_soon() -> None:
+def test_each_acceptor_has_its_own_retransmit_timeout() -> None:
     primary = Primary({"A1": 0.001, "A2": 0.5, "A3": NEVER})
     for _ in range(4):
         primary.window()
@@ -164,7 +164,7 @@ def test_a_slow_acceptor_is_waited_for_while_a_quick_one_is_asked_again_soon() -
     assert len(primary.send_times("A2", lost)) == 1
 
 
-def test_a_silent_acceptor_is_asked_ever_more_rarely_and_at_once_when_it_is_heard() -> None:
+def test_retransmits_to_a_silent_acceptor_back_off_until_it_responds() -> None:
     primary = Primary({"A1": 0.01, "A2": NEVER, "A3": NEVER})
     primary.propose()
     primary.wait(3.7)

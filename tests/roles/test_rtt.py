@@ -34,7 +34,7 @@ def test_jitter_never_makes_the_timeout_shorter_than_the_rtt(
     assert min(jittered(estimator.timeout, rng) for _ in range(1_000)) >= 0.5
 
 
-def test_the_wait_doubles_up_to_a_bound_until_anything_is_heard() -> None:
+def test_timeout_doubles_up_to_a_cap_until_backoff_is_reset() -> None:
     estimator = estimator_after(0.2 * MIN_JITTER_FACTOR)
     usual, waits = estimator.timeout, []
     for _ in range(2_000):

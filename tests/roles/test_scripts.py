@@ -360,16 +360,16 @@ ALL_WRONG_RULES = {
 }
 
 
-def test_every_script_shows_a_rule_and_every_rule_has_its_script() -> None:
+def test_every_script_is_listed_for_a_rule_and_every_rule_has_a_script() -> None:
     assert set(RULES.values()) == {path.stem for path in SCRIPTS}
 
 
-def test_every_wrong_rule_made_for_the_scripts_is_shown_by_one() -> None:
+def test_every_wrong_rule_is_assigned_a_script() -> None:
     assert set(rules_of(wrong_rules)) <= set(SHOWN_BY) <= set(ALL_WRONG_RULES)
 
 
 @pytest.mark.parametrize(("name", "script"), SHOWN_BY.items())
-def test_a_script_goes_another_way_under_a_wrong_rule(name: str, script: str) -> None:
+def test_wrong_rule_changes_the_output_of_its_script(name: str, script: str) -> None:
     rule = ALL_WRONG_RULES[name]
     part = next(part for right, part in PARTS.items() if issubclass(rule, right))
     text = (Path(__file__).parent / "scripts" / f"{script}.txt").read_text(encoding="utf-8")

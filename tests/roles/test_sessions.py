@@ -54,7 +54,7 @@ def test_sessions_survive_restarts_of_every_node(unanswered: Stage, leader: str)
     assert counter_value(unanswered, leader) == "1"
 
 
-def test_a_client_that_skips_sequences_makes_a_session_forget_no_more_than_it_holds() -> None:
+def test_dropping_cached_replies_handles_a_huge_sequence_jump() -> None:
     session = Session("C1", 1, replies={1: (1, "a"), 2: (2, "b"), 9: (3, "c")})
     session.forget_before(2)
     assert list(session.replies) == [2, 9]

@@ -26,7 +26,7 @@ def snapshot_of(machine: bytes) -> Snapshot:
     return Snapshot(7, "0" * 16, SnapshotBody.of(machine, Sessions()))
 
 
-def test_every_part_of_a_body_is_that_of_the_stored_json() -> None:
+def test_any_slice_of_a_snapshot_body_matches_the_stored_json() -> None:
     rng = random.Random(1)
     for size in range(12):
         machine = rng.randbytes(size)
@@ -68,7 +68,7 @@ def test_a_streamed_snapshot_has_the_bytes_of_a_packed_one() -> None:
     assert b"".join(streamed) == pack_batch([*map(pack, records)], 4, 2)
 
 
-def test_the_log_writes_a_snapshot_without_a_copy_and_reads_it_with_one(tmp_path: Path) -> None:
+def test_disk_writes_a_snapshot_without_copying_and_reads_it_with_one_copy(tmp_path: Path) -> None:
     size = 16 * PIECE_BYTES
     record = SnapshotRecord(snapshot_of(bytes(size)))
     disk = DurableDisk(tmp_path, "cluster", "L1", create=True)
@@ -84,7 +84,7 @@ def test_the_log_writes_a_snapshot_without_a_copy_and_reads_it_with_one(tmp_path
         disk.close()
 
 
-def test_a_state_beyond_the_limit_is_reported_and_a_leader_still_catches_up(
+def test_state_too_large_to_snapshot_is_reported_and_catch_up_uses_the_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("paxos_engine.roles.log.MAX_SNAPSHOT_BYTES", 4000)

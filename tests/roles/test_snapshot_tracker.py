@@ -24,7 +24,7 @@ def tracker_with(**reached: int) -> SnapshotTracker:
         (("L2", "L3", "L4", "L5"), 10),
     ],
 )
-def test_a_majority_of_those_that_are_not_written_off_covers_what_is_dropped(
+def test_compaction_point_needs_a_majority_of_leaders_not_written_off(
     gone: tuple[str, ...], covered: int
 ) -> None:
     known = tracker_with(L1=10, L2=20, L3=30, L4=40, L5=50)
@@ -32,7 +32,7 @@ def test_a_majority_of_those_that_are_not_written_off_covers_what_is_dropped(
     assert known.compaction_point == covered
 
 
-def test_of_two_leaders_one_alone_is_enough_only_once_the_other_is_written_off() -> None:
+def test_one_of_two_leaders_compacts_alone_only_if_the_other_is_written_off() -> None:
     known = tracker_with(L1=50, L2=0)
     assert known.compaction_point == 0
     known.write_off(("L2",))
@@ -57,7 +57,7 @@ def test_a_late_report_from_a_written_off_leader_does_not_count_on_its_return() 
     assert known.compaction_point == 0
 
 
-def test_no_leader_writes_itself_off_and_no_stranger_counts() -> None:
+def test_tracker_ignores_its_own_write_off_and_reports_from_non_leaders() -> None:
     known = tracker_with(L1=50, L2=40)
     known.write_off(("L1", "L2"))
     known.update("A1", 1000)

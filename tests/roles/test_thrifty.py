@@ -24,7 +24,7 @@ def accept_receivers(stage: Stage) -> set[str]:
     return {envelope.to for envelope in stage.waiting("accept")}
 
 
-def test_an_accept_goes_to_a_quorum_and_to_the_other_leader_which_has_to_learn_its_value() -> None:
+def test_thrifty_accept_goes_to_one_quorum_and_the_other_leader() -> None:
     stage = with_primary()
     stage.submit("x")
     stage.deliver("request")
@@ -51,7 +51,7 @@ def test_a_retransmission_goes_to_every_acceptor_that_has_not_voted() -> None:
     assert stage.history("L1") == stage.history("L2") != []
 
 
-def test_a_prepare_still_goes_to_all() -> None:
+def test_prepare_still_goes_to_every_acceptor() -> None:
     stage = with_primary(classic=True)
     stage.submit("x")
     stage.deliver("request")
@@ -61,7 +61,7 @@ def test_a_prepare_still_goes_to_all() -> None:
     assert len(accept_receivers(stage) - {"L1"}) == 3
 
 
-def test_the_instances_take_turns_so_that_all_acceptors_share_the_work() -> None:
+def test_quorums_rotate_so_that_acceptors_share_the_load_evenly() -> None:
     everyone = FIVE.acceptors
     work = Counter(a for instance in range(1, 11) for a in FIVE.pick_phase2(instance, everyone))
     assert work == dict.fromkeys(everyone, 6)
@@ -73,7 +73,7 @@ def test_a_silent_acceptor_is_used_only_if_the_quorum_needs_it() -> None:
         assert {"A2", "A5"} < set(FIVE.pick_phase2(instance, {"A2", "A5"}))
 
 
-def test_an_acceptor_that_fell_silent_is_not_asked_any_more() -> None:
+def test_failed_acceptor_is_left_out_of_the_thrifty_quorum() -> None:
     stage = with_primary()
     stage.fail("A2")
     stage.run(2.0)
@@ -82,6 +82,6 @@ def test_an_acceptor_that_fell_silent_is_not_asked_any_more() -> None:
     assert "A2" not in accept_receivers(stage)
 
 
-def test_a_quorum_of_phase_2_may_be_small_and_then_a_few_are_asked() -> None:
+def test_thrifty_quorum_has_the_flexible_phase_2_size() -> None:
     flexible = Quorums(FIVE.acceptors, phase1=4, phase2=2)
     assert len(flexible.pick_phase2(7, FIVE.acceptors)) == 2

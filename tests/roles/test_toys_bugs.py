@@ -128,7 +128,7 @@ RULES = [
 
 
 @pytest.mark.parametrize(("play", "chosen", "role", "wrong"), RULES)
-def test_the_right_rule_keeps_what_is_chosen_and_the_wrong_one_breaks_it(
+def test_correct_rule_keeps_agreement_and_wrong_rule_breaks_it(
     play: Callable[[Stage], None], chosen: Command, role: str, wrong: type
 ) -> None:
     right = Stage(acceptors=3)
@@ -160,7 +160,7 @@ def test_the_highest_number_wins_over_the_most_common_value() -> None:
 
 
 @pytest.mark.parametrize("rule", [None, CountsMessages])
-def test_a_duplicated_datagram_is_no_second_vote(rule: type[CountsMessages] | None) -> None:
+def test_duplicated_vote_is_counted_once(rule: type[CountsMessages] | None) -> None:
     """S18: only A1 accepts X, its answer comes twice; L2 then has Y chosen by A2 and A3."""
 
     def only_a1(stage: Stage) -> None:
@@ -246,7 +246,7 @@ def test_a_proposal_number_is_never_used_again_after_a_restart(forget: bool) -> 
         assert stage.history("L1") == []
 
 
-def test_a_duplicated_accept_is_answered_again_and_kills_nobody() -> None:
+def test_duplicated_accept_is_acknowledged_again_but_stored_once() -> None:
     """S19: the toy's acceptor ran into an assertion."""
     stage = Stage(acceptors=3)
     vote(stage, N1, X, "A1")
@@ -264,9 +264,7 @@ def test_numbers_are_ordered_by_round_then_rank() -> None:
     assert ProposalNumber(3, 9) < ProposalNumber(3, 10)
 
 
-def test_a_refused_proposal_is_told_the_promised_number_and_retried_higher_in_its_instance() -> (
-    None
-):
+def test_nack_carries_the_promised_number_and_the_leader_retries_above_it() -> None:
     stage = Stage(acceptors=3, leaders=1)
     stage.run(0.5)
     for acceptor in stage.acceptors:
@@ -292,7 +290,7 @@ def test_a_lost_accept_is_sent_again_without_waiting_for_gap_filling() -> None:
     assert not stage.happened("gap_found")
 
 
-def test_the_client_finds_the_primary_and_hears_once() -> None:
+def test_client_is_redirected_to_the_primary_and_answered_once() -> None:
     stage = Stage(acceptors=3)
     stage.run(1.0)
     stage.submit("x")
@@ -304,7 +302,7 @@ def test_the_client_finds_the_primary_and_hears_once() -> None:
     assert len(stage.answers()) == 1
 
 
-def test_a_leader_that_wakes_up_catches_up_from_its_peer() -> None:
+def test_recovered_leader_catches_up_from_its_peer() -> None:
     stage = Stage(acceptors=3)
     stage.run(1.0)
     stage.fail("L1")

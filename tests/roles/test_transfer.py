@@ -50,7 +50,7 @@ def test_a_duplicated_chunk_triggers_only_one_request(stage: Stage) -> None:
     assert len(stage.waiting("snapshot-request", "L1")) == 1
 
 
-def test_a_lost_piece_is_asked_for_again_from_where_the_transfer_stands(stage: Stage) -> None:
+def test_lost_chunk_is_requested_again_at_the_current_offset(stage: Stage) -> None:
     ask_for_the_snapshot(stage)
     stage.deliver("snapshot-chunk", to="L1")
     stage.deliver("snapshot-request", "L1")
@@ -61,7 +61,7 @@ def test_a_lost_piece_is_asked_for_again_from_where_the_transfer_stands(stage: S
     assert {message.offset for message in asked} == {40}  # type: ignore[union-attr]
 
 
-def test_a_newer_snapshot_of_the_sender_does_not_begin_the_transfer_anew(stage: Stage) -> None:
+def test_newer_snapshot_on_the_sender_does_not_restart_the_transfer(stage: Stage) -> None:
     ask_for_the_snapshot(stage)
     sender = stage.waiting("snapshot-chunk", to="L1")[0].sender
     stage.deliver("snapshot-chunk", to="L1")
@@ -76,7 +76,7 @@ def test_a_newer_snapshot_of_the_sender_does_not_begin_the_transfer_anew(stage: 
     assert (piece.applied, piece.offset) == (request.applied, 40)  # type: ignore[union-attr]
 
 
-def test_a_sender_that_dies_is_left_for_a_peer_with_another_snapshot(stage: Stage) -> None:
+def test_transfer_switches_to_another_peer_when_the_sender_fails(stage: Stage) -> None:
     ask_for_the_snapshot(stage)
     sender = stage.waiting("snapshot-chunk", to="L1")[0].sender
     stage.deliver("snapshot-chunk", to="L1")

@@ -35,7 +35,7 @@ def test_case_spaces_and_quotes_are_normalised(typed: str, value: str) -> None:
 @pytest.mark.parametrize(
     "value", ['set k {"a": 1}', 'set k "a" or "b"', "set it's 'tis", "SETTLE up", '"X"', '"']
 )
-def test_other_text_is_kept(value: str) -> None:
+def test_text_that_needs_no_normalising_is_unchanged(value: str) -> None:
     assert parse_value(value) == value
 
 
@@ -88,7 +88,7 @@ def test_words_from_a_shell_are_read_as_the_same_line_in_the_console() -> None:
         (["hello", "big world"], "hello big world"),
     ],
 )
-def test_other_groupings_of_words_are_joined(words: list[str], value: str) -> None:
+def test_shell_arguments_are_joined_however_they_are_grouped(words: list[str], value: str) -> None:
     assert parse_words(words) == value
 
 

@@ -53,9 +53,7 @@ def with_history(missed: int) -> Cluster:
 
 
 @pytest.mark.parametrize("missed", [10_000, pytest.param(100_000, marks=pytest.mark.soak)])
-def test_a_leader_that_missed_a_long_history_gets_it_in_batches_with_visible_progress(
-    missed: int,
-) -> None:
+def test_lagging_leader_catches_up_in_bounded_batches_and_reports_progress(missed: int) -> None:
     cluster = with_history(missed)
     reader, view = cluster.trace.reader(), cluster.new_view()
     asked: list[CatchUpAsked] = []

@@ -117,14 +117,14 @@ def test_a_submitted_value_is_chosen_and_every_leader_learns_it(cluster: Cluster
     assert converged_history(cluster) == [(reply.instance, "x")]
 
 
-def test_text_and_bytes_come_back_as_they_went_in(cluster: Cluster) -> None:
+def test_text_and_bytes_values_round_trip_unchanged(cluster: Cluster) -> None:
     values = ["text", b"\x00\xff bytes", "漢字", "", "\udc80 half a character"]
     for value in values:
         cluster.submit(value).result(WAIT_TIMEOUT)
     assert [value for _, value in converged_history(cluster)] == values
 
 
-def test_the_higher_port_leads_at_first(cluster: Cluster) -> None:
+def test_leader_with_the_higher_port_is_the_first_primary(cluster: Cluster) -> None:
     assert (
         cluster.ports["L2"] > cluster.ports["L1"] > max(cluster.ports[a] for a in cluster.acceptors)
     )
@@ -170,7 +170,7 @@ def test_a_primary_cut_off_with_a_minority_decides_nothing_and_catches_up(alert:
 
 @pytest.mark.parametrize("mode", ["multi", "classic"])
 @pytest.mark.parametrize("profile", ["calm", "jittery", "lossy", "hostile"])
-def test_under_every_profile_the_history_stays_one(mode: str, profile: str) -> None:
+def test_leaders_agree_under_every_fault_profile(mode: str, profile: str) -> None:
     with Cluster(ClusterConfig(mode=mode, profile=profile, seed=5)) as cluster:
         values = [f"v{n}" for n in range(40)]
         submit_all(cluster, values)
@@ -181,7 +181,7 @@ def test_under_every_profile_the_history_stays_one(mode: str, profile: str) -> N
     assert cluster.checked == ""
 
 
-def test_by_the_toys_election_the_higher_port_comes_back_to_lead() -> None:
+def test_port_election_returns_leadership_to_the_recovered_higher_port() -> None:
     with Cluster(ClusterConfig(election="port", election_timeout=0.5)) as cluster:
         until(lambda: primaries(cluster) == ["L2"])
         fail(cluster, "L2")
@@ -191,14 +191,12 @@ def test_by_the_toys_election_the_higher_port_comes_back_to_lead() -> None:
         assert cluster.submit("x").result(WAIT_TIMEOUT)
 
 
-def test_one_leader_and_one_acceptor_are_a_cluster() -> None:
+def test_cluster_works_with_one_leader_and_one_acceptor() -> None:
     with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
         assert cluster.submit("x").result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
-def test_subscribers_are_told_every_command_in_order_from_where_they_ask(
-    cluster: Cluster,
-) -> None:
+def test_subscribers_get_commands_in_order_from_the_requested_instance(cluster: Cluster) -> None:
     received: list[ChosenCommand] = []
     live = cluster.subscribe(received.append)
     submit_all(cluster, [f"v{n}" for n in range(20)])
@@ -211,7 +209,7 @@ def test_subscribers_are_told_every_command_in_order_from_where_they_ask(
     assert live.get(0.01) is None
 
 
-def test_commands_that_share_instances_are_answered_applied_and_told_one_by_one() -> None:
+def test_batched_commands_are_answered_applied_and_published_individually() -> None:
     values = [f"incr k{n % 7}" for n in range(700)]
     clock = Clock()
     with Cluster(
@@ -230,7 +228,7 @@ def test_commands_that_share_instances_are_answered_applied_and_told_one_by_one(
         assert cluster.violation is None
 
 
-def test_a_distinguished_learner_tells_the_other_which_takes_over_where_it_fails() -> None:
+def test_distinguished_learner_sends_decisions_and_survives_failover() -> None:
     with Cluster(ClusterConfig(distinguished=True, thrifty=True)) as cluster:
         reader = cluster.trace.reader()
         submit_all(cluster, [f"v{n}" for n in range(50)])
@@ -246,7 +244,7 @@ def test_a_distinguished_learner_tells_the_other_which_takes_over_where_it_fails
         assert cluster.violation is None
 
 
-def test_commands_that_share_instances_survive_a_restart_of_everything(tmp_path: Path) -> None:
+def test_batched_commands_survive_a_cluster_restart(tmp_path: Path) -> None:
     config = ClusterConfig(batch=64, data_dir=tmp_path / "disks", snapshot_every=3)
     with Cluster(config) as cluster:
         first = [f.result(WAIT_TIMEOUT) for f in [*map(cluster.submit, ["incr k"] * 200)]]
@@ -271,13 +269,13 @@ def test_a_slow_subscriber_blocks_nobody_and_misses_nothing(cluster: Cluster) ->
     until(lambda: received == list(range(2, 32)))
 
 
-def test_a_value_too_large_is_refused_at_once_in_one_line(cluster: Cluster) -> None:
+def test_oversized_value_is_refused_at_submit(cluster: Cluster) -> None:
     with pytest.raises(ValueError, match="60,000"):
         cluster.submit("x" * 60_001)
     assert cluster.submit("x" * 59_000).result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
-def test_garbage_sent_to_every_port_is_counted_shown_and_dropped(cluster: Cluster) -> None:
+def test_garbage_datagrams_are_refused_and_traced_by_every_node(cluster: Cluster) -> None:
     reader = cluster.trace.reader()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
         for port in cluster.ports.values():
@@ -293,7 +291,7 @@ def test_garbage_sent_to_every_port_is_counted_shown_and_dropped(cluster: Cluste
     assert cluster.submit("still alive").result(WAIT_TIMEOUT)
 
 
-def test_no_gap_is_left_when_it_is_asked_to_be_filled(cluster: Cluster) -> None:
+def test_fill_gaps_adds_nothing_when_there_are_no_gaps(cluster: Cluster) -> None:
     submit_all(cluster, ["a", "b"])
     cluster.fill_gaps()
     submit_all(cluster, ["c"])
@@ -342,14 +340,14 @@ def test_a_recording_respects_the_happens_before_order(
     assert order_violations(recording) == []
 
 
-def test_each_breach_of_the_order_would_be_seen(recording: list[Entry]) -> None:
+def test_order_check_detects_each_kind_of_reordered_event(recording: list[Entry]) -> None:
     for kind in (Sent, AcceptedValue, Synced, Submitted, Delivered):
         later = [e for e in recording if isinstance(e.event, kind)]
         others = [e for e in recording if not isinstance(e.event, kind)]
         assert order_violations([*others, *later]), kind.name
 
 
-def test_a_recording_that_cannot_be_written_is_one_line(tmp_path: Path) -> None:
+def test_unwritable_recording_path_raises_recorder_error(tmp_path: Path) -> None:
     with pytest.raises(RecorderError, match="cannot"):
         Cluster(ClusterConfig(record=tmp_path / "no" / "such" / "folder.jsonl"))
 
@@ -372,9 +370,7 @@ def test_a_recording_that_cannot_be_written_is_one_line(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_a_configuration_that_cannot_run_is_one_clear_line(
-    wrong: dict[str, object], words: str
-) -> None:
+def test_invalid_config_raises_a_one_line_error(wrong: dict[str, object], words: str) -> None:
     with pytest.raises(ConfigError) as caught:
         ClusterConfig(**wrong)  # type: ignore[arg-type]
     assert words in str(caught.value)
@@ -386,7 +382,7 @@ def test_an_even_number_of_acceptors_is_allowed_and_explained() -> None:
     assert "2 may fail" in ClusterConfig(acceptors=5).explain()
 
 
-def test_a_port_in_use_is_named_and_nothing_stays_open() -> None:
+def test_port_in_use_error_names_the_port() -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as taken:
         taken.bind(("127.0.0.1", 0))
         port = taken.getsockname()[1]
@@ -394,12 +390,12 @@ def test_a_port_in_use_is_named_and_nothing_stays_open() -> None:
             Cluster(ClusterConfig(base_port=min(port, 65_000) if port <= 65_000 else port - 7))
 
 
-def test_no_such_node_is_a_clear_error(cluster: Cluster) -> None:
+def test_failing_an_unknown_node_raises_key_error(cluster: Cluster) -> None:
     with pytest.raises(KeyError, match="there is no node A9"):
         cluster.fail("A9")
 
 
-def test_a_stopped_cluster_leaves_no_thread_and_no_socket_and_tells_who_waits() -> None:
+def test_stop_frees_threads_and_sockets_and_fails_pending_commands() -> None:
     before = set(threading.enumerate())
     cluster = Cluster()
     cluster.start()
@@ -417,7 +413,7 @@ def test_a_stopped_cluster_leaves_no_thread_and_no_socket_and_tells_who_waits() 
         again.bind(("127.0.0.1", cluster.ports["L1"]))
 
 
-def test_a_cluster_that_was_never_started_stops_too() -> None:
+def test_cluster_can_be_stopped_without_being_started() -> None:
     Cluster().stop()
 
 
@@ -448,7 +444,7 @@ def test_a_signal_ends_a_program_that_uses_the_engine(number: signal.Signals) ->
     assert output.strip() == b"['MainThread']"
 
 
-def test_a_checker_that_falls_behind_makes_commands_wait_and_never_a_node(
+def test_lagging_checker_blocks_new_commands_but_not_heartbeats(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("paxos_engine.runtime.observers.MAX_BACKLOG", 0)
@@ -467,9 +463,7 @@ def test_a_checker_that_falls_behind_makes_commands_wait_and_never_a_node(
     assert future.result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
-def test_stopping_leaves_no_future_without_an_end_and_no_subscription_open(
-    cluster: Cluster,
-) -> None:
+def test_stop_resolves_every_future_and_closes_subscriptions(cluster: Cluster) -> None:
     futures = [cluster.submit(f"v{n}") for n in range(5_000)]
     cluster.stop()
     assert all(future.done() for future in futures)
@@ -478,7 +472,7 @@ def test_stopping_leaves_no_future_without_an_end_and_no_subscription_open(
     assert list(cluster.subscribe()) == []
 
 
-def test_waiting_for_a_command_ends_in_time_although_there_is_other_news(cluster: Cluster) -> None:
+def test_subscription_get_times_out_despite_heartbeat_traffic(cluster: Cluster) -> None:
     subscription = cluster.subscribe(from_instance=1_000_000)
     waiting = threading.Thread(target=subscription.get, args=(0.2,))
     waiting.start()

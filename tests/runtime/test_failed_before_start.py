@@ -19,9 +19,7 @@ def until(holds: Callable[[], object]) -> None:
 
 
 @pytest.mark.parametrize("done", ["failed", "paused", "crashed"])
-def test_a_node_with_records_is_down_from_the_start_until_it_recovers(
-    tmp_path: Path, done: str
-) -> None:
+def test_node_taken_down_before_start_stays_down_until_recovered(tmp_path: Path, done: str) -> None:
     config = ClusterConfig(leaders=1, acceptors=1, data_dir=tmp_path / "data")
     with Cluster(config) as cluster:
         cluster.submit("x").result(timeout=60)

@@ -100,7 +100,9 @@ def cancelled(*args: object) -> NoReturn:
         ({"snapshot": lambda _: "text"}, r"snapshot\(\) failed .* bytes"),
     ],
 )
-def test_other_mistakes_of_a_machine_are_named(methods: dict[str, object], reason: str) -> None:
+def test_state_machine_errors_fail_the_cluster_with_the_reason(
+    methods: dict[str, object], reason: str
+) -> None:
     with (
         small(machine=sum_with(**methods), snapshot_every=2) as cluster,
         pytest.raises(ClusterFailed, match=reason),
@@ -108,7 +110,7 @@ def test_other_mistakes_of_a_machine_are_named(methods: dict[str, object], reaso
         ask(cluster, "1")
 
 
-def test_plain_text_and_numbers_in_changed_are_accepted(tmp_path: Path) -> None:
+def test_apply_may_return_plain_text_or_an_outcome_with_numeric_changes(tmp_path: Path) -> None:
     assert as_outcome("ok") == Outcome("ok")
     assert as_outcome(("ok", {1: 2, "k": None})) == Outcome("ok", (("1", "2"), ("k", None)))
     machine = sum_with(apply=lambda *_: Outcome("ok", (("total", 1),)))
@@ -118,7 +120,7 @@ def test_plain_text_and_numbers_in_changed_are_accepted(tmp_path: Path) -> None:
     assert judge_trace(tmp_path / "run.jsonl").damage is None
 
 
-def test_a_refused_snapshot_on_disk_prevents_the_start_and_is_kept(tmp_path: Path) -> None:
+def test_failed_restore_prevents_the_start_and_keeps_the_snapshot(tmp_path: Path) -> None:
     with small(machine=Sum, data_dir=tmp_path, snapshot_every=2) as cluster:
         assert [ask(cluster, "1") for _ in range(5)][-1] == "5"
     refusing = small(machine=sum_with(restore=bug), data_dir=tmp_path)
@@ -130,7 +132,9 @@ def test_a_refused_snapshot_on_disk_prevents_the_start_and_is_kept(tmp_path: Pat
         assert ask(again, "0") == "5"
 
 
-def test_a_refused_snapshot_of_a_peer_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
+def test_failed_restore_of_a_peers_snapshot_is_logged_once(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
     cluster = small(machine=sum_with(restore=bug), leaders=3, snapshot_every=2)
     cluster.fail("L1")
     with cluster:
@@ -142,7 +146,7 @@ def test_a_refused_snapshot_of_a_peer_is_logged_once(caplog: pytest.LogCaptureFi
     assert "in bug" in caplog.text
 
 
-def test_a_refused_snapshot_reaches_the_waiters_once_no_other_leader_is_left() -> None:
+def test_failed_restore_fails_commands_once_no_other_leader_is_left() -> None:
     cluster = small(machine=sum_with(restore=bug), leaders=3, snapshot_every=2)
     cluster.fail("L1")
     with cluster:
@@ -157,7 +161,7 @@ def test_a_refused_snapshot_reaches_the_waiters_once_no_other_leader_is_left() -
 
 
 @pytest.mark.parametrize("wipe_first", [True, False])
-def test_commands_end_when_one_leader_is_broken_and_the_other_wiped(wipe_first: bool) -> None:
+def test_commands_fail_when_one_leader_is_broken_and_the_other_wiped(wipe_first: bool) -> None:
     with small(machine=Sum) as cluster:
         cluster.fail("L1")
         if wipe_first:
@@ -169,7 +173,7 @@ def test_commands_end_when_one_leader_is_broken_and_the_other_wiped(wipe_first: 
             waiting.result(WAIT_TIMEOUT)
 
 
-def test_failed_disks_end_commands_only_when_no_quorum_is_left(
+def test_disk_failures_fail_commands_only_when_no_quorum_is_left(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     def full() -> NoReturn:
@@ -187,7 +191,7 @@ def test_failed_disks_end_commands_only_when_no_quorum_is_left(
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
-def test_a_clock_that_raises_ends_the_commands(threads: str) -> None:
+def test_exception_from_the_clock_fails_commands(threads: str) -> None:
     clocks = [time.monotonic]
     with Cluster(ClusterConfig(threads=threads), clock=lambda: clocks[-1]()) as cluster:  # noqa: PLW0108
         clocks.append(bug)

@@ -31,7 +31,7 @@ OPTIONS = [
 
 
 @pytest.mark.parametrize("options", one_in(5, OPTIONS), ids=str)
-def test_a_gap_is_filled_with_a_no_op_and_another_with_its_value(options, tmp_path):
+def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options, tmp_path):
     if "data_dir" in options:
         options = {"data_dir": tmp_path}
     with Cluster(ClusterConfig(**options)) as cluster:
@@ -48,7 +48,7 @@ def test_a_gap_is_filled_with_a_no_op_and_another_with_its_value(options, tmp_pa
     assert not cluster.failures
 
 
-def test_earlier_faults_and_failures_are_there_afterwards():
+def test_make_gap_preserves_existing_faults_and_failed_nodes():
     with Cluster() as cluster:
         cluster.fail("A1")
         cluster.fail("L1")

@@ -16,7 +16,7 @@ BEATS, BURST = 5, 3_000
 
 @pytest.mark.parametrize("size", [16, 8_000])
 @pytest.mark.parametrize("threads", ["one", "each"])
-def test_a_burst_keeps_no_heartbeat_from_the_other_leader(threads: str, size: int) -> None:
+def test_follower_receives_heartbeats_during_a_burst_of_commands(threads: str, size: int) -> None:
     """It would take over from a primary that is only busy."""
     clock = Clock()
     config = ClusterConfig(

@@ -76,7 +76,7 @@ def kinds(entries: list[Entry]) -> set[str]:
     return {entry.event.name for entry in entries}
 
 
-def test_at_level_everything_messages_are_told_and_every_rule_is_watched(demos: Demos) -> None:
+def test_level_everything_traces_messages_and_checks_every_invariant(demos: Demos) -> None:
     cluster, entries = demos(TraceLevel.EVERYTHING)
     assert kinds(entries) >= {*PROTOCOL, "sent", "delivered"}
     assert cluster.checked_rules == SafetyChecker.INVARIANTS
@@ -84,9 +84,7 @@ def test_at_level_everything_messages_are_told_and_every_rule_is_watched(demos: 
     assert cluster.agreed >= COMMANDS
 
 
-def test_at_level_protocol_what_nodes_do_is_told_without_a_message_and_most_rules_are_watched(
-    demos: Demos,
-) -> None:
+def test_level_protocol_omits_messages_and_checks_fewer_invariants(demos: Demos) -> None:
     cluster, entries = demos(TraceLevel.PROTOCOL)
     assert kinds(entries) >= PROTOCOL
     assert not kinds(entries) & MESSAGES
@@ -95,9 +93,7 @@ def test_at_level_protocol_what_nodes_do_is_told_without_a_message_and_most_rule
     assert cluster.agreed >= COMMANDS
 
 
-def test_at_level_counters_commands_are_answered_and_what_happens_is_only_counted(
-    demos: Demos,
-) -> None:
+def test_level_counters_only_counts_events_and_checks_nothing(demos: Demos) -> None:
     cluster, entries = demos(TraceLevel.COUNTERS)
     assert kinds(entries) == {"header"}
     assert (cluster.checked_rules, cluster.checked_events, cluster.agreed) == ((), 0, 0)
@@ -111,7 +107,7 @@ def test_at_level_counters_commands_are_answered_and_what_happens_is_only_counte
     assert cluster.counters["A2"]["received"] > 0
 
 
-def test_messages_are_counted_at_every_level_as_often_as_they_are_told(demos: Demos) -> None:
+def test_sent_counters_match_the_traced_messages(demos: Demos) -> None:
     cluster, entries = demos(TraceLevel.EVERYTHING)
     traced = Counter(entry.node for entry in entries if entry.event.name == "sent")
     assert {node: counts.get("sent", 0) for node, counts in cluster.counters.items()} == {
@@ -120,7 +116,9 @@ def test_messages_are_counted_at_every_level_as_often_as_they_are_told(demos: De
 
 
 @pytest.mark.parametrize("level", [TraceLevel.EVERYTHING, TraceLevel.PROTOCOL])
-def test_a_recording_says_its_level_and_can_be_checked(demos: Demos, level: TraceLevel) -> None:
+def test_recording_stores_its_trace_level_and_can_be_checked(
+    demos: Demos, level: TraceLevel
+) -> None:
     cluster, entries = demos(level)
     path = cluster.config.record
     assert path is not None
@@ -132,14 +130,14 @@ def test_a_recording_says_its_level_and_can_be_checked(demos: Demos, level: Trac
     assert judgement.rules == (*cluster.checked_rules, LINEARIZABLE)
 
 
-def test_there_is_nothing_to_record_at_level_counters(tmp_path: Path) -> None:
+def test_recording_is_refused_at_level_counters(tmp_path: Path) -> None:
     path = tmp_path / "trace.jsonl"
     with pytest.raises(ConfigError, match=r"nothing to record .* leave out .*trace\.jsonl"):
         ClusterConfig(trace_level=TraceLevel.COUNTERS, record=path)
     assert not path.exists()
 
 
-def test_two_values_chosen_for_an_instance_are_caught_without_messages() -> None:
+def test_two_chosen_values_are_detected_at_level_protocol() -> None:
     with Cluster(ClusterConfig(trace_level=TraceLevel.PROTOCOL, **QUICK)) as cluster:
         cluster.submit("x").result(WAIT_TIMEOUT)
         choose_twice(cluster)
@@ -163,9 +161,7 @@ class DivergingMachine(KeyValueStore):
 
 
 @pytest.mark.parametrize("level", [TraceLevel.EVERYTHING, TraceLevel.PROTOCOL])
-def test_leaders_whose_machines_differ_are_caught_at_every_level_that_is_checked(
-    level: TraceLevel,
-) -> None:
+def test_diverging_state_machines_are_detected_at_every_checked_level(level: TraceLevel) -> None:
     config = ClusterConfig(trace_level=level, machine=DivergingMachine, **QUICK)
     with Cluster(config) as cluster:
         cluster.submit("x").result(WAIT_TIMEOUT)
@@ -174,7 +170,7 @@ def test_leaders_whose_machines_differ_are_caught_at_every_level_that_is_checked
     assert cluster.violation.rule == "leaders apply the same history"
 
 
-def test_a_cluster_goes_on_from_its_disks_at_any_level(tmp_path: Path) -> None:
+def test_cluster_restarts_from_disk_at_any_trace_level(tmp_path: Path) -> None:
     for number, level in enumerate(TraceLevel, 1):
         config = ClusterConfig(
             machine=Stack, data_dir=tmp_path / "data", trace_level=level, **QUICK

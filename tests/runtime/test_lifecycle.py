@@ -99,7 +99,7 @@ def test_starting_a_running_cluster_changes_nothing() -> None:
         assert cluster.submit("x").result(WAIT_TIMEOUT)
 
 
-def test_a_cluster_that_cannot_start_leaves_nothing_behind(
+def test_failed_start_releases_threads_and_the_data_directory(
     small: ConfigFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail() -> None:
@@ -113,7 +113,7 @@ def test_a_cluster_that_cannot_start_leaves_nothing_behind(
     Cluster(small()).stop()
 
 
-def test_a_cluster_that_cannot_be_made_leaves_nothing_behind(
+def test_failed_constructor_releases_the_data_directory(
     small: ConfigFactory, tmp_path: Path
 ) -> None:
     def machine() -> KeyValueStore:
@@ -125,7 +125,7 @@ def test_a_cluster_that_cannot_be_made_leaves_nothing_behind(
 
 
 @pytest.mark.filterwarnings("ignore:unclosed:ResourceWarning")  # as Python says of any socket
-def test_an_unused_cluster_frees_its_directory(small: ConfigFactory) -> None:
+def test_garbage_collected_cluster_releases_its_data_directory(small: ConfigFactory) -> None:
     Cluster(small())
     gc.collect()
     Cluster(small()).stop()

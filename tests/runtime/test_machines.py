@@ -35,7 +35,7 @@ class Stack:
         self._words = json.loads(snapshot)
 
 
-def test_a_machine_of_ones_own_answers_and_outlives_restarts_and_snapshots(tmp_path: Path) -> None:
+def test_custom_state_machine_survives_snapshots_and_a_restart(tmp_path: Path) -> None:
     config = ClusterConfig(
         machine=Stack,
         data_dir=tmp_path / "data",

@@ -134,7 +134,7 @@ def test_loops_that_share_a_turn_lock_never_overlap(
     assert at_once == [1] * 80
 
 
-def test_a_turn_that_waits_for_another_node_does_not_hold_it_up() -> None:
+def test_blocked_turn_does_not_keep_other_nodes_from_running() -> None:
     waiting, helping = PostsDuringRestart(), PostsDuringRestart()
     helped: list[bool] = []
     began = threading.Event()
@@ -203,7 +203,7 @@ class SlowReader(Role):
         return Effects()
 
 
-def test_no_heartbeat_waits_behind_a_queue_of_messages() -> None:
+def test_message_backlog_does_not_starve_the_heartbeat_timer() -> None:
     clock = [0.0]
     role = SlowReader(clock)
     pump = BackloggedPump(waiting=1_000)
@@ -263,7 +263,7 @@ def test_a_call_posted_during_a_restart_reaches_the_new_role() -> None:
         assert node.called.wait(WAIT_TIMEOUT)
 
 
-def test_a_defect_breaks_its_node_and_the_loop_goes_on_with_the_others() -> None:
+def test_exception_breaks_only_its_own_node_in_a_shared_loop() -> None:
     broken, healthy = PostsDuringRestart(), PostsDuringRestart()
 
     def stumble(now: float) -> Effects:
@@ -280,7 +280,7 @@ def test_a_defect_breaks_its_node_and_the_loop_goes_on_with_the_others() -> None
     assert healthy.node.status == "up"
 
 
-def test_a_paused_node_is_left_alone_until_it_recovers_whatever_waits_for_it() -> None:
+def test_paused_node_runs_posted_calls_only_after_it_recovers() -> None:
     still, other = PostsDuringRestart(), PostsDuringRestart()
     with running(still, other):
         still.node.pause()

@@ -18,7 +18,7 @@ from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 
 
-def test_two_values_chosen_for_one_instance_are_seen_and_told_with_the_votes() -> None:
+def test_two_chosen_values_are_reported_with_the_votes_as_evidence() -> None:
     with Cluster(ClusterConfig(**QUICK)) as cluster:
         assert cluster.submit("x").result(WAIT_TIMEOUT).instance >= 2
         assert cluster.violation is None
@@ -35,7 +35,7 @@ def test_two_values_chosen_for_one_instance_are_seen_and_told_with_the_votes() -
     assert [e.event for e in entries if isinstance(e.event, Violation)] == [cluster.violation]
 
 
-def test_a_recorder_that_falls_behind_makes_commands_wait_and_never_a_node(
+def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     disk_is_back = threading.Event()

@@ -23,9 +23,7 @@ def _as_python_begins() -> Iterator[None]:
     gc.set_threshold(*before)
 
 
-def test_the_collector_runs_rarely_once_that_is_asked_for_and_a_cluster_alone_changes_nothing() -> (
-    None
-):
+def test_gc_thresholds_change_only_when_relax_collector_is_called() -> None:
     Cluster(ClusterConfig(leaders=1, acceptors=1)).start().stop()
     assert gc.get_threshold() == DEFAULT_THRESHOLDS
     relax_collector()

@@ -36,7 +36,7 @@ def durable(tmp_path: Path) -> Iterator[Cluster]:
         yield cluster
 
 
-def test_a_cluster_that_is_started_again_goes_on_with_its_history(tmp_path: Path) -> None:
+def test_restarted_cluster_keeps_its_history(tmp_path: Path) -> None:
     for life in range(3):
         with Cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
             assert cluster.submit("incr n").result(WAIT_TIMEOUT).result == str(life + 1)
@@ -45,7 +45,7 @@ def test_a_cluster_that_is_started_again_goes_on_with_its_history(tmp_path: Path
     assert [value for _, value in history].count("incr n") >= 3
 
 
-def test_a_client_of_a_later_run_is_not_taken_for_one_of_an_earlier_run(tmp_path: Path) -> None:
+def test_client_gets_a_new_id_in_each_run(tmp_path: Path) -> None:
     """Both begin with sequence 1: under one id the old answers would be given to the new one."""
     seen = set()
     for _ in range(2):
@@ -57,9 +57,7 @@ def test_a_client_of_a_later_run_is_not_taken_for_one_of_an_earlier_run(tmp_path
 
 
 @pytest.mark.parametrize("kind", ["crash", "power cut"])
-def test_every_node_crashes_one_after_the_other_under_load_and_nothing_is_lost(
-    durable: Cluster, kind: str
-) -> None:
+def test_rolling_crashes_under_load_lose_no_command(durable: Cluster, kind: str) -> None:
     futures = []
     for number, node in enumerate(durable.nodes):
         futures += [durable.submit(f"incr {number}.{n % 5}") for n in range(30)]
@@ -75,9 +73,7 @@ def test_every_node_crashes_one_after_the_other_under_load_and_nothing_is_lost(
     assert durable.violation is None
 
 
-def test_a_slow_disk_holds_answers_back_and_a_power_cut_says_what_it_forgets(
-    durable: Cluster,
-) -> None:
+def test_slow_disk_delays_replies_and_a_power_cut_drops_unsynced_votes(durable: Cluster) -> None:
     submit_all(durable, ["before"])
     durable.faults.set_disk_delay(30.0)
     future = durable.submit("waits")
@@ -96,7 +92,7 @@ def test_a_slow_disk_holds_answers_back_and_a_power_cut_says_what_it_forgets(
     assert future.result(WAIT_TIMEOUT).result == "ok"
 
 
-def test_a_wiped_acceptor_never_votes_again_and_the_others_go_on(durable: Cluster) -> None:
+def test_wiped_acceptor_stays_down_and_the_cluster_continues(durable: Cluster) -> None:
     submit_all(durable, ["a"])
     durable.crash("A1", "wipe")
     until(lambda: durable._running["A1"].node.status == "crashed")
@@ -112,7 +108,7 @@ def test_a_wiped_acceptor_never_votes_again_and_the_others_go_on(durable: Cluste
         submit_all(again, ["c"])
 
 
-def test_a_wiped_acceptor_that_is_recovered_at_once_does_not_slip_in(durable: Cluster) -> None:
+def test_wiped_acceptor_stays_down_when_recover_races_with_the_wipe(durable: Cluster) -> None:
     durable.crash("A1", "wipe")
     with contextlib.suppress(ValueError):  # the thread may not have obeyed yet
         durable.recover("A1")
@@ -120,7 +116,7 @@ def test_a_wiped_acceptor_that_is_recovered_at_once_does_not_slip_in(durable: Cl
 
 
 @pytest.mark.parametrize("disk", ["memory", "disk"])
-def test_a_wiped_acceptor_comes_back_only_by_a_flag_and_is_marked_as_unsafe(
+def test_allow_empty_disk_lets_a_wiped_acceptor_rejoin_marked_unsafe(
     tmp_path: Path, disk: str
 ) -> None:
     data_dir = tmp_path / "data" if disk == "disk" else None
@@ -154,7 +150,7 @@ def test_the_preview_of_a_wipe_matches_the_current_disk() -> None:
         assert f"its disk: {disk.held} records on it" in cluster.forgets("A1", "wipe")
 
 
-def test_a_rotten_node_stays_down_with_its_reason_and_the_cluster_goes_on(tmp_path: Path) -> None:
+def test_node_with_a_corrupt_log_stays_down_and_the_cluster_continues(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
     with Cluster(config) as cluster:
         submit_all(cluster, ["a"])
@@ -175,9 +171,7 @@ def test_a_rotten_node_stays_down_with_its_reason_and_the_cluster_goes_on(tmp_pa
     assert "A1/log-00000001 is damaged at offset" in crashed["A1"]
 
 
-def test_a_reader_made_before_the_start_is_told_everything_from_the_first_entry_on(
-    tmp_path: Path,
-) -> None:
+def test_trace_reader_created_before_start_gets_every_entry(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
     with Cluster(config) as cluster:
         submit_all(cluster, ["a"])
@@ -191,7 +185,7 @@ def test_a_reader_made_before_the_start_is_told_everything_from_the_first_entry_
     assert restarted == {*again.nodes}
 
 
-def test_a_screen_shows_the_end_of_the_history_that_an_earlier_run_left(tmp_path: Path) -> None:
+def test_view_shows_the_latest_history_of_the_previous_run(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
     with Cluster(config) as cluster:
         submit_all(cluster, ["a", "b"])
@@ -204,7 +198,7 @@ def test_a_screen_shows_the_end_of_the_history_that_an_earlier_run_left(tmp_path
     assert [value.value for value in values if isinstance(value, Command)][-2:] == ["a", "b"]
 
 
-def test_a_paused_node_goes_on_where_it_was(durable: Cluster) -> None:
+def test_paused_leader_catches_up_after_it_resumes(durable: Cluster) -> None:
     durable.pause("L2")
     until(lambda: durable._running["L2"].node.status == "paused")
     submit_all(durable, ["meanwhile"])
@@ -214,9 +208,7 @@ def test_a_paused_node_goes_on_where_it_was(durable: Cluster) -> None:
     assert [*dict.fromkeys(values)] == ["meanwhile", "after"]  # chosen twice, it is applied once
 
 
-def test_a_failing_sync_stops_that_node_with_a_reason_and_the_cluster_goes_on(
-    durable: Cluster,
-) -> None:
+def test_sync_error_stops_only_that_node_and_reports_why(durable: Cluster) -> None:
     def fail(descriptor: int) -> None:
         raise OSError(5, "Input/output error")
 
@@ -232,9 +224,7 @@ def test_a_failing_sync_stops_that_node_with_a_reason_and_the_cluster_goes_on(
 
 
 @pytest.mark.parametrize("node", ["A1", "L1"])
-def test_a_full_disk_stops_that_node_with_a_reason_and_the_cluster_goes_on(
-    durable: Cluster, node: str
-) -> None:
+def test_full_disk_stops_only_that_node_and_reports_why(durable: Cluster, node: str) -> None:
     durable._running[node].disk._device = FullDevice(2_000)  # type: ignore[attr-defined]
     reader = durable.trace.reader()
     submit_all(durable, [f"v{n}" for n in range(100)])
@@ -252,7 +242,7 @@ def test_a_full_disk_stops_that_node_with_a_reason_and_the_cluster_goes_on(
         assert len({value for _, value in converged_history(again)} - {None}) == 201
 
 
-def test_a_full_disk_is_one_clear_line_or_a_node_that_stops(tmp_path: Path) -> None:
+def test_run_command_exits_without_a_traceback_when_disks_fill_up(tmp_path: Path) -> None:
     program = [sys.executable, "-m", "paxos_tui", "run", "--commands", "2000", "--timeout", "3"]
     limit = 30_000  # bytes that a file may have: every acceptor's log runs full
 
@@ -419,5 +409,5 @@ def test_sigkill_at_any_moment_loses_no_answer_and_applies_nothing_twice(tmp_pat
 
 
 @pytest.mark.soak
-def test_fifty_kills(tmp_path: Path) -> None:
+def test_fifty_sigkills_lose_no_answer_and_apply_nothing_twice(tmp_path: Path) -> None:
     kill_again_and_again(tmp_path / "data", 50, seed=5)

@@ -47,7 +47,7 @@ def answered(futures: list[Future[Reply]]) -> bool:
     return {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
 
 
-def test_new_commands_wait_at_the_limit_until_the_leader_is_back() -> None:
+def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers() -> None:
     with Cluster(config()) as cluster:
         until(lambda: primaries(cluster))
         reader, view = cluster.trace.reader(), cluster.new_view()
@@ -71,7 +71,7 @@ def test_new_commands_wait_at_the_limit_until_the_leader_is_back() -> None:
         assert cluster.violation is None
 
 
-def test_a_leader_that_is_written_off_is_waited_for_no_more_until_it_is_back() -> None:
+def test_write_off_unblocks_compaction_and_ends_when_the_leader_recovers() -> None:
     with Cluster(config()) as cluster:
         until(lambda: primaries(cluster))
         reader, view = cluster.trace.reader(), cluster.new_view()
@@ -103,7 +103,7 @@ def test_a_write_off_survives_a_crash_of_the_primary() -> None:
 
 
 @pytest.mark.parametrize("disk", ["memory", "disk"])
-def test_a_wiped_leader_that_may_come_back_gets_the_snapshot_and_counts_again(
+def test_wiped_leader_rejoins_from_a_snapshot_and_is_no_longer_written_off(
     tmp_path: Path, disk: str
 ) -> None:
     data_dir = tmp_path / "data" if disk == "disk" else None
@@ -124,9 +124,7 @@ def test_a_wiped_leader_that_may_come_back_gets_the_snapshot_and_counts_again(
         assert cluster.violation is None
 
 
-def test_a_leader_whose_disk_is_gone_is_written_off_from_the_start_or_by_hand(
-    tmp_path: Path,
-) -> None:
+def test_wiped_leader_can_be_written_off_by_call_or_by_config(tmp_path: Path) -> None:
     with Cluster(config(data_dir=tmp_path / "data")) as cluster:
         until(lambda: primaries(cluster))
         submit_all(cluster, ["a"])
@@ -165,7 +163,7 @@ def test_a_running_leader_or_the_last_one_cannot_be_written_off(tmp_path: Path) 
     Cluster(config(data_dir=tmp_path / "data")).stop()  # what refused it has let it go
 
 
-def test_why_commands_wait_is_told_without_a_trace() -> None:
+def test_why_waiting_reports_a_missing_quorum_or_leader() -> None:
     with Cluster(config()) as cluster:
         until(lambda: primaries(cluster))
         assert why_waiting(cluster) == ""

@@ -35,7 +35,7 @@ def stopped() -> StoppedCluster:
     return StoppedCluster()
 
 
-def test_a_command_waits_for_the_client_the_primary_and_a_quorum(stopped: StoppedCluster) -> None:
+def test_critical_path_is_the_client_the_primary_and_a_quorum(stopped: StoppedCluster) -> None:
     assert stopped.waited_for() - {"L1", "L2"} == {"C1", "A1", "A2", "A3"}
     assert len(stopped.waited_for()) == 5
 
@@ -46,7 +46,7 @@ def test_a_failed_node_is_replaced_on_the_critical_path(stopped: StoppedCluster)
     assert stopped.waited_for() - {"L1", "L2", "C1"} == {"A3", "A4", "A5"}
 
 
-def test_where_each_command_asks_another_quorum_every_acceptor_is_waited_for() -> None:
+def test_thrifty_mode_puts_every_acceptor_on_the_critical_path() -> None:
     assert len(StoppedCluster(thrifty=True).waited_for()) == 7
 
 

@@ -40,7 +40,7 @@ def answer(sequence: int, outcome: str = "chosen") -> Answered:
     return Answered("C1", sequence, sequence + 1, f"result {sequence}", outcome, 0.1)
 
 
-def test_the_client_is_woken_once_for_what_it_then_asks_for_together_and_in_order() -> None:
+def test_queued_submissions_wake_the_client_once_and_are_sent_in_order() -> None:
     woken = SubmissionHarness()
     for value in "abc":
         woken.submissions.submit(value)
@@ -72,7 +72,7 @@ def test_each_command_gets_its_own_answer() -> None:
         futures[0].result()
 
 
-def test_a_second_answer_changes_nothing() -> None:
+def test_duplicate_answer_is_ignored() -> None:
     woken = SubmissionHarness()
     future = woken.submissions.submit("a")
     woken.ask()
@@ -174,7 +174,7 @@ def test_giving_up_includes_submissions_still_queued() -> None:
     assert woken.ask() == []
 
 
-def test_the_end_of_a_command_that_was_cancelled_ends_the_others_all_the_same() -> None:
+def test_close_resolves_pending_commands_despite_a_cancelled_one() -> None:
     woken = SubmissionHarness()
     cancelled, other = (woken.submissions.submit(value) for value in "ab")
     assert cancelled.cancel()

@@ -11,7 +11,7 @@ from paxos_engine import Cluster, ClusterConfig
 from tests.distributed.harness import TIMEOUT, wait_for
 
 
-def test_now_leaves_out_the_history_also_while_every_leader_is_down() -> None:
+def test_subscribing_from_now_skips_history_even_while_every_leader_is_down() -> None:
     with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
         cluster.submit("before").result(TIMEOUT)
         running = cluster.subscribe(from_instance="now")
@@ -23,7 +23,7 @@ def test_now_leaves_out_the_history_also_while_every_leader_is_down() -> None:
         assert running.get(TIMEOUT) == crashed.get(TIMEOUT) == (reply.instance, "after")
 
 
-def test_now_before_the_start_leaves_out_the_stored_history(tmp_path: Path) -> None:
+def test_subscribing_from_now_before_start_skips_the_stored_history(tmp_path: Path) -> None:
     config = ClusterConfig(leaders=1, acceptors=1, data_dir=tmp_path / "data")
     with Cluster(config) as cluster:
         cluster.submit("stored").result(TIMEOUT)
@@ -44,6 +44,6 @@ def test_a_dropped_subscription_is_released_unless_it_has_a_callback() -> None:
     assert seen == [(reply.instance, "x")]
 
 
-def test_another_word_than_now_is_refused() -> None:
+def test_from_instance_refuses_any_string_but_now() -> None:
     with Cluster(ClusterConfig()) as cluster, pytest.raises(ValueError, match='number or "now"'):
         cluster.subscribe(from_instance="later")

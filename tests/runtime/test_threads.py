@@ -27,7 +27,7 @@ def threads_of_nodes() -> set[str]:
         ("one", {"paxos-nodes"}),
     ],
 )
-def test_nodes_have_a_thread_each_or_share_one_and_none_is_left_behind(
+def test_threads_option_sets_the_node_threads_and_stop_ends_them(
     threads: str, names: set[str]
 ) -> None:
     with Cluster(ClusterConfig(acceptors=3, threads=threads)) as cluster:
@@ -36,18 +36,14 @@ def test_nodes_have_a_thread_each_or_share_one_and_none_is_left_behind(
     assert threads_of_nodes() == set()
 
 
-def test_a_disk_that_stands_still_holds_up_its_own_node_only_unless_asked_otherwise(
-    tmp_path: Path,
-) -> None:
+def test_data_dir_defaults_to_one_thread_per_node(tmp_path: Path) -> None:
     assert ClusterConfig(data_dir=tmp_path).has_thread_each
     assert not ClusterConfig(data_dir=tmp_path, threads="one").has_thread_each
     assert not ClusterConfig().has_thread_each
     assert ClusterConfig(threads="each").has_thread_each
 
 
-def test_in_one_thread_a_cluster_outlives_failures_crashes_and_a_new_primary(
-    tmp_path: Path,
-) -> None:
+def test_single_threaded_cluster_survives_faults_and_failover(tmp_path: Path) -> None:
     config = ClusterConfig(threads="one", data_dir=tmp_path / "data", profile="lossy", **QUICK)  # type: ignore[arg-type]
     with Cluster(config) as cluster:
         cluster.submit("first").result(WAIT_TIMEOUT)

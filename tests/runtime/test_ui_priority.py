@@ -24,7 +24,7 @@ def way(clock: Clock) -> UiPriority:
     return UiPriority(clock)
 
 
-def test_nodes_rest_until_the_screen_is_painted(way: UiPriority) -> None:
+def test_nodes_pause_until_the_ui_releases_priority(way: UiPriority) -> None:
     assert way.remaining == 0
     way.take()
     assert way.remaining == pytest.approx(MAX_PAUSE)
@@ -32,7 +32,7 @@ def test_nodes_rest_until_the_screen_is_painted(way: UiPriority) -> None:
     assert way.remaining == 0
 
 
-def test_nodes_go_on_by_themselves_where_the_screen_hangs(way: UiPriority, clock: Clock) -> None:
+def test_pause_expires_if_the_ui_hangs(way: UiPriority, clock: Clock) -> None:
     way.take()
     clock.now += MAX_PAUSE
     assert way.remaining == 0
@@ -43,7 +43,7 @@ def test_nodes_go_on_by_themselves_where_the_screen_hangs(way: UiPriority, clock
     assert way.remaining > 0
 
 
-def test_nodes_work_for_a_part_of_each_rest(way: UiPriority, clock: Clock) -> None:
+def test_nodes_get_a_minimum_run_time_between_pauses(way: UiPriority, clock: Clock) -> None:
     way.take()
     clock.now += 0.03
     way.leave()
@@ -66,7 +66,7 @@ def test_a_paused_thread_resumes_when_released() -> None:
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
-def test_a_screen_that_never_leaves_does_not_stop_the_cluster(threads: str) -> None:
+def test_ui_that_never_releases_priority_does_not_stall_the_cluster(threads: str) -> None:
     with Cluster(ClusterConfig(acceptors=3, threads=threads)) as cluster:  # type: ignore[arg-type]
         answers = [cluster.submit(f"command {number}") for number in range(20)]
         deadline = time.monotonic() + WAIT_TIMEOUT
