@@ -90,15 +90,15 @@ def test_random_backoff_ends_a_leader_duel_in_a_few_rounds() -> None:
     assert sum(rounds) / len(rounds) < 3
 
 
-@pytest.mark.parametrize("says", [0.0, 0.5, 1.0])
-def test_first_backoff_is_between_half_and_twice_the_election_timeout(says: float) -> None:
-    election = Election("L2", 2, 2, TIMING, FixedRandom(says))
+@pytest.mark.parametrize("jitter", [0.0, 0.5, 1.0])
+def test_first_backoff_is_between_half_and_twice_the_election_timeout(jitter: float) -> None:
+    election = Election("L2", 2, 2, TIMING, FixedRandom(jitter))
     election.back_off(10.0)
     min_wait = 0.5 * TIMING.election_timeout
     assert min_wait <= election.suspect_at - 10.0 <= 2.0 * TIMING.election_timeout
 
 
-def first_claim_time(rank: int, leaders: int, begin: Callable[[Election], None]) -> float:
+def phase_1_start_time(rank: int, leaders: int, begin: Callable[[Election], None]) -> float:
     """Return when a leader of this rank starts phase 1 after `begin`, without jitter."""
     election = Election(f"L{rank}", rank, leaders, TIMING, FixedRandom(0.0))
     begin(election)
@@ -106,14 +106,14 @@ def first_claim_time(rank: int, leaders: int, begin: Callable[[Election], None])
 
 
 def test_lower_ranks_wait_longer_before_starting_phase_1() -> None:
-    waits = [first_claim_time(rank, 3, lambda e: e.start(0.0)) for rank in (3, 2, 1)]
+    waits = [phase_1_start_time(rank, 3, lambda e: e.start(0.0)) for rank in (3, 2, 1)]
     assert waits == sorted(waits)
     assert len(set(waits)) == 3
 
 
 def test_startup_timeout_is_between_heartbeat_interval_and_failover_timeout() -> None:
-    new = first_claim_time(1, 2, lambda e: e.start(0.0))
-    silent = first_claim_time(1, 2, lambda e: e.on_heartbeat("L2", ProposalNumber(1, 2), 0.0))
+    new = phase_1_start_time(1, 2, lambda e: e.start(0.0))
+    silent = phase_1_start_time(1, 2, lambda e: e.on_heartbeat("L2", ProposalNumber(1, 2), 0.0))
     assert TIMING.heartbeat_every < new < 0.7 * silent
 
 

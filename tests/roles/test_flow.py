@@ -238,7 +238,7 @@ def with_capacity(max_bytes: int) -> PaxosClient:
     return PaxosClient("C1", LEADERS, random.Random(0), session=1, room=max_bytes)
 
 
-def sent_of(client: PaxosClient, values: list[str]) -> list[int]:
+def submit_all(client: PaxosClient, values: list[str]) -> list[int]:
     """Submit values together; return the sequences of those that were sent."""
     return sequences(client.submit_all(values, 0.0)[1])
 
@@ -251,31 +251,31 @@ def sequences(effects: Effects) -> list[int]:
 
 def test_commands_beyond_the_byte_limit_are_queued_in_order() -> None:
     client = with_capacity(3 * (4_000 + DATAGRAM_OVERHEAD))
-    assert sent_of(client, ["x" * 4_000] * 5) == [1, 2, 3]
+    assert submit_all(client, ["x" * 4_000] * 5) == [1, 2, 3]
     assert sequences(answer(client, "L2", 1, 0.1)) == [4]
     assert sequences(answer(client, "L2", 2, 0.1)) == [5]
 
 
 def test_datagram_overhead_counts_toward_the_byte_limit() -> None:
     client = with_capacity(10 * DATAGRAM_OVERHEAD)
-    assert len(sent_of(client, ["x"] * 100)) == 9
+    assert len(submit_all(client, ["x"] * 100)) == 9
 
 
 def test_text_is_measured_in_bytes() -> None:
     client = with_capacity(3 * (4_000 + DATAGRAM_OVERHEAD))
-    assert sent_of(client, ["\U0001f600" * 1_000] * 5) == [1, 2, 3]
+    assert submit_all(client, ["\U0001f600" * 1_000] * 5) == [1, 2, 3]
 
 
 def test_command_larger_than_the_byte_limit_is_sent_alone() -> None:
     client = with_capacity(1_000)
-    assert sent_of(client, ["x" * 30_000, "y" * 30_000, "z"]) == [1]
+    assert submit_all(client, ["x" * 30_000, "y" * 30_000, "z"]) == [1]
     assert sequences(answer(client, "L2", 1, 0.1)) == [2]
     assert sequences(answer(client, "L2", 2, 0.1)) == [3]
 
 
 def test_large_replies_reduce_the_commands_in_flight() -> None:
     client = with_capacity(8 * (4_000 + DATAGRAM_OVERHEAD))
-    many = sent_of(client, ["get k"] * 200)
+    many = submit_all(client, ["get k"] * 200)
     assert len(many) > 60
     for sequence in many:
         long = Reply("C1", sequence, sequence, "x" * 4_000)
@@ -285,9 +285,9 @@ def test_large_replies_reduce_the_commands_in_flight() -> None:
 
 def test_the_window_recovers_when_replies_are_small_again() -> None:
     client = with_capacity(8 * (4_000 + DATAGRAM_OVERHEAD))
-    [first] = sent_of(client, ["get k"])
+    [first] = submit_all(client, ["get k"])
     client.receive(Envelope("L2.1", "L2", "C1", Reply("C1", first, first, "x" * 4_000)), 0.1)
-    assert len(sent_of(client, ["set k"] * 1_000)) == 8
+    assert len(submit_all(client, ["set k"] * 1_000)) == 8
     for sequence in range(2, 800):
         answer(client, "L2", sequence, 0.1)
     assert len(client._in_flight) > 60
@@ -295,14 +295,14 @@ def test_the_window_recovers_when_replies_are_small_again() -> None:
 
 def test_abandoned_commands_free_their_capacity() -> None:
     client = with_capacity(2 * (4_000 + DATAGRAM_OVERHEAD))
-    assert sent_of(client, ["x" * 4_000] * 5) == [1, 2]
+    assert submit_all(client, ["x" * 4_000] * 5) == [1, 2]
     client.give_up(0.1)
-    assert sent_of(client, ["y" * 4_000] * 5) == [6, 7]
+    assert submit_all(client, ["y" * 4_000] * 5) == [6, 7]
 
 
 def test_duplicate_reply_frees_capacity_only_once() -> None:
     client = with_capacity(2 * (4_000 + DATAGRAM_OVERHEAD))
-    assert sent_of(client, ["x" * 4_000] * 5) == [1, 2]
+    assert submit_all(client, ["x" * 4_000] * 5) == [1, 2]
     answer(client, "L2", 1, 0.1)
     assert sequences(answer(client, "L2", 1, 0.1)) == []
     assert len(client._in_flight) == 2

@@ -18,14 +18,14 @@ from paxos_engine.scenarios.wrong_rules.promises import AcceptsBelowPromise
 from tests.roles.stage import Disagreement, Stage
 
 ACTIONS = ("deliver", "deliver", "deliver", "lose", "twice", "wait", "lead", "submit", "fail")
-stories = st.lists(
+schedules = st.lists(
     st.tuples(st.sampled_from(ACTIONS), st.integers(0, 10**6)), min_size=20, max_size=120
 )
 
 
-def run_actions(stage: Stage, story: list[tuple[str, int]]) -> None:
+def run_actions(stage: Stage, schedule: list[tuple[str, int]]) -> None:
     """Run (action, number) pairs; the number selects the message, node or duration."""
-    for act, pick in story:
+    for act, pick in schedule:
         flying = stage.in_flight
         match act:
             case "deliver" if flying:
@@ -62,19 +62,21 @@ def prefixes_are_identical(stage: Stage) -> bool:
     return first[:common] == second[:common]
 
 
-@given(stories, st.booleans())
-def test_no_order_of_delivery_breaks_agreement(story: list[tuple[str, int]], classic: bool) -> None:
+@given(schedules, st.booleans())
+def test_no_order_of_delivery_breaks_agreement(
+    schedule: list[tuple[str, int]], classic: bool
+) -> None:
     stage = Stage(acceptors=3, leaders=2, classic=classic)
-    run_actions(stage, story)
+    run_actions(stage, schedule)
     assert prefixes_are_identical(stage)
 
 
-@given(stories, st.booleans())
+@given(schedules, st.booleans())
 def test_every_command_is_answered_exactly_once_after_faults_stop(
-    story: list[tuple[str, int]], classic: bool
+    schedule: list[tuple[str, int]], classic: bool
 ) -> None:
     stage = Stage(acceptors=3, leaders=2, classic=classic)
-    run_actions(stage, story)
+    run_actions(stage, schedule)
     for node in list(stage.failed):
         stage.recover(node)
     stage.run(20.0, step=0.05)
@@ -95,12 +97,12 @@ def test_random_schedules_catch_an_acceptor_that_breaks_its_promise() -> None:
     for seed in range(2_000):
         rng = random.Random(seed)
         acts = (*ACTIONS, "lead", "submit", *["deliver"] * 20)
-        story = [(rng.choice(acts), rng.randrange(10**6)) for _ in range(300)]
+        schedule = [(rng.choice(acts), rng.randrange(10**6)) for _ in range(300)]
         try:
             rare = Timing(heartbeat_every=1.0, election_timeout=5.0)
             wrong = AcceptsBelowPromise
             stage = Stage(acceptors=3, seed=seed, acceptor_protocol=wrong, timing=rare)
-            run_actions(stage, story)
+            run_actions(stage, schedule)
         except Disagreement:
             return
-    pytest.fail("2,000 stories found nothing wrong with a wrong rule")
+    pytest.fail("2,000 schedules found nothing wrong with a wrong rule")

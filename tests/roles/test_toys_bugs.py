@@ -225,7 +225,7 @@ def test_a_proposal_number_is_never_used_again_after_a_restart(forget: bool) -> 
     stage.in_flight.clear()
     stage.lead("L1")
 
-    def replay_what_was_said() -> None:
+    def replay_old_messages() -> None:
         for acceptor in ("A2", "A3"):
             stage.inject(acceptor, "L1", Promise(N1, 1, None, 1, None, True, 0, ()))
         stage.submit("Y")
@@ -238,9 +238,9 @@ def test_a_proposal_number_is_never_used_again_after_a_restart(forget: bool) -> 
     if forget:
         assert stage.leader("L1").number == N1
         with pytest.raises(Disagreement):
-            replay_what_was_said()
+            replay_old_messages()
     else:
-        replay_what_was_said()
+        replay_old_messages()
         assert stage.leader("L1").number > N1
         assert stage.chosen == {1: X}
         assert stage.history("L1") == []

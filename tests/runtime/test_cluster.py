@@ -93,7 +93,7 @@ def cluster() -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def alert() -> Iterator[Cluster]:
+def failover_cluster() -> Iterator[Cluster]:
     """Return a cluster in which another leader soon takes over."""
     with Cluster(ClusterConfig(election_timeout=0.5, heartbeat_every=0.05)) as running:
         until(lambda: primaries(running))
@@ -149,23 +149,25 @@ def test_without_a_quorum_a_command_waits_and_completes_when_one_is_back(
     assert future.result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
-def test_when_the_primary_fails_the_other_leader_takes_over(alert: Cluster) -> None:
-    submit_all(alert, ["before"])
-    fail(alert, "L2")
-    submit_all(alert, ["after"])
-    until(lambda: primaries(alert) == ["L1"])
-    alert.recover("L2")
-    assert {value for _, value in converged_history(alert)} >= {"before", "after"}
+def test_when_the_primary_fails_the_other_leader_takes_over(failover_cluster: Cluster) -> None:
+    submit_all(failover_cluster, ["before"])
+    fail(failover_cluster, "L2")
+    submit_all(failover_cluster, ["after"])
+    until(lambda: primaries(failover_cluster) == ["L1"])
+    failover_cluster.recover("L2")
+    assert {value for _, value in converged_history(failover_cluster)} >= {"before", "after"}
 
 
-def test_a_primary_cut_off_with_a_minority_decides_nothing_and_catches_up(alert: Cluster) -> None:
-    alert.faults.partition([{"L2", "A1", "A2"}, {"L1", "A3", "A4", "A5"}])
-    instances = submit_all(alert, ["majority"])
-    until(lambda: "L1" in primaries(alert))
-    assert alert.history("L2") == []
-    alert.faults.heal()
-    assert dict(converged_history(alert))[instances[0]] == "majority"
-    until(lambda: len(primaries(alert)) == 1)
+def test_a_primary_cut_off_with_a_minority_decides_nothing_and_catches_up(
+    failover_cluster: Cluster,
+) -> None:
+    failover_cluster.faults.partition([{"L2", "A1", "A2"}, {"L1", "A3", "A4", "A5"}])
+    instances = submit_all(failover_cluster, ["majority"])
+    until(lambda: "L1" in primaries(failover_cluster))
+    assert failover_cluster.history("L2") == []
+    failover_cluster.faults.heal()
+    assert dict(converged_history(failover_cluster))[instances[0]] == "majority"
+    until(lambda: len(primaries(failover_cluster)) == 1)
 
 
 @pytest.mark.parametrize("mode", ["multi", "classic"])
@@ -452,11 +454,11 @@ def test_lagging_checker_blocks_new_commands_but_not_heartbeats(
     future = cluster.submit("waits")
     seen: list[str] = []
 
-    def beats_go_on() -> bool:
+    def heartbeats_continue() -> bool:
         seen.extend(entry.event.name for entry in reader.drain())
         return seen.count("heartbeat") >= 20
 
-    until(beats_go_on)
+    until(heartbeats_continue)
     assert "submitted" not in seen
     assert not future.done()
     monkeypatch.setattr("paxos_engine.runtime.observers.MAX_BACKLOG", 200_000)

@@ -77,9 +77,9 @@ class PostsDuringRestart:
 
 
 @contextlib.contextmanager
-def running(*restless: PostsDuringRestart) -> Iterator[None]:
+def running(*wrappers: PostsDuringRestart) -> Iterator[None]:
     """Have one loop serve these nodes."""
-    nodes = [each.node for each in restless]
+    nodes = [each.node for each in wrappers]
     loop = NodeLoop("nodes", nodes, pick_all, lambda: 0.0, UiPriority())
     loop.start()
     try:
@@ -90,12 +90,12 @@ def running(*restless: PostsDuringRestart) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def running_with_turn_lock(*restless: PostsDuringRestart) -> Iterator[None]:
+def running_with_turn_lock(*wrappers: PostsDuringRestart) -> Iterator[None]:
     """Run one loop per node, with a shared `TurnLock`."""
     turns = TurnLock()
     loops = [
         NodeLoop("node", [each.node], pick_all, lambda: 0.0, UiPriority(), turns)
-        for each in restless
+        for each in wrappers
     ]
     for loop in loops:
         loop.start()
@@ -266,11 +266,11 @@ def test_a_call_posted_during_a_restart_reaches_the_new_role() -> None:
 def test_exception_breaks_only_its_own_node_in_a_shared_loop() -> None:
     broken, healthy = PostsDuringRestart(), PostsDuringRestart()
 
-    def stumble(now: float) -> Effects:
+    def raise_error(now: float) -> Effects:
         raise RuntimeError("a defect")
 
     with running(broken, healthy):
-        broken.node.post(stumble)
+        broken.node.post(raise_error)
         healthy.node.post(healthy._on_call)
         assert healthy.called.wait(WAIT_TIMEOUT)
         end = time.monotonic() + WAIT_TIMEOUT

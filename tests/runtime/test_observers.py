@@ -54,7 +54,7 @@ def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
             recorder = cluster._observers.recorder
             until(lambda: recorder is not None and recorder.backlog >= 500)
             futures = [cluster.submit(f"v{n}") for n in range(300)]
-            names = names_until_beats(screen, 60)
+            names = events_until_heartbeats(screen, 60)
         finally:
             disk_is_back.set()
         assert "submitted" not in names
@@ -66,14 +66,14 @@ def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
     assert not any(isinstance(entry.event, Skipped) for entry in entries)
 
 
-def names_until_beats(reader: TraceReader, beats: int) -> list[str]:
+def events_until_heartbeats(reader: TraceReader, beats: int) -> list[str]:
     """Return the names of the events read until `beats` more heartbeats have been sent."""
     reader.drain()
     names: list[str] = []
 
-    def beaten() -> bool:
+    def enough_heartbeats() -> bool:
         names.extend(entry.event.name for entry in reader.drain())
         return names.count("heartbeat") >= beats
 
-    until(beaten)
+    until(enough_heartbeats)
     return names

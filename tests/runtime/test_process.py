@@ -15,7 +15,7 @@ DEFAULT_THRESHOLDS = (700, 10, 10)
 
 
 @pytest.fixture(autouse=True)
-def _as_python_begins() -> Iterator[None]:
+def _default_gc_thresholds() -> Iterator[None]:
     """Undo what `tests/conftest.py` sets."""
     before = gc.get_threshold()
     gc.set_threshold(*DEFAULT_THRESHOLDS)

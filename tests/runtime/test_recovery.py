@@ -129,12 +129,12 @@ def test_allow_empty_disk_lets_a_wiped_acceptor_rejoin_marked_unsafe(
         submit_all(cluster, ["b"])
         restarted: list[str] = []
 
-        def is_told() -> bool:
+        def restart_is_traced() -> bool:
             events = [e.event for e in reader.drain() if e.node == "A1"]
             restarted.extend(e.note.split(":")[0] for e in events if e.name == "restarted")  # type: ignore[attr-defined]
             return bool(restarted)
 
-        until(is_told)  # a quorum answers without A1, which may not have obeyed yet
+        until(restart_is_traced)  # a quorum answers without A1, which may not have obeyed yet
         assert restarted == ["UNSAFE"]
     if data_dir:
         with Cluster(config) as again:
@@ -387,7 +387,7 @@ class KilledRuns:
         assert self.chosen.setdefault(instance, value) == value, f"instance {instance}"
 
 
-def kill_again_and_again(path: Path, times: int, seed: int) -> None:
+def kill_repeatedly(path: Path, times: int, seed: int) -> None:
     """Run a cluster, kill it, start it again; check what it had answered and chosen."""
     runs = KilledRuns(path, seed)
     for _ in range(times):
@@ -405,9 +405,9 @@ def kill_again_and_again(path: Path, times: int, seed: int) -> None:
 
 
 def test_sigkill_at_any_moment_loses_no_answer_and_applies_nothing_twice(tmp_path: Path) -> None:
-    kill_again_and_again(tmp_path / "data", 5, seed=20)
+    kill_repeatedly(tmp_path / "data", 5, seed=20)
 
 
 @pytest.mark.soak
 def test_fifty_sigkills_lose_no_answer_and_apply_nothing_twice(tmp_path: Path) -> None:
-    kill_again_and_again(tmp_path / "data", 50, seed=5)
+    kill_repeatedly(tmp_path / "data", 50, seed=5)

@@ -61,11 +61,11 @@ def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers(
         assert cluster.kept("L2") <= cluster.config.retain + in_flight
         assert not all(future.done() for future in futures)
 
-        def is_told() -> bool:
+        def view_shows_full_logs() -> bool:
             view.apply_all(reader.drain())
             return why_pending(view) == FULL
 
-        until(is_told)
+        until(view_shows_full_logs)
         cluster.recover("L1")
         assert answered(futures)
         assert cluster.violation is None

@@ -24,7 +24,7 @@ class StoppedCluster:
         protocol = replace(cluster.config.shape, room=BUFFER_BYTES, thrifty=thrifty)
         self.order = TurnScheduler([*self.nodes.values()], protocol)
 
-    def waited_for(self) -> set[str]:
+    def critical_path(self) -> set[str]:
         """Return the names of the nodes on a command's critical path."""
         return {node.node.name for node in self.order.critical_nodes()}
 
@@ -36,28 +36,28 @@ def stopped() -> StoppedCluster:
 
 
 def test_critical_path_is_the_client_the_primary_and_a_quorum(stopped: StoppedCluster) -> None:
-    assert stopped.waited_for() - {"L1", "L2"} == {"C1", "A1", "A2", "A3"}
-    assert len(stopped.waited_for()) == 5
+    assert stopped.critical_path() - {"L1", "L2"} == {"C1", "A1", "A2", "A3"}
+    assert len(stopped.critical_path()) == 5
 
 
 def test_a_failed_node_is_replaced_on_the_critical_path(stopped: StoppedCluster) -> None:
     for name in ("A1", "A2"):
         stopped.nodes[name].node.fail()
-    assert stopped.waited_for() - {"L1", "L2", "C1"} == {"A3", "A4", "A5"}
+    assert stopped.critical_path() - {"L1", "L2", "C1"} == {"A3", "A4", "A5"}
 
 
 def test_thrifty_mode_puts_every_acceptor_on_the_critical_path() -> None:
-    assert len(StoppedCluster(thrifty=True).waited_for()) == 7
+    assert len(StoppedCluster(thrifty=True).critical_path()) == 7
 
 
 def test_a_spare_node_is_deferred_briefly_while_others_are_busy(
     stopped: StoppedCluster,
 ) -> None:
-    busy, spare, first_of = stopped.nodes["A1"], stopped.nodes["A5"], stopped.order.pick
-    assert first_of([busy, spare], 1.0) == [busy]
-    assert first_of([busy, spare], 1.0 + MAX_DEFERRAL / 2) == [busy]
-    assert first_of([busy, spare], 1.0 + MAX_DEFERRAL) == [busy, spare]
-    assert first_of([busy, spare], 1.1) == [busy]  # it had its turn, and may wait again
+    busy, spare, pick = stopped.nodes["A1"], stopped.nodes["A5"], stopped.order.pick
+    assert pick([busy, spare], 1.0) == [busy]
+    assert pick([busy, spare], 1.0 + MAX_DEFERRAL / 2) == [busy]
+    assert pick([busy, spare], 1.0 + MAX_DEFERRAL) == [busy, spare]
+    assert pick([busy, spare], 1.1) == [busy]  # it had its turn, and may wait again
 
 
 def test_deferred_nodes_run_one_by_one_when_the_rest_are_idle(
@@ -74,9 +74,9 @@ def test_deferred_nodes_run_one_by_one_when_the_rest_are_idle(
 def test_a_deferred_node_runs_before_its_socket_can_overflow(
     stopped: StoppedCluster,
 ) -> None:
-    busy, spare, first_of = stopped.nodes["A1"], stopped.nodes["A5"], stopped.order.pick
-    assert [first_of([spare], 1.0), first_of([spare], 1.0)] == [[], [spare]]
+    busy, spare, pick = stopped.nodes["A1"], stopped.nodes["A5"], stopped.order.pick
+    assert [pick([spare], 1.0), pick([spare], 1.0)] == [[], [spare]]
     stopped.pumps["L1"].bytes_sent += BUFFER_BYTES // 8
-    assert first_of([busy, spare], 1.0) == [busy]
+    assert pick([busy, spare], 1.0) == [busy]
     stopped.pumps["L1"].bytes_sent += 1
-    assert first_of([busy, spare], 1.0) == [busy, spare]
+    assert pick([busy, spare], 1.0) == [busy, spare]

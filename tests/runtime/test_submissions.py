@@ -41,100 +41,100 @@ def answer(sequence: int, outcome: str = "chosen") -> Answered:
 
 
 def test_queued_submissions_wake_the_client_once_and_are_sent_in_order() -> None:
-    woken = SubmissionHarness()
+    harness = SubmissionHarness()
     for value in "abc":
-        woken.submissions.submit(value)
-    assert woken.wakeups == 1
-    assert woken.ask() == ["a", "b", "c"]
-    woken.submissions.submit("d")
-    assert woken.wakeups == 2
+        harness.submissions.submit(value)
+    assert harness.wakeups == 1
+    assert harness.ask() == ["a", "b", "c"]
+    harness.submissions.submit("d")
+    assert harness.wakeups == 2
 
 
 def test_submissions_left_over_from_a_turn_wake_the_client_again() -> None:
-    woken = SubmissionHarness()
+    harness = SubmissionHarness()
     for n in range(MAX_PER_TURN + 1):
-        woken.submissions.submit(str(n))
-    assert len(woken.ask()) == MAX_PER_TURN
-    assert woken.wakeups == 2
-    assert woken.ask() == [str(MAX_PER_TURN)]
-    assert woken.wakeups == 2
+        harness.submissions.submit(str(n))
+    assert len(harness.ask()) == MAX_PER_TURN
+    assert harness.wakeups == 2
+    assert harness.ask() == [str(MAX_PER_TURN)]
+    assert harness.wakeups == 2
 
 
 def test_each_command_gets_its_own_answer() -> None:
-    woken = SubmissionHarness()
-    futures = [woken.submissions.submit(value) for value in "ab"]
-    woken.ask()
-    woken.submissions.on_answered(answer(2))
+    harness = SubmissionHarness()
+    futures = [harness.submissions.submit(value) for value in "ab"]
+    harness.ask()
+    harness.submissions.on_answered(answer(2))
     assert not futures[0].done()
-    woken.submissions.on_answered(answer(1, "unknown"))
+    harness.submissions.on_answered(answer(1, "unknown"))
     assert futures[1].result().result == "result 2"
     with pytest.raises(OutcomeUnknown, match="result 1"):
         futures[0].result()
 
 
 def test_duplicate_answer_is_ignored() -> None:
-    woken = SubmissionHarness()
-    future = woken.submissions.submit("a")
-    woken.ask()
+    harness = SubmissionHarness()
+    future = harness.submissions.submit("a")
+    harness.ask()
     for outcome in ("chosen", "unknown"):
-        woken.submissions.on_answered(answer(1, outcome))
+        harness.submissions.on_answered(answer(1, outcome))
     assert future.result().instance == 2
 
 
 def test_a_cancelled_command_is_never_sent_and_its_waiters_are_notified() -> None:
-    woken = SubmissionHarness()
-    future, other = (woken.submissions.submit(value) for value in "ab")
+    harness = SubmissionHarness()
+    future, other = (harness.submissions.submit(value) for value in "ab")
     assert future.cancel()
-    assert woken.ask() == ["b"]
+    assert harness.ask() == ["b"]
     assert wait([future], timeout=0).done == {future}
     with pytest.raises(CancelledError):
         future.result()
-    woken.submissions.on_answered(answer(1))
+    harness.submissions.on_answered(answer(1))
     assert other.result(timeout=0).result == "result 1"
 
 
 def test_a_command_that_the_client_has_taken_cannot_be_cancelled() -> None:
-    woken = SubmissionHarness()
-    future = woken.submissions.submit("a")
-    woken.ask()
+    harness = SubmissionHarness()
+    future = harness.submissions.submit("a")
+    harness.ask()
     assert not future.cancel()
-    woken.submissions.on_answered(answer(1))
+    harness.submissions.on_answered(answer(1))
     assert future.result(timeout=0).result == "result 1"
 
 
 def test_closing_makes_pending_outcomes_unknown_and_refuses_new_commands() -> None:
-    woken = SubmissionHarness()
-    asked = woken.submissions.submit("asked")
-    woken.ask()
-    not_seen = woken.submissions.submit("not seen by the client")
-    woken.submissions.close()
-    late = woken.submissions.submit("late")
+    harness = SubmissionHarness()
+    asked = harness.submissions.submit("asked")
+    harness.ask()
+    not_seen = harness.submissions.submit("not seen by the client")
+    harness.submissions.close()
+    late = harness.submissions.submit("late")
     for future in (asked, not_seen, late):
         with pytest.raises(OutcomeUnknown):
             future.result(timeout=0)
 
 
 def test_a_callback_gets_the_reply_exactly_once() -> None:
-    woken = SubmissionHarness()
+    harness = SubmissionHarness()
     outcomes: list[Reply | OutcomeUnknown] = []
-    woken.submissions.submit_then("a", outcomes.append)
-    woken.ask()
+    harness.submissions.submit_then("a", outcomes.append)
+    harness.ask()
     assert outcomes == []
     for outcome in ("chosen", "unknown"):
-        woken.submissions.on_answered(answer(1, outcome))
+        harness.submissions.on_answered(answer(1, outcome))
     assert outcomes == [Reply("C1", 1, 2, "result 1")]
 
 
 def test_a_callback_also_gets_an_unknown_outcome() -> None:
-    woken = SubmissionHarness()
+    harness = SubmissionHarness()
     outcomes: list[Reply | OutcomeUnknown] = []
-    woken.submissions.submit_then("asked", outcomes.append)
-    woken.ask()
-    woken.submissions.submit_then("not seen by the client", outcomes.append)
-    woken.submissions.close()
-    woken.submissions.submit_then("late", outcomes.append)
-    woken.submissions.on_answered(answer(1))
-    woken.submissions.close()
+    harness.submissions.submit_then("asked", outcomes.append)
+    harness.ask()
+    harness.submissions.submit_then("not seen by the client", outcomes.append)
+    harness.submissions.close()
+    harness.submissions.submit_then("late", outcomes.append)
+    harness.submissions.on_answered(answer(1))
+    harness.submissions.close()
     assert [type(outcome) for outcome in outcomes] == [OutcomeUnknown] * 3
 
 
@@ -144,48 +144,48 @@ def test_a_failing_callback_does_not_block_other_outcomes(
     def fails(_: Reply | OutcomeUnknown) -> None:
         raise RuntimeError("a defect of the caller")
 
-    woken = SubmissionHarness()
-    woken.submissions.submit_then("a", fails)
-    other = woken.submissions.submit("b")
-    woken.ask()
+    harness = SubmissionHarness()
+    harness.submissions.submit_then("a", fails)
+    other = harness.submissions.submit("b")
+    harness.ask()
     for sequence in (1, 2):
-        woken.submissions.on_answered(answer(sequence))
+        harness.submissions.on_answered(answer(sequence))
     assert other.result(timeout=0).result == "result 2"
     assert "a defect of the caller" in caplog.text
 
 
 def test_a_value_that_fits_no_datagram_is_refused_at_once() -> None:
-    woken = SubmissionHarness()
+    harness = SubmissionHarness()
     with pytest.raises(ValueError, match="submit a shorter one"):
-        woken.submissions.submit("x" * 70_000)
-    assert woken.ask() == []
+        harness.submissions.submit("x" * 70_000)
+    assert harness.ask() == []
 
 
 def test_giving_up_includes_submissions_still_queued() -> None:
-    woken = SubmissionHarness()
-    seen = [woken.submissions.submit(str(n)) for n in range(3)]
-    woken.ask()
-    not_seen = [woken.submissions.submit(str(n)) for n in range(MAX_PER_TURN + 1)]
-    woken.submissions.give_up()
-    for event in woken.client.give_up(2.0).events:
+    harness = SubmissionHarness()
+    seen = [harness.submissions.submit(str(n)) for n in range(3)]
+    harness.ask()
+    not_seen = [harness.submissions.submit(str(n)) for n in range(MAX_PER_TURN + 1)]
+    harness.submissions.give_up()
+    for event in harness.client.give_up(2.0).events:
         assert isinstance(event, Answered)
-        woken.submissions.on_answered(event)
+        harness.submissions.on_answered(event)
     assert all(isinstance(future.exception(0), OutcomeUnknown) for future in [*seen, *not_seen])
-    assert woken.ask() == []
+    assert harness.ask() == []
 
 
 def test_close_resolves_pending_commands_despite_a_cancelled_one() -> None:
-    woken = SubmissionHarness()
-    cancelled, other = (woken.submissions.submit(value) for value in "ab")
+    harness = SubmissionHarness()
+    cancelled, other = (harness.submissions.submit(value) for value in "ab")
     assert cancelled.cancel()
-    woken.submissions.close()
+    harness.submissions.close()
     with pytest.raises(OutcomeUnknown):
         other.result(timeout=0)
 
 
 @pytest.mark.parametrize("value", [["x"], 7, None, bytearray(b"x")])
 def test_submit_refuses_a_value_that_is_neither_text_nor_bytes(value: object) -> None:
-    woken = SubmissionHarness()
+    harness = SubmissionHarness()
     with pytest.raises(TypeError, match="a value must be text or bytes"):
-        woken.submissions.submit(value)  # type: ignore[arg-type]
-    assert woken.ask() == []
+        harness.submissions.submit(value)  # type: ignore[arg-type]
+    assert harness.ask() == []

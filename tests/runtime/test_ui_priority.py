@@ -20,49 +20,49 @@ def clock() -> Clock:
 
 
 @pytest.fixture
-def way(clock: Clock) -> UiPriority:
+def priority(clock: Clock) -> UiPriority:
     return UiPriority(clock)
 
 
-def test_nodes_pause_until_the_ui_releases_priority(way: UiPriority) -> None:
-    assert way.remaining == 0
-    way.take()
-    assert way.remaining == pytest.approx(MAX_PAUSE)
-    way.leave()
-    assert way.remaining == 0
+def test_nodes_pause_until_the_ui_releases_priority(priority: UiPriority) -> None:
+    assert priority.remaining == 0
+    priority.take()
+    assert priority.remaining == pytest.approx(MAX_PAUSE)
+    priority.leave()
+    assert priority.remaining == 0
 
 
-def test_pause_expires_if_the_ui_hangs(way: UiPriority, clock: Clock) -> None:
-    way.take()
+def test_pause_expires_if_the_ui_hangs(priority: UiPriority, clock: Clock) -> None:
+    priority.take()
     clock.now += MAX_PAUSE
-    assert way.remaining == 0
-    way.take()
-    assert way.remaining == 0, "they have not worked yet"
+    assert priority.remaining == 0
+    priority.take()
+    assert priority.remaining == 0, "they have not worked yet"
     clock.now += MAX_PAUSE * MIN_WORK_RATIO * 1.01
-    way.take()
-    assert way.remaining > 0
+    priority.take()
+    assert priority.remaining > 0
 
 
-def test_nodes_get_a_minimum_run_time_between_pauses(way: UiPriority, clock: Clock) -> None:
-    way.take()
+def test_nodes_get_a_minimum_run_time_between_pauses(priority: UiPriority, clock: Clock) -> None:
+    priority.take()
     clock.now += 0.03
-    way.leave()
+    priority.leave()
     clock.now += 0.03 * MIN_WORK_RATIO / 2
-    way.take()
-    assert way.remaining == 0
+    priority.take()
+    assert priority.remaining == 0
     clock.now += 0.03 * MIN_WORK_RATIO
-    way.take()
-    assert way.remaining > 0
+    priority.take()
+    assert priority.remaining > 0
 
 
 def test_a_paused_thread_resumes_when_released() -> None:
-    way = UiPriority(lambda: 1.0)  # time stands still: nothing else ends this rest early
-    rested = threading.Thread(target=lambda: [way.wait() for _ in range(1_000)])
-    way.take()
-    rested.start()
-    way.leave()
-    rested.join(WAIT_TIMEOUT)
-    assert not rested.is_alive()
+    priority = UiPriority(lambda: 1.0)  # time stands still: nothing else ends this rest early
+    paused = threading.Thread(target=lambda: [priority.wait() for _ in range(1_000)])
+    priority.take()
+    paused.start()
+    priority.leave()
+    paused.join(WAIT_TIMEOUT)
+    assert not paused.is_alive()
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
