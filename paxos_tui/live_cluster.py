@@ -68,7 +68,7 @@ class LiveCluster(ObservedCluster, Protocol):
     nodes: list[str]
     quorums: Quorums
     faults: FaultPlan
-    right_of_way: UiPriority
+    ui_priority: UiPriority
 
     @property
     def unanswered(self) -> int:

@@ -119,12 +119,12 @@ class Cluster:
                 for name, running in self._running.items():
                     self._journal_writer.attach(running, self._pumps[name])
             scheduler = TurnScheduler([*self._running.values()], self._protocol)
-            self.right_of_way = UiPriority()  # lets a UI pause the nodes briefly
-            self._observers.watch.yield_cpu = self.right_of_way.wait
+            self.ui_priority = UiPriority()  # lets a UI pause the nodes briefly
+            self._observers.watch.yield_cpu = self.ui_priority.wait
             self._loops = loops_for(
                 scheduler,
                 self._clock,
-                self.right_of_way,
+                self.ui_priority,
                 shared=not self.config.has_thread_each,
                 on_disk=self.config.data_dir is not None,
             )

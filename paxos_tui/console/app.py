@@ -373,11 +373,11 @@ class PaxosApp(PaintingApp):
 
     def _pause_nodes(self) -> None:
         if self.cluster is not None:
-            self.cluster.right_of_way.take()
+            self.cluster.ui_priority.take()
 
     def _release_ui_priority(self) -> None:
         if self.cluster is not None and not self._key_waits:
-            self.cluster.right_of_way.leave()
+            self.cluster.ui_priority.leave()
 
     def _advance_frame(self) -> bool:
         """Advance workload, index and playback; return whether the main screen is mounted."""

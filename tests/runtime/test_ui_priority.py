@@ -71,6 +71,6 @@ def test_ui_that_never_releases_priority_does_not_stall_the_cluster(threads: str
         answers = [cluster.submit(f"command {number}") for number in range(20)]
         deadline = time.monotonic() + WAIT_TIMEOUT
         while not all(answer.done() for answer in answers) and time.monotonic() < deadline:
-            cluster.right_of_way.take()
+            cluster.ui_priority.take()
             time.sleep(0.001)
         assert {answer.result(0).sequence for answer in answers} == {*range(1, 21)}

@@ -52,22 +52,22 @@ async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_
 
 async def test_nodes_rest_until_what_a_key_did_is_painted_and_while_anything_is() -> None:
     async with open_console() as console:
-        app, way = console.app, console.cluster.right_of_way
+        app, priority = console.app, console.cluster.ui_priority
         painted: list[float] = []
-        app.main.show = lambda *_: painted.append(way.remaining)  # type: ignore[method-assign]
+        app.main.show = lambda *_: painted.append(priority.remaining)  # type: ignore[method-assign]
         app._frame_rate.is_due = lambda *_, **__: False  # type: ignore[method-assign]
-        await console.until(lambda: way.remaining == 0)
-        way._clock = lambda: 1e9  # no rest ends by itself any more
-        way.take()  # as the terminal does once it has read a key
+        await console.until(lambda: priority.remaining == 0)
+        priority._clock = lambda: 1e9  # no rest ends by itself any more
+        priority.take()  # as the terminal does once it has read a key
         await console.pilot.press("enter")
-        await console.until(lambda: way.remaining == 0)
+        await console.until(lambda: priority.remaining == 0)
 
         painted.clear()
-        way._clock = lambda: 2e9
+        priority._clock = lambda: 2e9
         app._frame_rate.is_due = lambda *_, **__: not painted  # type: ignore[method-assign]
         await console.until(lambda: painted)
         assert painted[0] > 0
-        await console.until(lambda: way.remaining == 0)
+        await console.until(lambda: priority.remaining == 0)
 
 
 async def test_a_frame_waits_for_a_key_but_only_until_the_next_frame() -> None:

@@ -94,7 +94,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self.nodes = [*self.leaders, *self.acceptors]
         self.quorums = spec.protocol.quorums
         self.faults = FaultPlan(on_change=self._on_faults_changed)
-        self.right_of_way = UiPriority()
+        self.ui_priority = UiPriority()
         self.past = EntryArchive()
         self.now = self.lag = 0.0  # seconds: how far the trace is merged, and how old that is
         self.violation: Violation | None = None
@@ -115,7 +115,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self._checker = SafetyChecker.of(header)
         self._found: deque[Violation] = deque()
         self._watch = SafetyWatch(self.trace.reader(), self._checker, self._found.append)
-        self._watch.yield_cpu = self.right_of_way.wait
+        self._watch.yield_cpu = self.ui_priority.wait
         self._collector = Collector(spec, self._key, self._merge)
         try:
             self._collector.wait_for_contact()
@@ -299,7 +299,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             self._caught_up_at = time.monotonic()
             is_busy = False
             while not self._stopping.is_set():
-                self.right_of_way.wait()
+                self.ui_priority.wait()
                 is_busy = self._tick(0 if is_busy else TICK_SECONDS)
             if self._own_plans[-1].plan != self._calm:
                 self.faults.clear()
