@@ -1,0 +1,79 @@
+"""Adds the rows for faults: failed nodes, network changes, overflows and missing events."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from paxos_engine.ladder.network import cut_off, describe_change
+from paxos_engine.ladder.rows import FaultState
+from paxos_engine.ladder.table import RowTable
+from paxos_engine.roles import events as ev
+
+FAULT_MERGE_SECONDS: Final = 0.002
+"""Fault plan changes within this time share a row; cutting ten links is ten changes."""
+
+
+class FaultRows:
+    """Adds a row for each fault, and keeps the table's fault state current."""
+
+    def __init__(self, table: RowTable) -> None:
+        self._table = table
+        self._plan: dict[str, Any] = {}
+        self._plan_before: dict[str, Any] = {}  # the plan before the last network row
+
+    def copy_from(self, source: FaultRows) -> None:
+        """Take over the state of `source`."""
+        self._plan, self._plan_before = source._plan, source._plan_before
+
+    def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
+        """Start from the fault plan of the run."""
+        self._plan = event.faults
+
+    def on_node_down(self, entry: ev.Entry, event: ev.Failed | ev.Paused | ev.Crashed) -> None:
+        """Add a row for a node that fails, is paused or crashes."""
+        words_of = {"fail": "fails", "pause": "is paused", "crash": "crashes"}
+        lost = f"it loses {event.forgotten}" if isinstance(event, ev.Crashed) else ""
+        kind = event.kind
+        if isinstance(event, ev.Crashed) and event.exit_reason:
+            kind, lost = event.exit_reason, "it loses its memory"
+        self._table.add_event_row(entry, words_of.get(kind, f"goes down: {kind}"), why=lost)
+        self._update_fault_state(down=self._table.fault_state.down | {entry.node})
+
+    def on_node_up(self, entry: ev.Entry, event: ev.Event) -> None:
+        """Add a row for a node that is back."""
+        self._update_fault_state(down=self._table.fault_state.down - {entry.node})
+        self._table.add_event_row(entry, "is back")
+
+    def on_faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
+        """Add a row that describes a change of the network."""
+        if self._table.header is None:
+            return
+        nodes = (*self._table.header.leaders, *self._table.header.acceptors)
+        last = self._table.last
+        if last is not None and last.what == "network" and entry.t < last.t + FAULT_MERGE_SECONDS:
+            self._table.remove_last()  # simultaneous changes share one row
+        else:
+            self._plan_before = self._plan
+        self._plan = event.plan
+        self._update_fault_state(
+            cut_off=frozenset(cut_off(event.plan, nodes, self._table.header.acceptors))
+        )
+        if text := describe_change(self._plan_before, event.plan, nodes):
+            self._table.add_event_row(entry, "network", subject=text)
+
+    def on_overflow(self, entry: ev.Entry, event: ev.Overflowed) -> None:
+        """Add a row for a full receive buffer."""
+        self._table.add_event_row(
+            entry, "overflows", count=event.count, why="its receive buffer was full"
+        )
+
+    def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
+        """Add a row for events that are missing from the trace."""
+        self._update_fault_state(down=frozenset())  # recoveries may be among them
+        self._table.add_event_row(entry, "missing", count=event.count, why=event.reason)
+
+    def _update_fault_state(self, **changes: frozenset[str]) -> None:
+        known = self._table.fault_state
+        self._table.fault_state = FaultState(
+            changes.get("down", known.down), changes.get("cut_off", known.cut_off)
+        )

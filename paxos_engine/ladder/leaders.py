@@ -1,0 +1,84 @@
+"""Adds the rows for what leaders do besides sending: elections, snapshots and gaps."""
+
+from __future__ import annotations
+
+from paxos_engine.ladder.table import RowTable
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.election import Timing
+from paxos_engine.trace.wording import counted
+
+
+class LeaderRows:
+    """Adds a row when a leader changes its role, uses a snapshot or misses an instance."""
+
+    def __init__(self, table: RowTable) -> None:
+        self._table = table
+        self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
+        self._led: set[str] = set()  # leaders that have led
+
+    def copy_from(self, source: LeaderRows) -> None:
+        """Take over the state of `source`."""
+        self._last_heartbeat, self._led = source._last_heartbeat.copy(), source._led.copy()
+
+    def on_heartbeat(self, entry: ev.Entry, event: ev.HeartbeatHeard) -> None:
+        """Remember the last heartbeat that a leader heard."""
+        self._last_heartbeat[entry.node] = (entry.t, event.from_)
+
+    def on_suspected(self, entry: ev.Entry, event: ev.Suspected) -> None:
+        """Add a row for a leader that tries to lead, with the reason."""
+        heard = self._last_heartbeat.get(entry.node)
+        why = "it hears no other leader" if entry.node in self._led else "there was no primary yet"
+        if heard is not None:
+            silent = entry.t - heard[0]
+            why = f"no heartbeat from {heard[1]} for {silent:.1f} s"
+            if silent < Timing().election_timeout:  # probably forced; the event does not say
+                why = f"it wants to replace {heard[1]}"
+        self._table.add_event_row(entry, "tries to lead", why=why)
+
+    def on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
+        """Add a row for a new primary."""
+        self._led.add(entry.node)
+        self._table.add_event_row(entry, "leads", number=event.number)
+
+    def on_yielded(self, entry: ev.Entry, event: ev.Yielded) -> None:
+        """Add a row for a leader that gives way."""
+        why = event.reason.replace("a heartbeat of a higher", "it heard a higher")
+        self._table.add_event_row(entry, "gives way", number=event.number, why=why)
+
+    def on_fell_silent(self, entry: ev.Entry, event: ev.FellSilent) -> None:
+        """Add a row for a leader that has lost or regained its quorum."""
+        heard = " ".join(event.heard) or "none"
+        if event.over:
+            self._table.add_event_row(
+                entry,
+                "sends heartbeats to leaders again",
+                why=counted(len(event.heard), "acceptor", "answer"),
+            )
+        else:
+            self._table.add_event_row(
+                entry,
+                "has lost its quorum",
+                why=f"hears {heard}, needs {counted(event.needed, 'acceptor')}",
+            )
+
+    def on_snapshot(self, entry: ev.Entry, event: ev.SnapshotMade) -> None:
+        """Add a row for a snapshot that is taken or installed."""
+        what = "takes a snapshot" if event.kind == "taken" else "installs a snapshot"
+        self._table.add_event_row(entry, what, instances=((1, event.applied),))
+
+    def on_gap(self, entry: ev.Entry, event: ev.GapFound) -> None:
+        """Add a gap to the diagram, except in a takeover, where the promise row shows it."""
+        if event.reason == "takeover":
+            return
+        span = ((event.instance, event.instance),)
+        last = self._table.last
+        if last is None or (last.what, last.node) != ("misses", entry.node):
+            self._table.add_event_row(entry, "misses", instances=span)
+        else:
+            last.add(span)
+            self._table.version += 1
+
+    def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
+        """Assume that heartbeats and takeovers are among the missing events."""
+        self._last_heartbeat.clear()
+        self._led.update(self._table.header.leaders if self._table.header else ())

@@ -1,0 +1,250 @@
+"""Puts each message into a row when it is sent, and records its fate.
+
+A row is a round of messages, not a datagram: what one node sends to many is one row, and so are
+their answers. A message that is overtaken (see `order.py`) stays in flight in its row, and its
+arrival gets another.
+"""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from collections.abc import Collection, Hashable, Mapping
+from typing import Final
+
+from paxos_engine.ladder.bounded import BoundedDict
+from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS, ClientRows
+from paxos_engine.ladder.merging import RowMerger
+from paxos_engine.ladder.reasons import ProposalReasons
+from paxos_engine.ladder.rounds import (
+    MAX_MESSAGE_GAP,
+    RESPONSE_KINDS,
+    Round,
+    instances_of,
+    requested_keys,
+    start_row,
+    topic_of,
+)
+from paxos_engine.ladder.rows import Row, RowMessage
+from paxos_engine.ladder.table import MAX_ROWS, RowTable
+from paxos_engine.ladder.votes import VoteRows
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import (
+    Accept,
+    Accepted,
+    Accepts,
+    Heartbeat,
+    HeartbeatReply,
+    Message,
+    Promise,
+    Redirect,
+    Replies,
+    Reply,
+)
+
+HEARTBEAT_TYPES: Final = (Heartbeat, HeartbeatReply)
+"""The periodic messages, which get rows only on request."""
+
+MAX_TOPICS: Final = 4_000
+"""The number of topics remembered, to distinguish retransmissions from new messages."""
+
+MAX_ENDED: Final = 2_000
+"""Messages that are remembered after they arrived or were lost, because a duplicate may follow."""
+
+
+class MessageRows:
+    """Builds the rows of messages and of late arrivals.
+
+    Args:
+        table: takes the rows.
+        votes: counts for the rows of promises and votes.
+        reasons: explains the rows of accept messages.
+        clients: knows about retries and latency, for the rows of requests and replies.
+        show_heartbeats: whether heartbeats have rows, too.
+    """
+
+    def __init__(
+        self,
+        table: RowTable,
+        votes: VoteRows,
+        reasons: ProposalReasons,
+        clients: ClientRows,
+        *,
+        show_heartbeats: bool,
+    ) -> None:
+        self._table, self._votes, self._reasons, self._clients = table, votes, reasons, clients
+        self._show_heartbeats = show_heartbeats
+        self._merger = RowMerger(table)
+        self.senders: dict[str, None] = {}  # an ordered set of the nodes that have sent
+        self._rounds: BoundedDict[Hashable, Round] = BoundedDict(MAX_TOPICS)  # the latest per topic
+        # By message id: the message, and the first entry of the last row that shows it.
+        self._in_flight: OrderedDict[str, tuple[RowMessage, int]] = OrderedDict()
+        self._finished: BoundedDict[str, tuple[RowMessage, int]] = BoundedDict(MAX_ENDED)
+
+    def copy_from(self, source: MessageRows, messages: Mapping[int, RowMessage]) -> None:
+        """Take over the state of `source`; `messages` has copies of those in flight, by `seq`."""
+        self._merger.copy_from(source._merger)
+        self.senders.update(source.senders)
+        self._rounds, self._finished = source._rounds.copy(), source._finished.copy()
+        for ident, (message, seq) in source._in_flight.items():
+            self._in_flight[ident] = messages[message.seq], seq
+
+    @property
+    def in_flight(self) -> Collection[tuple[RowMessage, int]]:
+        """The messages in flight, each with the `seq` of its row."""
+        return self._in_flight.values()
+
+    # --- sending -------------------------------------------------------------------------
+
+    def on_sent(self, entry: ev.Entry, event: ev.Sent) -> None:
+        """Add a message to the row of its round, or begin a new round."""
+        body = event.body
+        if type(body) in HEARTBEAT_TYPES and not self._show_heartbeats:
+            return
+        self.senders[entry.node] = None
+        message = RowMessage(entry.seq, entry.t, event.message, entry.node, event.to, body)
+        topic = topic_of(message)
+        round_ = self._rounds.get(topic)
+        row = None if round_ is None else self._table.open.get(round_.row)
+        again = round_ is not None
+        if round_ is not None and row is not None:
+            is_last = self._table.last is row
+            if not round_.admits(row, message, self._table.fault_state, is_last=is_last):
+                row = None
+            elif not self._may_send(row, message, event.cause):
+                again, row = row.again, None
+        if round_ is None or row is None:
+            if isinstance(body, Redirect):
+                # a separate topic: a retry continues the request's row
+                topic = (Redirect, topic)
+            row = self._begin_round(message, event.cause, again=again)
+            round_ = Round(row.seq)
+        self._rounds.put(topic, round_.add(row, message))
+        self._in_flight[event.message] = message, row.seq
+        if len(self._in_flight) > 4 * MAX_ROWS:
+            self._in_flight.popitem(last=False)
+        row.active.add(entry.node)
+        if type(body) is Promise:
+            self._votes.count_promise(row, message, body)
+            self._reasons.record_promise(message, body)
+        elif type(body) is Accepted:
+            self._votes.attach_tallies(row, body)
+        self._table.version += 1
+
+    def _may_send(self, row: Row, message: RowMessage, cause: str) -> bool:
+        """Return whether a message that leaves now can be drawn in an earlier row."""
+        if self._table.last is row:
+            return True
+        if cause in self._finished and self._finished[cause][1] > row.seq:
+            return False
+        # An answer or a retry that could only arrive late begins a new row; a broadcast goes on.
+        nodes = (
+            {message.sender, message.to}
+            if row.what in RESPONSE_KINDS or row.again
+            else {message.sender}
+        )
+        if row.what == "accepted":
+            if self._table.open.has_later_votes(row, row.instances + instances_of(message.body)):
+                return False
+            if self._table.header is not None:  # the copies of one vote stay in one row
+                nodes.update(self._table.header.leaders)
+        return not self._table.open.overtaken(row, nodes, message, message.t)
+
+    def _begin_round(self, message: RowMessage, cause: str, *, again: bool) -> Row:
+        new_row = start_row(message, self._table.fault_state)
+        commands = requested_keys(message.body)
+        is_retry = bool(commands) and self._clients.record_request(message.sender, commands)
+        new_row.again = again or is_retry
+        self._annotate(new_row, message.body)
+        row = self._merger.find_target(new_row)
+        fits = row is not None and self._may_send(row, message, cause)
+        return self._merger.merge(new_row, row if fits else None)
+
+    def _annotate(self, row: Row, body: Message) -> None:
+        """Annotate a row with the reason for its message, and the client's latency."""
+        match body:
+            case Accept(number=number, instance=instance) | Accepts(number=number, first=instance):
+                row.why, row.wrong = self._reasons.get(number, instance)
+            case Reply() as reply:
+                row.seconds = self._clients.slow_latency(reply, row.t)
+            case Replies(replies=replies):
+                row.seconds = max(self._clients.slow_latency(reply, row.t) for reply in replies)
+
+    # --- arriving ------------------------------------------------------------------------
+
+    def on_message_end(self, entry: ev.Entry, event: ev.Delivered | ev.Lost | ev.Refused) -> None:
+        """Record a message's fate; a late arrival gets a row of its own."""
+        arrives = isinstance(event, ev.Delivered)
+        if event.message in self._in_flight:
+            message, seq = self._in_flight.pop(event.message)
+            message.late = arrives and self._is_late(seq, message, entry.t)
+            message.end, message.ended, message.fate = entry.seq, entry.t, event.name
+            message.why = getattr(event, "reason", message.why)
+            if message.late:
+                seq = self._add_arrival(entry, message, again=False)
+            elif arrives:
+                self._receive(self._table.open[seq], message)
+        elif arrives and event.message in self._finished:
+            message, seq = self._finished[event.message]
+            again = message.fate != "lost"
+            if again and self._table.merges_rows and not self._is_late(seq, message, entry.t):
+                return  # the duplicate follows the original, and `twice` says so
+            seq = self._add_arrival(entry, message, again=again)
+        else:
+            return
+        self._finished.put(event.message, (message, seq))
+        self._table.version += 1
+
+    def _is_late(self, seq: int, message: RowMessage, now: float) -> bool:
+        """Return whether a message that arrives now belongs below the row that begins at `seq`."""
+        row = self._table.open.get(seq)
+        if row is None:
+            return True
+        scripted = message.why == "hold" or (bool(message.why) and not self._table.merges_rows)
+        return self._table.open.is_late(
+            row, message, now, held=scripted or now >= message.t + SLOW_REPLY_SECONDS
+        )
+
+    def _add_arrival(self, entry: ev.Entry, sent: RowMessage, *, again: bool) -> int:
+        """Add a late message's arrival to an arrival row; return that row's `seq`."""
+        message = RowMessage(entry.seq, sent.t, sent.ident, sent.sender, sent.to, sent.body)
+        message.end, message.ended, message.fate = entry.seq, entry.t, "delivered"
+        message.why = sent.why if sent.fate == "delivered" else ""
+        message.delayed = sent.delayed
+        topic = ("arrival", again, type(message.body), topic_of(message))
+        round_ = self._rounds.get(topic)
+        row = None if round_ is None else self._table.open.get(round_.row)
+        if (
+            round_ is None
+            or row is None
+            or entry.t > row.t + MAX_MESSAGE_GAP
+            or self._is_late(row.seq, message, entry.t)
+        ):
+            new_row = start_row(message, self._table.fault_state)
+            new_row.what, new_row.t, new_row.sent, new_row.again = (
+                "arrival",
+                entry.t,
+                sent.seq,
+                again,
+            )
+            row = self._merger.find_target(new_row)
+            fits = row is not None and not self._is_late(row.seq, message, entry.t)
+            row = self._merger.merge(new_row, row if fits else None)
+            round_ = Round(row.seq)
+        self._rounds.put(topic, round_.add(row, message))
+        self._receive(row, message)
+        return row.seq
+
+    def _receive(self, row: Row, message: RowMessage) -> None:
+        row.active.add(message.to)
+        if type(message.body) in (Reply, Replies):
+            self._clients.replies[message.to] = message
+
+    def on_delay_or_duplicate(self, entry: ev.Entry, event: ev.Duplicated | ev.Delayed) -> None:
+        """Note on a message in flight that the network delayed or duplicated it."""
+        if event.message in self._in_flight:
+            message, _ = self._in_flight[event.message]
+            if isinstance(event, ev.Duplicated):
+                message.twice = True
+            else:
+                message.why, message.delayed = event.by, message.delayed or entry.seq
+            self._table.version += 1

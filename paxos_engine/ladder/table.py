@@ -1,0 +1,86 @@
+"""Holds the rows of a ladder, and the state of the run that new rows depend on."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Mapping, Set
+from typing import Any, Final
+
+from paxos_engine.ladder.order import OpenRows
+from paxos_engine.ladder.rows import FaultState, Row, RowMessage
+from paxos_engine.roles import events as ev
+
+MAX_ROWS: Final = 4_000
+"""The number of rows kept; older rows are rebuilt by seeking back."""
+
+SCRIPTED_COMMANDS: Final = ("paxos-tui play ", "paxos-tui lab")
+"""The prefix of the header's command line that identifies a scenario."""
+
+
+class RowTable:
+    """The rows of one run, to which every part of the fold adds.
+
+    Args:
+        max_rows: how many rows are kept.
+    """
+
+    def __init__(self, max_rows: int) -> None:
+        self.max_rows = max_rows
+        self.rows: deque[Row] = deque()
+        self.open = OpenRows()
+        self.dropped = 0  # the number of old rows evicted
+        self.version = 0  # incremented when any row is added or changed
+        self.header: ev.Header | None = None
+        self.fault_state = FaultState()
+        self.merges_rows = True
+
+    def copy_from(
+        self, source: RowTable, max_rows: int, messages: Mapping[int, RowMessage], waiting: Set[int]
+    ) -> None:
+        """Fill this empty table with the last rows of `source`.
+
+        Args:
+            source: the table to copy.
+            max_rows: how many of its rows to take.
+            messages: by their `seq`, copies of the messages that may still change.
+            waiting: the `seq` of each row that has a message in flight.
+        """
+        self.open.update((seq, row.copy(messages)) for seq, row in source.open.items())
+        for row in [*source.rows][-max_rows:]:
+            if source.open.get(row.seq) is row:
+                self.rows.append(self.open[row.seq])
+            else:  # a closed row changes only with its messages, so both tables can hold it
+                self.rows.append(row.copy(messages) if row.seq in waiting else row)
+        self.dropped = source.dropped + len(source.rows) - len(self.rows)
+        self.version, self.header = source.version, source.header
+        self.fault_state, self.merges_rows = source.fault_state, source.merges_rows
+
+    @property
+    def last(self) -> Row | None:
+        """The newest row, if there is one."""
+        return self.rows[-1] if self.rows else None
+
+    def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
+        """Keep the header, and decide whether rows are merged."""
+        self.header = event
+        # Scenarios run on a fast virtual clock, but each of their messages must be visible.
+        self.merges_rows = not event.command.startswith(SCRIPTED_COMMANDS)
+
+    def add(self, row: Row) -> Row:
+        """Append a row, evict the oldest if there are too many, and return the new one."""
+        self.rows.append(row)
+        self.open.add(row)
+        self.version += 1
+        if len(self.rows) > self.max_rows:
+            self.rows.popleft()
+            self.dropped += 1
+        return row
+
+    def remove_last(self) -> None:
+        """Remove the newest row."""
+        self.open.pop(self.rows.pop().seq, None)
+
+    def add_event_row(self, entry: ev.Entry, what: str, **fields: Any) -> None:
+        """Add a row for an event that is not a message."""
+        node = entry.node
+        self.add(Row(entry.seq, entry.t, what, self.fault_state, node, active={node}, **fields))
