@@ -19,7 +19,7 @@ from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.frame_rate import FrameRateLimiter, view_fingerprint
+from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
 from paxos_tui.console.handlers.registry import Handlers
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
@@ -114,12 +114,16 @@ class PaxosApp(PaintingApp):
         self._fps = fps
         self._notice = notice
         self._frame_rate = FrameRateLimiter()
+        self._scheduler = FrameScheduler(
+            None if cluster is None else cluster.ui_priority,
+            run_frame=self.tick,
+            index_slice=self._index_new_events,
+            is_index_behind=self._is_index_behind,
+            call_later=self.call_later,
+        )
         self._garbage = garbage.GarbageCollector()
         self._last_frame = time.monotonic()
         self._violation_shown = False
-        self._catching_up = False
-        self._key_waits = False  # a key has been read, and its effect is not painted yet
-        self._frame_waits = False
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Return defaults for the console's own colour variables."""
@@ -152,7 +156,7 @@ class PaxosApp(PaintingApp):
             self.dialogs.show_status(self._notice, warning=True)
         self.call_after_refresh(self.frame)
         if self._fps:
-            self.set_interval(1 / self._fps, self._on_frame_timer)
+            self.set_interval(1 / self._fps, self._scheduler.on_frame_timer)
         if not self.is_headless:
             self.set_interval(garbage.POLL_SECONDS, self._garbage.poll)
 
@@ -231,7 +235,7 @@ class PaxosApp(PaintingApp):
             self._garbage.note_input()
         if isinstance(event, events.Key):
             self._frame_rate.record_key()
-            self.call_after_refresh(self._on_key_painted)
+            self.call_after_refresh(self._scheduler.on_key_painted)
         if not await self.keyboard.enqueue(event):
             await super().on_event(event)
 
@@ -329,22 +333,6 @@ class PaxosApp(PaintingApp):
         if self._advance_frame():
             self.main.show(self.timeline, self._notes())
 
-    def _on_frame_timer(self) -> None:
-        """Run a frame. It waits for a key to be painted, but only until the next is due."""
-        if self._key_waits and not self._frame_waits:
-            self._frame_waits = True
-        else:
-            self._key_waits = self._frame_waits = False
-            self.tick()
-
-    def _on_key_painted(self) -> None:
-        self._key_waits = False
-        self._release_ui_priority()
-        if self._frame_waits:
-            self._on_frame_timer()
-        else:
-            self._catch_up()
-
     def tick(self) -> None:
         """Do the work of one frame, and repaint if the frame rate limiter allows it."""
         if not self._advance_frame():
@@ -358,26 +346,17 @@ class PaxosApp(PaintingApp):
             self.dialogs.status_message,
         )
         if self._frame_rate.is_due(state, covered=self.screen is not self.main):
-            self._pause_nodes()
+            self._scheduler.on_paint_started()
             self.main.show(self.timeline, notes)
             self.call_after_refresh(self._end_painting)
 
     def _end_painting(self) -> None:
         self._frame_rate.record_paint()
-        self._release_ui_priority()
+        self._scheduler.on_paint_ended()
 
     def acquire_ui_priority(self) -> None:
         """Hold back nodes, frames and indexing until the key that was just read is painted."""
-        self._key_waits = True
-        self._pause_nodes()
-
-    def _pause_nodes(self) -> None:
-        if self.cluster is not None:
-            self.cluster.ui_priority.take()
-
-    def _release_ui_priority(self) -> None:
-        if self.cluster is not None and not self._key_waits:
-            self.cluster.ui_priority.leave()
+        self._scheduler.on_key_read()
 
     def _advance_frame(self) -> bool:
         """Advance workload, index and playback; return whether the main screen is mounted."""
@@ -393,27 +372,18 @@ class PaxosApp(PaintingApp):
         if self._in_lab:
             self.handlers.lab_moves.tick(elapsed)
         self._watch_violation()
-        self._catch_up()
+        self._scheduler.catch_up()
         return True
 
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
-            home.postpone_checkpoints(self._key_waits or self._frame_rate.expects_key)
+            home.postpone_checkpoints(self._scheduler.key_waits or self._frame_rate.expects_key)
         if home.is_live:
-            home.index_for(INDEX_SECONDS, interrupted=lambda: self._key_waits)
+            home.index_for(INDEX_SECONDS, interrupted=lambda: self._scheduler.key_waits)
 
-    def _catch_up(self) -> None:
-        """Schedule another indexing slice while the index lags; keys run in between."""
-        is_behind = self.viewer.home.is_live and not self.viewer.home.is_indexed
-        if is_behind and not (self._catching_up or self._key_waits):
-            self._catching_up = True
-            self.call_later(self._catch_up_more)
-
-    def _catch_up_more(self) -> None:
-        self._index_new_events()
-        self._catching_up = False
-        self._catch_up()
+    def _is_index_behind(self) -> bool:
+        return self.viewer.home.is_live and not self.viewer.home.is_indexed
 
     def _notes(self) -> list[str]:
         notes = self.timeline.notes

@@ -1,4 +1,4 @@
-"""Adaptive frame rate: repaint changes promptly, idle views rarely, and keep keys responsive."""
+"""Paces the console's frames: how often they repaint, and when they wait for a key."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Final
 
 from paxos_engine import ClusterView
+from paxos_engine.runtime.ui_priority import UiPriority
 
 IDLE_INTERVAL: Final = 0.5
 """Seconds between repaints while there are only heartbeats."""
@@ -89,6 +90,90 @@ class FrameRateLimiter:
         """Record that the repaint has reached the terminal, and set the earliest next one."""
         duration = self._clock() - self._paint_started
         self._not_before = self._paint_started + min(MAX_INTERVAL, duration / MAX_PAINT_SHARE)
+
+
+class FrameScheduler:
+    """Decides who runs next. The order is: key, paint, frame, indexing.
+
+    1. A key goes first. From the moment it is read until its effect is painted, the nodes pause.
+    2. A paint pauses the nodes too, until it has reached the terminal.
+    3. A frame waits for a key, but only until the next frame is due.
+    4. Indexing gets the time that is left, one slice at a time, and none while a key waits.
+
+    Args:
+        ui_priority: pauses the nodes; None if there is no cluster.
+        run_frame: does the work of one frame.
+        index_slice: indexes new events for a short time.
+        is_index_behind: returns whether there are events left to index.
+        call_later: runs a function after the messages that are already queued.
+    """
+
+    def __init__(
+        self,
+        ui_priority: UiPriority | None,
+        *,
+        run_frame: Callable[[], None],
+        index_slice: Callable[[], None],
+        is_index_behind: Callable[[], bool],
+        call_later: Callable[[Callable[[], None]], object],
+    ) -> None:
+        self._ui_priority = ui_priority
+        self._run_frame = run_frame
+        self._index_slice = index_slice
+        self._is_index_behind = is_index_behind
+        self._call_later = call_later
+        self.key_waits = False  # a key has been read, and its effect is not painted yet
+        self._frame_waits = False  # a frame was due while a key waited
+        self._slice_queued = False
+
+    def on_key_read(self) -> None:
+        """Hold back nodes, frames and indexing; safe to call from the input thread."""
+        self.key_waits = True
+        self._pause_nodes()
+
+    def on_key_painted(self) -> None:
+        """Resume the nodes, and run the frame that waited, or else go on indexing."""
+        self.key_waits = False
+        self._resume_nodes()
+        if self._frame_waits:
+            self.on_frame_timer()
+        else:
+            self.catch_up()
+
+    def on_paint_started(self) -> None:
+        """Pause the nodes."""
+        self._pause_nodes()
+
+    def on_paint_ended(self) -> None:
+        """Resume the nodes, unless a key waits."""
+        self._resume_nodes()
+
+    def on_frame_timer(self) -> None:
+        """Run a frame. It waits for a key to be painted, but only until the next is due."""
+        if self.key_waits and not self._frame_waits:
+            self._frame_waits = True
+        else:
+            self.key_waits = self._frame_waits = False
+            self._run_frame()
+
+    def catch_up(self) -> None:
+        """Queue another indexing slice while the index lags; keys run in between."""
+        if self._is_index_behind() and not (self._slice_queued or self.key_waits):
+            self._slice_queued = True
+            self._call_later(self._run_slice)
+
+    def _run_slice(self) -> None:
+        self._index_slice()
+        self._slice_queued = False
+        self.catch_up()
+
+    def _pause_nodes(self) -> None:
+        if self._ui_priority is not None:
+            self._ui_priority.take()
+
+    def _resume_nodes(self) -> None:
+        if self._ui_priority is not None and not self.key_waits:
+            self._ui_priority.leave()
 
 
 def view_fingerprint(view: ClusterView) -> object:

@@ -73,11 +73,12 @@ async def test_nodes_rest_until_what_a_key_did_is_painted_and_while_anything_is(
 async def test_a_frame_waits_for_a_key_but_only_until_the_next_frame() -> None:
     async with open_console() as console:
         app, frames = console.app, []
-        app.tick = lambda: frames.append("frame")  # type: ignore[method-assign]
-        for then in (app._on_key_painted, app._on_frame_timer):
+        scheduler = app._scheduler
+        scheduler._run_frame = lambda: frames.append("frame")
+        for then in (scheduler.on_key_painted, scheduler.on_frame_timer):
             frames.clear()
             app.acquire_ui_priority()  # as the terminal does once it has read a key
-            app._on_frame_timer()
+            scheduler.on_frame_timer()
             assert not frames
             then()
             assert len(frames) == 1

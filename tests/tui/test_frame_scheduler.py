@@ -1,0 +1,82 @@
+"""The order in which the console runs keys, paints, frames and indexing."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+
+from paxos_engine.runtime.ui_priority import UiPriority
+from paxos_tui.console.frame_rate import FrameScheduler
+
+
+class Loop(UiPriority):
+    """A scheduler with a queue in place of the event loop, and a log of its calls."""
+
+    def __init__(self, slices: int = 0) -> None:
+        super().__init__()
+        self.calls: list[str] = []
+        self.queue: deque[Callable[[], None]] = deque()
+        self.scheduler = FrameScheduler(
+            self,
+            run_frame=lambda: self.calls.append("frame"),
+            index_slice=lambda: self.calls.append("index"),
+            is_index_behind=lambda: self.calls.count("index") < slices,
+            call_later=self.queue.append,
+        )
+
+    def take(self) -> None:
+        self.calls.append("pause")
+
+    def leave(self) -> None:
+        self.calls.append("resume")
+
+    def drain(self) -> list[str]:
+        while self.queue:
+            self.queue.popleft()()
+        return self.calls
+
+
+def test_a_frame_runs_as_soon_as_the_key_is_painted() -> None:
+    loop = Loop()
+    loop.scheduler.on_key_read()
+    loop.scheduler.on_frame_timer()
+    assert loop.drain() == ["pause"]
+    loop.scheduler.on_key_painted()
+    assert loop.drain() == ["pause", "resume", "frame"]
+
+
+def test_a_key_that_is_never_painted_holds_back_only_one_frame() -> None:
+    loop = Loop()
+    loop.scheduler.on_key_read()
+    for _ in range(4):
+        loop.scheduler.on_frame_timer()
+    assert loop.drain() == ["pause", "frame", "frame", "frame"]
+
+
+def test_nodes_resume_after_a_paint_unless_a_key_waits() -> None:
+    loop = Loop()
+    loop.scheduler.on_paint_started()
+    loop.scheduler.on_paint_ended()
+    assert loop.calls == ["pause", "resume"]
+    loop.calls.clear()
+    loop.scheduler.on_paint_started()
+    loop.scheduler.on_key_read()
+    loop.scheduler.on_paint_ended()
+    assert loop.calls == ["pause", "pause"]
+
+
+def test_one_slice_at_a_time_is_queued_until_the_index_has_caught_up() -> None:
+    loop = Loop(slices=3)
+    loop.scheduler.catch_up()
+    loop.scheduler.catch_up()
+    assert len(loop.queue) == 1
+    assert loop.drain() == ["index"] * 3
+
+
+def test_no_slice_is_queued_until_the_key_is_painted() -> None:
+    loop = Loop(slices=2)
+    loop.scheduler.catch_up()
+    loop.scheduler.on_key_read()
+    assert loop.drain() == ["pause", "index"]
+    loop.scheduler.on_key_painted()
+    assert loop.drain() == ["pause", "index", "resume", "index"]
