@@ -27,6 +27,7 @@ from paxos_engine.distributed.process.history_service import (
 from paxos_engine.distributed.process.services import PAGE_BYTES
 from paxos_engine.distributed.rpc import Caller
 from paxos_engine.distributed.spec import Options
+from paxos_engine.distributed.status import cluster_status
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import NOOP, ProposalNumber
@@ -45,6 +46,18 @@ class Slow:
             time.sleep(1.5)
             slow.unlink()
         return b"state"
+
+    def restore(self, snapshot):
+        pass
+"""
+
+HUGE_MACHINE = """
+class Huge:
+    def apply(self, value):
+        return "ok"
+
+    def snapshot(self):
+        return bytes(810_000_000)  # zero pages, which take no memory until they are written
 
     def restore(self, snapshot):
         pass
@@ -188,6 +201,34 @@ def check_a_slow_snapshot_causes_no_takeover(cluster: LocalCluster) -> None:
             program.submit("x").result(TIMEOUT)
         program.submit("x").result(TIMEOUT)
     assert cluster.wait_until_ready() == primary
+
+
+@pytest.mark.soak
+def test_a_state_beyond_the_limit_is_reported_and_commands_continue(tmp_path: Path) -> None:
+    directory = tmp_path / "cluster"
+    directory.mkdir()
+    (directory / "huge_machine.py").write_text(HUGE_MACHINE)
+    sizes = {"leaders": 1, "acceptors": 1, "clients": 1, "options": Options(snapshot_every=5)}
+    report = "L1 cannot take a snapshot: the state has 810,000,000 bytes"
+    with (
+        LocalCluster(directory, machine="huge_machine:Huge", **sizes) as cluster,
+        connect(directory) as program,
+    ):
+        for _ in range(12):
+            program.submit("x").result(TIMEOUT)
+        wait_for(lambda: report in cluster.log_file.read_text())
+        assert report in cluster_status(cluster.spec, cluster.key, TIMEOUT).warning
+
+
+@pytest.mark.soak
+def test_a_subscription_cannot_begin_now_without_a_primary(tmp_path: Path) -> None:
+    with (
+        LocalCluster(tmp_path / "cluster", leaders=1, acceptors=1, clients=1) as cluster,
+        connect(cluster.directory, timeout=3) as program,
+    ):
+        cluster.control("L1", "kill")
+        with pytest.raises(ConnectionError, match="no primary answers"):
+            program.subscribe(from_instance="now")
 
 
 @pytest.mark.soak
