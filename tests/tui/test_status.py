@@ -97,7 +97,7 @@ def test_the_status_line_has_whole_sentences_and_first_leaves_out_what_stands_ab
 
 
 @pytest.mark.parametrize("event", [ev.Failed(), ev.Paused(), ev.Crashed("power cut", "")])
-def test_a_node_that_is_down_has_no_heart(event: Event) -> None:
+def test_failed_node_shows_no_heartbeat(event: Event) -> None:
     beats = [(0.0, name, ev.HeartbeatHeard(ProposalNumber(1, 1), "L1")) for name in ("A1", "A2")]
     view = view_of((0.0, "cluster", HEADER), *beats, (0.0, "A1", event))
     line = heads(view, lay_out(["A1", "A2"], 120))[2]
