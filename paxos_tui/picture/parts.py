@@ -27,7 +27,7 @@ class Glyphs(NamedTuple):
     right: str = "▶"
     left: str = "◀"
     lost: str = "✗"
-    fails: str = "X"
+    fails: str = "▼"
     leads: str = "★"
     other: str = "!"
     across: str = "═"
@@ -48,7 +48,7 @@ class Glyphs(NamedTuple):
 GLYPHS: Final = Glyphs()
 
 ASCII: Final = Glyphs(
-    *("|", ":", ".", "-", "o", ">", "<", "x", "X", "*", "!", "="),
+    *("|", ":", ".", "-", "o", ">", "<", "x", "v", "*", "!", "="),
     *("#", "+", "%", "o", ".", "_", "~", "*", ">"),
     *("}", "{", "^"),
 )

@@ -37,6 +37,7 @@ def test_in_one_place_each_meaning_has_a_sign_of_its_own(signs: Glyphs) -> None:
         for one, other in combinations(place, 2):
             assert getattr(signs, one) != getattr(signs, other), f"{one} / {other}"
     assert len({LOST, DELAYED, DELIVERED, IN_FLIGHT}) == 4
+    assert signs.fails.upper() not in ("X", "Y"), "the usual values"
 
 
 LABELLED = {"clients", "hearts"}
