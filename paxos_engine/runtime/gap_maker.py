@@ -28,7 +28,7 @@ from paxos_engine.trace.level import TraceLevel
 GAP_VALUE: Final = "X"
 LATER_VALUE: Final = "Y"
 
-MAX_ATTEMPTS: Final = 4
+MAX_ATTEMPTS: Final = 8
 """An election or a delayed message from earlier faults can spoil an attempt."""
 
 POLL_INTERVAL: Final = 0.02
@@ -53,7 +53,11 @@ def check_can_make_gap(cluster: Cluster) -> None:
 
 
 def make_gap(
-    cluster: Cluster, *, found: bool = False, cancelled: Callable[[], bool] = lambda: False
+    cluster: Cluster,
+    *,
+    found: bool = False,
+    cancelled: Callable[[], bool] = lambda: False,
+    on_made: Callable[[int], None] = lambda seq: None,
 ) -> ev.GapFilled:
     """Make a gap and wait until it is filled. Afterwards nodes and faults are as they were.
 
@@ -61,6 +65,7 @@ def make_gap(
         cluster: a running cluster.
         found: let one acceptor accept the value, so that it fills the gap instead of a no-op.
         cancelled: polled while waiting; True ends the attempt.
+        on_made: called on success, with the `seq` of the event in which a leader found the gap.
 
     Raises:
         GapError: it is impossible, was cancelled, or did not succeed.
@@ -68,8 +73,10 @@ def make_gap(
     check_can_make_gap(cluster)
     with _suspended(cluster.faults):
         for _ in range(MAX_ATTEMPTS):
-            filled = _Attempt(cluster, found, cancelled).run()
+            attempt = _Attempt(cluster, found, cancelled)
+            filled = attempt.run()
             if filled is not None and filled.outcome == ("found" if found else "no-op"):
+                on_made(attempt.opened_seq)
                 return filled
     raise GapError(f"elections got in the way of the gap {MAX_ATTEMPTS} times: try again")
 
@@ -91,6 +98,8 @@ class _Attempt:
         self._primary_is_down = False
         self._finished = False
         self._filled: ev.GapFilled | None = None
+        self._found_seqs: dict[str, int] = {}  # by leader
+        self.opened_seq = 0  # of the `GapFound` event of the leader that filled the gap
 
     def run(self) -> ev.GapFilled | None:
         """Return the event that filled the gap, or None if the instance never became a gap."""
@@ -140,9 +149,12 @@ class _Attempt:
             if not self._instance:
                 if isinstance(event, ev.Proposed):
                     self._on_first_proposal(entry.node, event)
+            elif isinstance(event, ev.GapFound) and event.instance == self._instance:
+                self._found_seqs[entry.node] = entry.seq
             elif isinstance(event, ev.GapFilled) and event.instance == self._instance:
                 if event.outcome in ("found", "no-op"):
                     self._filled = event
+                    self.opened_seq = self._found_seqs.get(entry.node, entry.seq)
             elif not self._primary_is_down:
                 if entry.node == self._primary:
                     self._on_primary_event(event)

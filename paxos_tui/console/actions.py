@@ -14,12 +14,9 @@ class Action(NamedTuple):
         name: "handler.method", the method that performs the action.
         keys: Textual key names, separated by commas.
         key_label: the key as displayed to the user.
-        title: the label in the palette, and in the footer if `short` is empty.
+        title: the name in the palette.
         help: a one-line description.
         args: the arguments for the method.
-        footer_rank: position in the footer of a live cluster, from 1; 0 omits the action.
-        replay_rank: position in the footer of recordings and scenarios, likewise.
-        short: a shorter label for the footer.
     """
 
     name: str
@@ -28,14 +25,6 @@ class Action(NamedTuple):
     title: str
     help: str
     args: tuple[str | int, ...] = ()
-    footer_rank: int = 0
-    replay_rank: int = 0
-    short: str = ""
-
-    @property
-    def footer_label(self) -> str:
-        """The label in the footer."""
-        return self.short or self.title
 
     @property
     def call(self) -> str:
@@ -59,11 +48,8 @@ def _toggle(node: str, keys: str, shown: str) -> Action:
 
 
 _SUBMIT: Final = (
-    Action(
-        *("submit.one", "s", "s", "submit", "Submit a value; up and down recall earlier ones"),
-        footer_rank=5,
-    ),
-    Action("submit.burst", "b", "b", "burst", "Submit many values at once", footer_rank=13),
+    Action("submit.one", "s", "s", "submit", "Submit a value; up and down recall earlier ones"),
+    Action("submit.burst", "b", "b", "burst", "Submit many values at once"),
     Action("submit.workload", "w", "w", "workload", "Start or stop a steady workload"),
     Action("submit.rate", "W", "W", "workload rate", "Set the rate of the workload, and start it"),
     Action(
@@ -79,15 +65,10 @@ _NODES: Final = (
     *(_toggle(f"A{n}", str(n), str(n)) for n in range(1, 10)),
     _toggle("L1", "left_square_bracket", "["),
     _toggle("L2", "right_square_bracket", "]"),
-    Action(
-        *("nodes.toggle_primary", "p", "p", "fail primary"),
-        "Fail the primary; again: recover it",
-        footer_rank=7,
-    ),
+    Action("nodes.toggle_primary", "p", "p", "fail primary", "Fail the primary; again: recover it"),
     Action(
         *("nodes.toggle_focus", "f", "f", "fail node"),
         "Fail the selected node (▸), or recover it",
-        footer_rank=8,
     ),
     Action(
         *("nodes.crash", "C", "C", "crash node"),
@@ -119,7 +100,6 @@ _NODES: Final = (
     Action(
         *("nodes.recover_all", "r", "r", "recover all"),
         "Recover every node that can be recovered",
-        footer_rank=2,
     ),
 )
 
@@ -127,7 +107,6 @@ _NETWORK: Final = (
     Action(
         *("network.adversary", "a", "a", "hostile network"),
         "Make the network hostile, or calm again",
-        footer_rank=9,
     ),
     Action(
         *("network.next_profile", "A", "A", "next network"),
@@ -136,20 +115,22 @@ _NETWORK: Final = (
     Action(
         *("network.isolate", "x", "x", "partition"),
         "Isolate the primary with a minority of the acceptors",
-        footer_rank=10,
     ),
     Action(
         *("network.partition", "X", "X", "partition by groups"),
         "Enter the groups of a partition: L1,A1,A2 | L2,A3,A4,A5",
     ),
-    Action("network.heal", "h", "h", "heal", "End every partition", footer_rank=3),
+    Action("network.heal", "h", "h", "heal", "End every partition"),
+    Action("network.fill_gaps", "g", "g", "fill gaps", "Fill gaps now instead of waiting"),
     Action(
-        "network.fill_gaps",
-        "g",
-        "g",
-        "fill gaps",
-        "Fill gaps now instead of waiting",
-        footer_rank=4,
+        *("network.make_gap", "G", "G", "make a gap"),
+        "Make a gap and stop on it, to step through how a no-op fills it",
+        ("no-op",),
+    ),
+    Action(
+        *("network.make_gap", "G", "G", "make a gap"),
+        "Make a gap and stop on it, to step through how a no-op fills it",
+        ("no-op",),
     ),
 )
 
@@ -157,18 +138,14 @@ _TIME: Final = (
     Action(
         *("time.interest", "greater_than_sign", ">", "next"),
         "Go to the next notable event: a chosen value, a failure, a line of a scenario",
-        *((1,), 0, 2),
+        (1,),
     ),
     Action(
         *("time.interest", "less_than_sign", "<", "previous"),
         "Go to the previous notable event",
-        *((-1,), 0, 3),
+        (-1,),
     ),
-    Action(
-        *("time.play", "space", "space", "play or pause"),
-        "Pause, or play from here",
-        *((), 0, 4, "play"),
-    ),
+    Action("time.play", "space", "space", "play or pause", "Pause, or play from here"),
     Action("time.step", "full_stop,right", ".", "event forward", "Go one event forward", (1,)),
     Action("time.step", "comma,left", ",", "event back", "Go one event back", (-1,)),
     Action("time.speed", "plus,equals_sign", "+", "faster", "Play faster", (1,)),
@@ -178,17 +155,14 @@ _TIME: Final = (
     Action(
         *("time.seek", "number_sign", "#", "go to"),
         "Go to an instance (4), an event (event 48) or a time (1.5s)",
-        *((), 0, 9),
     ),
     Action(
         *("time.violation", "exclamation_mark", "!", "violation"),
         "Go to the event that violated an invariant, and explain it",
-        *((), 1, 1),
     ),
     Action(
         *("time.other_rules", "R", "R", "other rules"),
         "Switch a scenario between its wrong rule and the right ones",
-        *((), 0, 5),
     ),
 )
 
@@ -196,7 +170,6 @@ _DISPLAY: Final = (
     Action(
         *("why.here", "enter", "enter", "explain"),
         "Explain what is under the cursor; in an explanation: go to the event of the sentence",
-        *((), 8, 6),
     ),
     Action("why.node", "e", "e", "explain node", "Explain the status of the selected node"),
     Action("why.wait", "E", "E", "explain waiting", "Explain what a command is waiting for"),
@@ -204,16 +177,11 @@ _DISPLAY: Final = (
         *("look.messages", "m", "m", "messages"),
         "Show the messages of a row, lost and delayed ones too, or hide them",
     ),
-    Action(
-        *("look.scenarios", "o", "o", "scenarios"),
-        "Choose a scenario; escape returns from it",
-        *((), 11, 7),
-    ),
+    Action("look.scenarios", "o", "o", "scenarios", "Choose a scenario; escape returns from it"),
     Action("look.next_story", "J", "J", "next scenario", "Jump to the next scenario or lesson"),
     Action(
         *("look.about", "i", "i", "about"),
         "Describe what is running; for a scenario: its question, its answer and what was expected",
-        *((), 0, 8),
     ),
     Action(
         *("look.filter", "slash", "/", "filter"),
@@ -243,26 +211,18 @@ _DISPLAY: Final = (
     ),
     Action("look.screenshot", "P", "P", "screenshot", "Export the screen as SVG, for slides"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
-    Action(
-        *("look.help", "question_mark,f1", "?", "help"),
-        "Explain every key, sign and colour",
-        *((), 1, 1),
-    ),
+    Action("look.help", "question_mark,f1", "?", "help", "Explain every key, sign and colour"),
     Action(
         *("look.palette", "colon", ":", "commands"),
         "Find any command by its name, or by what it does",
-        *((), 12, 10),
     ),
-    Action(
-        "look.quit", "q", "q", "quit", "Stop the cluster and quit; ctrl+q does the same", (), 6, 6
-    ),
+    Action("look.quit", "q", "q", "quit", "Stop the cluster and quit; ctrl+q does the same"),
 )
 
 _LAB: Final = (
     Action(
         *("enter.lab", "O", "O", "open the lab"),
         "Stop time at the cursor and decide what happens next; the real run is untouched",
-        *((), 8, 7, "lab"),
     ),
     Action(
         *("enter.what_if", "I", "I", "what if"),
@@ -284,11 +244,6 @@ ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LAB, *_COURSE, *_DISPL
 """All actions, in the order of the help screen."""
 
 PALETTE_ACTIONS: Final = (
-    Action(
-        *("network.make_gap", "", "", "make a gap: no-op chosen"),
-        "Lose every accept of X, get Y chosen after it, and fail the primary",
-        ("no-op",),
-    ),
     Action(
         *("network.make_gap", "", "", "make a gap: value found"),
         "Let one acceptor accept X, get Y chosen after it, and fail the primary",

@@ -45,6 +45,7 @@ class Dialogs:
         self._clock = clock
         self._message = Part("")
         self._expires_at = 0.0
+        self._guide: Callable[[], str] = str
 
     def show_status(self, text: str, *, warning: bool = False, background: bool = False) -> None:
         """Replace the status message.
@@ -62,8 +63,19 @@ class Dialogs:
 
     @property
     def status_message(self) -> Part:
-        """The current status message; empty once it has expired."""
-        return self._message if self._clock() < self._expires_at else Part("")
+        """The current status message; once it has expired, the guide's text or nothing."""
+        if self._clock() < self._expires_at:
+            return self._message
+        if text := self._guide():
+            return Part(text, "strong")
+        self._guide = str
+        return Part("")
+
+    def show_guide(self, describe: Callable[[], str]) -> None:
+        """Show the continually updated text of `describe` between messages, until it is empty."""
+        self._guide = describe
+        self.clear_status()
+        self._redraw()
 
     def open(self, screen: Screen[T], callback: Callable[[T | None], None] | None = None) -> None:
         """Cover the main screen with `screen`, and pass its result to `callback`."""

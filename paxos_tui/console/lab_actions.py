@@ -8,46 +8,41 @@ from paxos_tui.console.actions import Action
 
 LAB_ACTIONS: Final = (
     Action(
-        "lab.message", "full_stop", ".", "deliver", "Deliver the selected message", ("deliver",), 1
+        *("lab.message", "full_stop", ".", "deliver"),
+        "Deliver the selected message",
+        ("deliver",),
     ),
     Action(
         *("lab.row", "greater_than_sign", ">", "deliver row"),
         "Deliver every message of the selected row; on the wait row: wait for the next timer",
-        *(("deliver",), 2, 0, "row"),
+        ("deliver",),
     ),
-    Action("lab.message", "l", "l", "lose", "Lose the selected message", ("lose",), 3),
-    Action(
-        "lab.row", "L", "L", "lose row", "Lose every message of the row", ("lose",), 4, 0, "row"
-    ),
+    Action("lab.message", "l", "l", "lose", "Lose the selected message", ("lose",)),
+    Action("lab.row", "L", "L", "lose row", "Lose every message of the row", ("lose",)),
     Action(
         *("lab.message", "asterisk", "*", "duplicate"),
         "Duplicate the selected message; the copy is marked with *",
-        *(("double",), 12),
+        ("double",),
     ),
-    Action("lab.take_over", "T", "T", "take over", "Make another leader start phase 1", (), 5),
+    Action("lab.take_over", "T", "T", "take over", "Make another leader start phase 1"),
     Action(
         *("lab.run_on", "space", "space", "run on"),
         "Deliver everything until all commands are answered, for at most ten seconds",
-        *((), 7, 0, "run"),
     ),
     Action("lab.type_move", "M", "M", "type a move", "Type any move, such as cut L1->A2"),
-    Action("lab.undo", "backspace", "backspace", "undo", "Undo the last move", (), 6),
+    Action("lab.undo", "backspace", "backspace", "undo", "Undo the last move"),
     Action("lab.redo", "ctrl+r", "ctrl+r", "redo", "Make the undone move again"),
     Action("lab.expand", "m", "m", "single messages", "List the row's messages, or hide them"),
     Action(
         *("lab.enter", "enter", "enter", "explain"),
         "Explain the selected message; in the list of branches: switch to that branch",
-        *((), 11),
     ),
-    Action(
-        "branch.rules", "R", "R", "other rules", "Make the same moves under other rules", (), 13
-    ),
+    Action("branch.rules", "R", "R", "other rules", "Make the same moves under other rules"),
     Action(
         *("branch.break_it", "B", "B", "break it"),
         "Choose a wrong rule, search for a violation from here, and play it",
-        *((), 9),
     ),
-    Action("branch.save", "S", "S", "save", "Save this branch as a scenario", (), 10),
+    Action("branch.save", "S", "S", "save", "Save this branch as a scenario"),
 )
 """The lab's actions, in the order of the help screen."""
 

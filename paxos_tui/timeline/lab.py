@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Violation, explain
@@ -64,7 +64,9 @@ class LabTimeline(Timeline):
         self.parent: Timeline | None = None  # where escape returns to
         self.on_leave: Callable[[], None] | None = None  # replaces the return to `parent`
         self.listeners: list[Callable[[], None]] = []  # called after every change
-        self.extra_actions: Sequence[str] = ()  # names of further actions for the footer
+        # A lesson can limit the footer and the help to what it has introduced; None shows all.
+        self.known_keys: Collection[str] | None = None  # by `Action.key_label`
+        self.known_signs: Collection[str] | None = None  # keys of the tables in `picture.legend`
         self.has_fixed_rules = False
         self.is_busy = False  # a worker thread is changing the lab
         self.queued_moves: deque[str] = deque()

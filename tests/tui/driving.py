@@ -208,7 +208,7 @@ class ConsoleDriver:
 
     def footer(self) -> list[str]:
         """Return what the footer offers, in order."""
-        return [action.footer_label for action in footer_actions(self.app.timeline)]
+        return [entry.label for entry in footer_actions(self.app.timeline)]
 
     def palette(self) -> set[str]:
         """Return the names of the command palette's entries."""

@@ -26,7 +26,6 @@ from paxos_tui.console.screens.main import PANES, SIDE
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
 from tests.tui.clock import Clock
 from tests.tui.driving import lines_of, open_run, open_trace, recorded
-from tests.work_budget import one_in
 
 
 def wheel(widget: Widget, kind: type[events.MouseEvent]) -> events.MouseEvent:
@@ -165,37 +164,11 @@ async def test_the_palette_offers_every_action_on_what_there_is_once_and_does_it
         assert "save as text" in str(found.get_option_at_index(0).prompt)
 
 
-@pytest.mark.parametrize(
-    ("trace", "offered"),
-    [
-        ("gap", {"recover all", "fill gaps"}),
-        ("two_primaries", {"heal"}),
-        ("fresh", set()),
-    ],
-)
-async def test_the_footer_of_a_cluster_offers_what_makes_sense_now(
-    trace: str, offered: set[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(RecordedTimeline, "is_live", True)
-    async with open_trace(trace) as console:
-        assert console.footer()[0] == "help"
-        assert {"recover all", "fill gaps", "heal"} & {*console.footer()} == offered
-
-
 async def test_the_status_line_says_that_this_is_the_past_where_there_is_room(monkeypatch):
     monkeypatch.setattr(RecordedTimeline, "is_live", True)
     async with open_trace("fresh") as console:
         await console.press("up")
         assert "This is the past; the cluster keeps running." in console.status()
-
-
-@pytest.mark.parametrize("trace", one_in(3, ["gap", "two_primaries", "adversarial"]))
-async def test_the_footer_says_what_keys_do_now_also_in_the_past(trace, monkeypatch):
-    monkeypatch.setattr(RecordedTimeline, "is_live", True)
-    async with open_trace(trace) as console:
-        now = console.footer()
-        await console.press("home")
-        assert console.footer() == now
 
 
 async def test_a_narrow_top_line_leaves_out_its_hint_before_a_fault(monkeypatch):
@@ -204,15 +177,6 @@ async def test_a_narrow_top_line_leaves_out_its_hint_before_a_fault(monkeypatch)
         await console.press("up")
         assert " SPLIT: " in console.top()
         assert " s AGO " in console.top()
-
-
-@pytest.mark.parametrize(("trace", "word"), [("fresh", "hostile"), ("adversarial", "calm")])
-async def test_the_footer_says_what_the_key_of_the_network_does_now(
-    trace: str, word: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(RecordedTimeline, "is_live", True)
-    async with open_trace(trace, size=(200, 30)) as console:
-        assert {"hostile network", "calm network"} & {*console.footer()} == {f"{word} network"}
 
 
 async def test_one_message_is_shown_at_a_time_and_a_refusal_stays_longer(clock: Clock) -> None:
@@ -344,25 +308,6 @@ async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_
                 assert line.region.height == 1
             await console.until(lambda: main.ladder.size.height >= 4)
             await console.until(lambda: console.pane("instances").size.height >= 4)
-
-
-async def test_the_footer_shows_whole_words_and_as_many_as_fit(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(RecordedTimeline, "is_live", True)
-    async with open_trace("no_quorum", size=(200, 30)) as console:
-        offered, footer = console.footer(), console.app.main.footer
-
-        def is_whole(width: int) -> bool:
-            shown = [word for word in offered if f" {word} " in footer.text]
-            fits = len(footer.text.rstrip()) <= width and shown == offered[: len(shown)]
-            return fits and 0 < len(shown) < len(offered)
-
-        for width in (60, 80, 100):
-            await console.resize(width, 30)
-            await console.until(lambda width=width: is_whole(width))
-        await console.resize(200, 30)
-        await console.until(lambda: all(f" {word} " in footer.text for word in offered))
 
 
 # --- screens ---------------------------------------------------------------------------------

@@ -48,5 +48,5 @@ def test_no_sign_and_no_colour_is_left_out() -> None:
     assert {*Glyphs._fields} - {*LEGEND} == {"flying_left", "line", "left"}, (
         "they are parts of an arrow"
     )
-    backgrounds = {"cursor", "title", "badge", "doubt", "alarm"}
+    backgrounds = {"on", "cursor", "title", "badge", "doubt", "alarm"}
     assert {*PAINTS} - {*COLOURS} == {"strong", "head", "key", *backgrounds}

@@ -219,10 +219,10 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
         (other,) = {*console.cluster.leaders} - {failed}
         await console.wait_for_text(f"{other}★")
         assert f"{failed}★" not in console.screen()
-        assert f"recover {failed}" in console.footer()
+        await console.until(lambda: "p PRIMARY" in console.app.main.footer.text)
         await console.press("p")
         await console.wait_for_node(failed, "up")
-        assert "fail primary" in console.footer()
+        await console.until(lambda: "p primary" in console.app.main.footer.text)
         await console.until(lambda: console.values("L1") == console.values("L2") == ["one history"])
 
         await console.press("up", "up")
@@ -262,18 +262,25 @@ async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still
     assert console.cluster.submit("late").done()
 
 
-async def test_g_points_to_two_commands_that_make_real_gaps() -> None:
+async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> None:
     async with open_console((80, 24)) as console:
         app = console.app
         await console.press("g")
-        await console.wait_for_status("press : and type make a gap")
-        no_op, found = (c for c in app.get_system_commands(app.screen) if "make a gap" in c.title)
-        no_op.callback()
-        await console.wait_for_status("so a no-op was chosen")
-        await console.wait_for_text("no-op chosen")
-        found.callback()
-        await console.wait_for_status("so it was found and chosen")
-        await console.wait_for_text("X, found under")
-        await console.press("1", "2", "3")
-        no_op.callback()
+        await console.wait_for_status("press G")
+        await console.press("w", "G")
+        assert "w LOAD" in app.main.footer.text
+        await console.wait_for_status("is open. Press down to step on.")
+        assert console.view.open_gaps
+        assert not console.timeline.follows
+        for _ in range(3):
+            await console.press("down")
+        await console.wait_for_status("is filled with a no-op.")
+        await console.press("end", "w")
+        assert "Gap" not in app.dialogs.status_message.text
+        assert "w load" in app.main.footer.text
+        app.action_do("network.make_gap", "found")
+        await console.wait_for_status("is open.")
+        await console.press("down", "down", "down")
+        await console.wait_for_status("is filled with X.")
+        await console.press("1", "2", "3", "G")
         await console.wait_for_status("A gap needs a quorum of acceptors: 2 up, 3 needed.")

@@ -44,11 +44,6 @@ async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet
         later, first, *_ = console.ladder()
         assert later.startswith("── later ")
         assert "L2 tries to lead" in first
-        offered = [*dict.fromkeys(console.footer())]
-        assert offered == [
-            *("help", "next", "previous", "play", "explain", "quit", "lab", "scenarios", "about"),
-            *("go to", "commands"),
-        ]
         moves = {
             action.title
             for action in ACTIONS

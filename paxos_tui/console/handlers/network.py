@@ -8,16 +8,29 @@ from collections.abc import Collection, Sequence
 from functools import partial
 
 from paxos_engine import PROFILES
-from paxos_engine.runtime.gap_maker import GAP_VALUE, GapError, check_can_make_gap, make_gap
+from paxos_engine.roles.events import GapFilled
+from paxos_engine.runtime.gap_maker import (
+    GAP_VALUE,
+    POLL_INTERVAL,
+    GapError,
+    check_can_make_gap,
+    make_gap,
+)
 from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.console.handlers.seek import SeekHandler
+from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
+from paxos_tui.timeline.timeline import Timeline
 
 
 class NetworkHandler(ClusterHandler):
     """Handles the "network" actions."""
 
-    _making_gap = False
+    def __init__(self, seek: SeekHandler, submit: SubmitHandler) -> None:
+        super().__init__(submit.viewer, submit.main, submit.dialogs, submit.cluster)
+        self._seek, self._submit = seek, submit
+        self._making_gap = False
 
     def adversary(self) -> None:
         """Switch between a calm and a hostile network."""
@@ -58,9 +71,8 @@ class NetworkHandler(ClusterHandler):
         except ValueError as error:
             self.dialogs.show_status(str(error), warning=True)
             return
-        self.dialogs.show_status(
-            "Partition: " + " | ".join(",".join(sorted(group)) for group in groups)
-        )
+        sides = " | ".join(",".join(sorted(group)) for group in groups)
+        self.dialogs.show_status(f"Partition: {sides}. Press h to heal it.")
 
     def heal(self) -> None:
         """End every partition."""
@@ -75,39 +87,74 @@ class NetworkHandler(ClusterHandler):
         self.cluster.fill_gaps()
         count = len(self.view.open_gaps)
         can_make = not refusal(self.timeline, "network.make_gap")
-        hint = " To see one, press : and type make a gap." if can_make else ""
+        hint = " To see one, press G." if can_make else ""
         self.dialogs.show_status(
             f"Filling {counted(count, 'gap')}." if count else f"There is no gap.{hint}"
         )
 
     def make_gap(self, outcome: str) -> None:
-        """Make a real gap that ends with `outcome`, "no-op" or "found", and show the gap pane."""
+        """Make a real gap that ends with `outcome`, "no-op" or "found", and go to it."""
         if self._making_gap:
             self.dialogs.show_status("A gap is being made already.", warning=True)
             return
-        self._making_gap = True
+        # Under a load that saturates the cluster, the two commands of the gap would find no room.
+        self._making_gap = self._submit.is_held = True
         self.main.run_worker(self._make_gap(found=outcome == "found"))
 
     async def _make_gap(self, *, found: bool) -> None:
         who = "one acceptor" if found else "no acceptor"
         ended = threading.Event()
+        opened: list[int] = []
         try:
             check_can_make_gap(self.local_cluster)
-            self.main.activate("gaps")
-            self.dialogs.show_status(
-                f"Making a gap: {who} gets {GAP_VALUE}, and the primary fails."
+            self.dialogs.show_guide(
+                lambda: "" if ended.is_set() else f"Making a gap: {who} gets {GAP_VALUE}."
             )
             filled = await asyncio.to_thread(
-                make_gap, self.local_cluster, found=found, cancelled=ended.is_set
+                make_gap,
+                self.local_cluster,
+                found=found,
+                cancelled=ended.is_set,
+                on_made=opened.append,
             )
         except GapError as error:
             self.dialogs.show_status(sentence(error), warning=True)
         else:
-            result = "it was found and chosen" if found else "a no-op was chosen"
-            self.dialogs.show_status(f"Gap #{filled.instance}: {who} had {GAP_VALUE}, so {result}.")
+            (seq,) = opened
+            while self.viewer.home.indexed_count <= seq:
+                await asyncio.sleep(POLL_INTERVAL)
+            self._stop_at_gap(filled, seq)
         finally:
             ended.set()  # stops the thread if the console quits
-            self._making_gap = False
+            self._making_gap = self._submit.is_held = False
+
+    def _stop_at_gap(self, filled: GapFilled, seq: int) -> None:
+        if not self.viewer.is_home:
+            return  # the user has gone on to a scenario or the lab
+        home = self.viewer.home
+        self.main.close_explanation()
+        self.main.activate("ladder")
+        self._seek.event(seq)
+
+        def describe() -> str:
+            if not self.viewer.is_home or (home.is_now and not home.is_seeking):
+                return ""
+            return gap_guide(home, filled, seq)
+
+        self.dialogs.show_guide(describe)
+
+
+def gap_guide(timeline: Timeline, filled: GapFilled, opened_seq: int) -> str:
+    """Return the state of a gap at the cursor, and the keys that go on from there."""
+    gap = f"Gap #{filled.instance}"
+    if timeline.is_seeking or timeline.seq < opened_seq:
+        return f"{gap} is found later. Press down to step on."
+    view = timeline.view
+    is_open = any(line.instance == filled.instance for line in view.open_gaps)
+    if is_open and not view.chosen_values(filled.instance):
+        return f"{gap} is open. Press down to step on."
+    value = "a no-op" if filled.outcome == "no-op" else GAP_VALUE
+    return f"{gap} is filled with {value}. End returns."
 
 
 def profile_after(name: str) -> str:

@@ -122,5 +122,5 @@ class Handlers:
     def _network(self) -> object:
         from paxos_tui.console.handlers.network import NetworkHandler
 
-        assert self._cluster is not None
-        return NetworkHandler(*self._ui, self._cluster)
+        assert self.submit is not None
+        return NetworkHandler(self.time, self.submit)

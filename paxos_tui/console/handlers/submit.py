@@ -55,6 +55,7 @@ class SubmitHandler(ClusterHandler):
         self._workload_count = 0  # never reset, so that values are unique
         self._workload_base = 0
         self._throttled = False  # the workload rate exceeds the cluster's throughput
+        self.is_held = False  # automatic submission waits, because a gap is being made
 
     def notes(self) -> list[str]:
         """Return status line notes on the running paste, burst and workload."""
@@ -72,7 +73,7 @@ class SubmitHandler(ClusterHandler):
     def submit_due(self) -> None:
         """Submit the paste, burst and workload commands that are due, with backpressure."""
         cluster = self.cluster
-        capacity = max(0, MAX_PENDING - cluster.unanswered)
+        capacity = 0 if self.is_held else max(0, MAX_PENDING - cluster.unanswered)
         for _ in range(min(len(self._pasted), BURST_CHUNK, capacity)):
             self._submit(self._pasted.popleft())
         for _ in range(min(self._burst_left, BURST_CHUNK, capacity)):
@@ -170,6 +171,7 @@ class SubmitHandler(ClusterHandler):
             self._start_workload()
         else:
             self._workload_started = None
+            self.main.footer.set_load(is_on=False)
 
     def rate(self) -> None:
         """Ask for the workload's rate."""
@@ -182,6 +184,7 @@ class SubmitHandler(ClusterHandler):
 
     def _start_workload(self) -> None:
         self._workload_started, self._workload_base = time.monotonic(), self._workload_count
+        self.main.footer.set_load(is_on=True)
 
     def give_up(self) -> None:
         """Abandon unanswered commands, and discard the rest of any paste or burst."""

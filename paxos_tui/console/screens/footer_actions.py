@@ -1,80 +1,139 @@
-"""Selects the actions that the footer shows in the current state."""
+"""The footer's entries for each kind of run. Their order and width never depend on the state."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
-from paxos_tui.console.restrictions import refusal
+from paxos_tui.console.restrictions import FOREIGN_FAULTS, is_key_known, refusal
+from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.picture.status import failed_primary
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
-CONDITIONAL_ACTIONS: Final = {
-    "network.heal",
-    "network.fill_gaps",
-    "nodes.recover_all",
-    "time.violation",
-    "time.other_rules",
+# Each table maps keys to labels, most important first: a narrow footer drops the last ones.
+_CLUSTER: Final = {
+    "s": "submit",
+    "w": "load",
+    "1": "fail acceptor",
+    "p": "primary",
+    "a": "adversary",
+    "G": "gap",
+    "x": "partition",
+    "r": "recover all",
+    "O": "lab",
+    "h": "heal",
+    "enter": "explain",
+    "o": "scenarios",
+    ":": "commands",
 }
-"""Actions that the footer shows only while they apply."""
+_RECORDING: Final = {
+    ">": "next",
+    "<": "previous",
+    "space": "play",
+    "R": "other rules",
+    "enter": "explain",
+    "O": "lab",
+    "#": "go to",
+    "o": "scenarios",
+    "i": "about",
+    ":": "commands",
+}
+_LAB: Final = {
+    ".": "deliver",
+    ">": "row",
+    "l": "lose",
+    "T": "take over",
+    "backspace": "undo",
+    "space": "run",
+    "L": "lose row",
+    "B": "break it",
+    "s": "submit",
+    "p": "fail primary",
+    "S": "save",
+    "enter": "explain",
+    "*": "duplicate",
+    "R": "other rules",
+}
+_LESSON_TASK: Final = {
+    **{key: _LAB[key] for key in (".", ">", "l", "T", "backspace")},
+    "H": "hint",
+    "U": "all lessons",
+    **{key: label for key, label in _LAB.items() if key != "S"},
+}
+_LESSON_PAGE: Final = {"enter": "continue", "backspace": "back", "U": "all lessons"}
 
-USUAL_KEYS_RANK: Final = 10
-"""Where the lab's footer has the keys that it shares with a cluster."""
+_USUAL_ACTIONS: Final = {action.key_label: action for action in ACTIONS}
+_LAB_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in LAB_ACTIONS}
+_PAGE_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in (PROCEED, BACK)}
+
+MAX_ACCEPTOR_KEY: Final = 9
 
 
-def footer_actions(timeline: Timeline) -> list[Action]:
-    """Return the footer's actions, most important first."""
+def footer_actions(timeline: Timeline) -> list[FooterEntry]:
+    """Return the footer's entries from left to right."""
+    labels, actions = _tables(timeline)
+    last = {"?": "help", "q": "quit"}
+    if timeline.violation and labels is not _LESSON_PAGE:
+        last = {"!": "violation", **last}
+    hidden, switched_on = unused_keys(timeline), _switched_on(timeline)
+    entries = []
+    for key, label in (*labels.items(), *last.items()):
+        action = actions[key]
+        reason = refusal(timeline, action.name, action.args)
+        is_known = labels is _LESSON_PAGE or is_key_known(timeline, key)
+        if is_known and key not in hidden and reason in ("", FOREIGN_FAULTS):
+            entries.append(
+                FooterEntry(
+                    action,
+                    "bksp" if key == "backspace" else shown_key(timeline, key),
+                    label,
+                    is_on=key in switched_on,
+                    is_refused=bool(reason),
+                    is_pinned=key in last,
+                )
+            )
+    return entries
+
+
+def shown_key(timeline: Timeline, key: str) -> str:
+    """Return `key`; for "1", the range of the keys that fail an acceptor, such as "1-5"."""
+    count = min(len(timeline.header.acceptors), MAX_ACCEPTOR_KEY)
+    return f"1-{count}" if key == "1" and count > 1 else key
+
+
+def unused_keys(timeline: Timeline) -> set[str]:
+    """Return the keys of the footer's tables that have no use in this run."""
     if isinstance(timeline, LabTimeline):
-        return _lab_actions(timeline)
-    is_live, hidden = timeline.is_live, CONDITIONAL_ACTIONS - applicable_actions(timeline)
-    hidden |= {action.name for action in ACTIONS if refusal(timeline, action.name)}
-    ranked = [(action.footer_rank if is_live else action.replay_rank, action) for action in ACTIONS]
-    ranked = [(rank, action) for rank, action in ranked if rank and action.name not in hidden]
-    return [_relabel(action, timeline) for _, action in sorted(ranked, key=lambda each: each[0])]
+        return {*("sp" if timeline.is_single else ""), *("RB" if timeline.has_fixed_rules else "")}
+    return set() if timeline.story is not None and timeline.story.scenario.wrong_rule else {"R"}
 
 
-def _lab_actions(lab: LabTimeline) -> list[Action]:
-    from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
+def _tables(timeline: Timeline) -> tuple[Mapping[str, str], Mapping[str, Action]]:
+    if isinstance(timeline, LabTimeline):
+        from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
 
-    if isinstance(lab, LessonTimeline) and lab.is_reading:
-        names = ("course.lessons", "look.help", "look.quit")
-        return [PROCEED, BACK, *(action for action in ACTIONS if action.name in names)]
-    named = {action.name: _relabel(action, lab) for action in ACTIONS}
-    first = ["look.help", *lab.extra_actions, *(["time.violation"] if lab.violation else [])]
-    usual = ["look.quit"] if lab.is_single else ["submit.one", "nodes.toggle_primary", "look.quit"]
-    hidden = ["branch.rules", "branch.break_it"] if lab.has_fixed_rules else []
-    if isinstance(lab, LessonTimeline):
-        first.append("course.lessons")
-        hidden.append("branch.save")
-    ranked = [action for action in LAB_ACTIONS if action.footer_rank and action.name not in hidden]
-    ranked += [named[name]._replace(footer_rank=USUAL_KEYS_RANK) for name in usual]
-    ranked = [a._replace(key_label="bksp") if a.keys == "backspace" else a for a in ranked]
-    return [*(named[name] for name in first), *sorted(ranked, key=lambda each: each.footer_rank)]
+        if not isinstance(timeline, LessonTimeline):
+            return _LAB, _LAB_ACTIONS
+        return (
+            (_LESSON_PAGE, _PAGE_ACTIONS) if timeline.is_reading else (_LESSON_TASK, _LAB_ACTIONS)
+        )
+    can_change = timeline.is_live and not refusal(timeline, "submit.one")
+    return _CLUSTER if can_change else _RECORDING, _USUAL_ACTIONS
 
 
-def _relabel(action: Action, timeline: Timeline) -> Action:
-    """Return `action`, with the label of a toggle adjusted to the current state."""
+def _switched_on(timeline: Timeline) -> set[str]:
+    """Return the keys whose effect lasts now, wherever the cursor is."""
     view = timeline.latest
-    is_calm = view.faults.get("profile", "calm") == "calm"
-    if action.name == "network.adversary" and not is_calm:
-        return action._replace(short="calm network")
-    if action.name == "nodes.toggle_primary" and (failed := failed_primary(view)):
-        return action._replace(short=f"recover {failed}")
-    return action
-
-
-def applicable_actions(timeline: Timeline) -> frozenset[str]:
-    """Return the names of the conditional actions that currently apply."""
-    view = timeline.latest
-    nodes = (*view.leaders, *view.acceptors)
-    found = {
-        "network.heal": view.faults.get("groups") or view.faults.get("cuts"),
-        "network.fill_gaps": view.open_gaps,
-        "nodes.recover_all": any(n.standing not in ("up", "wiped", "broken") for n in nodes),
-        "time.violation": timeline.violation,
-        "time.other_rules": timeline.story is not None and timeline.story.scenario.wrong_rule,
+    states = {
+        "1": any(node.status_seen and node.status != "up" for node in view.acceptors),
+        "p": failed_primary(view),
+        "a": view.faults.get("profile", "calm") != "calm",
+        "x": view.faults.get("groups") or view.faults.get("cuts"),
+        "space": timeline.player.playing,
+        "R": timeline.story is not None and timeline.story.performance.wrong_rule,
     }
-    return frozenset(name for name, holds in found.items() if holds)
+    return {key for key, is_on in states.items() if is_on}

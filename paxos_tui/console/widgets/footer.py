@@ -1,10 +1,10 @@
-"""The footer: clickable hints for the keys that currently apply."""
+"""The footer: clickable hints for the most important keys."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
-from rich.cells import cell_len
 from textual import events
 
 from paxos_tui.console.actions import Action
@@ -12,43 +12,94 @@ from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part
 
+MARGIN: Final = " "
+SEPARATOR: Final = "  "
+
+
+class FooterEntry(NamedTuple):
+    """A key and its label.
+
+    Args:
+        action: what a click does.
+        key: the key as displayed.
+        label: a word or two.
+        is_on: the effect of the key lasts, as with a load or a failed node.
+        is_refused: the key does not work at the moment.
+        is_pinned: the entry is shown however narrow the footer is.
+    """
+
+    action: Action
+    key: str
+    label: str
+    is_on: bool = False
+    is_refused: bool = False
+    is_pinned: bool = False
+
+    @property
+    def width(self) -> int:
+        """The number of cells, which is the same in every state."""
+        return len(self.key) + 1 + len(self.label)
+
+    @property
+    def parts(self) -> list[Part]:
+        """The text. Capitals show that a key is on, even on a terminal without styles."""
+        if self.is_on:
+            return [Part(f"{self.key} {self.label.upper()}", "on")]
+        if self.is_refused:
+            return [Part(f"{self.key} {self.label}", "dim")]
+        return [Part(self.key, "key"), Part(f" {self.label}")]
+
+
+def fit_entries(entries: Sequence[FooterEntry], width: int) -> list[FooterEntry]:
+    """Return the pinned entries, after as many of the first other ones as fit in `width`."""
+    pinned = [entry for entry in entries if entry.is_pinned]
+    others = [entry for entry in entries if not entry.is_pinned]
+    needed = len(MARGIN) + sum(entry.width + len(SEPARATOR) for entry in entries) - len(SEPARATOR)
+    while others and needed > width:
+        needed -= others.pop().width + len(SEPARATOR)
+    return [*others, *pinned]
+
+
+def footer_parts(entries: Sequence[FooterEntry]) -> list[Part]:
+    """Return the line that shows `entries`."""
+    parts = [part for entry in entries for part in (Part(SEPARATOR), *entry.parts)]
+    return [Part(MARGIN), *parts[1:]]
+
 
 class KeyLine(Line):
-    """Shows as many complete key hints as fit; help and the palette list all keys."""
+    """Shows as many complete entries as fit; help and the palette list all keys."""
 
     def __init__(self) -> None:
         super().__init__(id="footer")
-        self._footer_actions: Sequence[Action] = ()
+        self._entries: Sequence[FooterEntry] = ()
+        self._has_load = False
 
-    def show(self, actions: Sequence[Action]) -> None:
-        """Show `actions`, which are ordered by importance."""
-        if actions != self._footer_actions:
-            self._footer_actions = actions
+    def show(self, entries: Sequence[FooterEntry]) -> None:
+        """Show `entries`."""
+        if entries != self._entries:
+            self._entries = entries
             self._update_parts()
 
+    def set_load(self, *, is_on: bool) -> None:
+        """Show whether the steady load runs, which no event tells."""
+        self._has_load = is_on
+        self._update_parts()
+
     def on_resize(self) -> None:
-        """Recompute which hints fit."""
+        """Recompute which entries fit."""
         self._update_parts()
 
     def on_click(self, event: events.Click) -> None:
         """Run the action that was clicked."""
-        for action, start, end in self._fitting():
-            if start <= event.x < end:
-                self.post_message(Do(action.name, *action.args))
+        start = len(MARGIN)
+        for entry in fit_entries(self._entries, self.size.width):
+            if start <= event.x < start + entry.width:
+                self.post_message(Do(entry.action.name, *entry.action.args))
+            start += entry.width + len(SEPARATOR)
 
     def _update_parts(self) -> None:
-        parts = [
-            (Part(action.key_label, "key"), Part(f" {action.footer_label} ", "plain"))
-            for action, _, _ in self._fitting()
+        entries = [
+            each._replace(is_on=self._has_load) if each.action.name == "submit.workload" else each
+            for each in fit_entries(self._entries, self.size.width)
         ]
-        self.set_parts(part for pair in parts for part in pair)
-
-    def _fitting(self) -> Iterator[tuple[Action, int, int]]:
-        """Yield (action, start, end) for each hint that fits; `end` is exclusive."""
-        start = 0
-        for action in self._footer_actions:
-            end = start + cell_len(f"{action.key_label} {action.footer_label}")
-            if end > self.size.width:
-                return
-            yield action, start, end
-            start = end + 1
+        self.set_parts(footer_parts(entries))

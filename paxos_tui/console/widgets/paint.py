@@ -31,7 +31,7 @@ COLOURS: Final = {
 
 PAINTS: Final = (
     *COLOURS,
-    *("strong", "head", "key", "cursor", "title", "badge", "doubt", "alarm"),
+    *("strong", "head", "key", "on", "cursor", "title", "badge", "doubt", "alarm"),
 )
 
 

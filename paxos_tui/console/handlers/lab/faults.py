@@ -185,6 +185,13 @@ class FaultHandler(LabHandler):
 
         self._do_for(move)
 
+    def make_gap(self, outcome: str) -> None:
+        """Say how to make a gap by hand."""
+        if self.timeline.is_single:
+            self.refuse("There is only one instance here, so there are no gaps.")
+        else:
+            self.refuse("To make a gap, lose the accepts of one value, and get the next chosen.")
+
     def fill_gaps(self) -> None:
         """Make the primary fill its gaps now."""
         if self.timeline.is_single:

@@ -1,0 +1,71 @@
+"""The footer has the same keys in the same places, and shows which are switched on."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.lab import Lab
+from paxos_tui.console.screens.footer_actions import footer_actions
+from paxos_tui.console.widgets.footer import fit_entries, footer_parts
+from paxos_tui.picture.parts import text_of
+from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline, Timeline
+from tests.tui.driving import timeline_of
+
+LIVE = " s submit  w load  1-5 fail acceptor  p primary  a adversary  ? help  q quit"
+
+
+def footer(timeline: Timeline, width: int = 80) -> str:
+    return text_of(footer_parts(fit_entries(footer_actions(timeline), width)))
+
+
+def indexed(trace: str) -> Timeline:
+    timeline = timeline_of(trace)
+    while timeline.work_once():
+        pass
+    return timeline
+
+
+@pytest.mark.parametrize(("acceptors", "keys"), [(1, "1"), (3, "1-3"), (9, "1-9"), (15, "1-9")])
+def test_the_footer_names_the_keys_of_the_acceptors_that_exist(acceptors: int, keys: str) -> None:
+    cluster = Cluster(ClusterConfig(acceptors=acceptors))
+    try:
+        assert footer(LiveTimeline(cluster)) == LIVE.replace("1-5", keys)
+    finally:
+        cluster.stop()
+
+
+@pytest.mark.parametrize(
+    ("trace", "switched_on"),
+    [
+        ("fresh", []),
+        ("adversarial", ["ADVERSARY"]),
+        ("no_quorum", ["FAIL", "ACCEPTOR"]),
+        ("two_primaries", ["PARTITION"]),
+    ],
+)
+def test_a_fault_capitalises_its_key_and_moves_none(trace, switched_on, monkeypatch) -> None:
+    monkeypatch.setattr(RecordedTimeline, "is_live", True)
+    timeline, fresh = indexed(trace), indexed("fresh")
+    assert timeline.position == 0, "keys act on the present, wherever the cursor is"
+    assert footer(timeline).lower() == LIVE
+    for width in (60, 120, 200):
+        assert footer(timeline, width).lower() == footer(fresh, width).lower()
+    words = footer(timeline, 200).split()
+    assert [word for word in words if len(word) > 1 and word.isupper()] == switched_on
+
+
+def test_every_footer_fits_and_ends_with_help_and_quit() -> None:
+    for timeline in (indexed("fresh"), LabTimeline(Lab())):
+        for width in range(60, 200):
+            text = footer(timeline, width)
+            assert len(text) <= width
+            assert text.endswith("  ? help  q quit")
+            assert "   " not in text
+
+
+def test_the_footer_of_a_lab_can_be_limited_to_known_keys() -> None:
+    lab = LabTimeline(Lab())
+    lab.known_keys = {".", "backspace"}
+    assert footer(lab) == " . deliver  bksp undo  ? help  q quit"
