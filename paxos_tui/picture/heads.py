@@ -1,33 +1,25 @@
-"""Column headers: each node's name, status, last heartbeat and proposal number."""
+"""Column headers: each node's name, status, latest heartbeats and proposal number."""
 
 from __future__ import annotations
 
-import statistics
-from collections.abc import Iterable
-from itertools import pairwise
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_engine.why.reachability import required_quorum
-from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.columns import NARROW, Columns
+from paxos_tui.picture.heartbeats import heartbeat_clock, heartbeat_strip
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
-from paxos_tui.text import counted
 
-MIN_ROWS_FOR_SIDES: Final = 3
-"""Minimum header height at which partition sides get their own line."""
+Labels = tuple[Sequence[str], str]
+"""Alternative words for one column, longest first, and their style."""
 
 CUT_OFF: Final = (("cut off", "cut"), "fault")
-"""The labels and style for a node outside the partition side with the most acceptors."""
+"""The labels and style for a node on a side of a partition that has no quorum."""
 
-MAJORITY_LABELS: Final = ("quorum", "most", "in")
-"""The labels for a node on the partition side with the most acceptors."""
-
-LATE_FACTOR: Final = 3.0
-"""A heartbeat is shown as late after this many median heartbeat intervals."""
-
-MIN_LATE_SECONDS: Final = 0.25
-"""A heartbeat is never shown as late before this many seconds."""
+MAJORITY_LABELS: Final = ("quorum", "up")
+"""The labels for an acceptor on a side of a partition that has a quorum."""
 
 STATUS_LABELS: Final = {
     "failed": ("DOWN", "OFF"),
@@ -72,37 +64,14 @@ def heads(
         glyphs: the glyph set to draw with.
         elections: False shows each leader as a proposer in phase 1 or 2, and none as primary.
     """
-    names, status = _line("", columns), _line("state" if elections else "", columns)
-    beat, number = _line("beat", columns), _line("number", columns)
-    _, *others = partition_sides(view) or [[]]
-    isolated = {name for side in others for name in side} if rows < MIN_ROWS_FOR_SIDES else set()
-    for name, x in columns.positions.items():
-        node = view.nodes.get(name)
-        star = glyphs.leads if elections and node is not None and node.leads else ""
-        paint = "strong" if node is None or node.status == "up" else "down"
-        names.centre(x, f"{name}{star}", "primary" if star else paint)
-        if name == focus:
-            names.put(x - (len(name + star) - 1) // 2 - 1, glyphs.focus, "primary")
-        if node is None or node.role == "client":
-            status.centre(x, _fitting(columns, "client"), "dim")
-            continue
-        labels, paint = (
-            _status_labels(node, elections)
-            if name not in isolated or node.status != "up"
-            else CUT_OFF
-        )
-        status.centre(x, _fitting(columns, *labels), paint)
-        labels, paint = _heartbeat_labels(node, view.now, glyphs)
-        beat.centre(x, _fitting(columns, *labels), paint)
-        proposal = "-" if node.number in (None, ZERO) else str(node.number)
-        number.centre(x, proposal, "plain" if node.status == "up" else "dim")
-    lines = [names, status]
-    sides = _sides(view, columns)
-    lines += [sides] if sides is not None else []
-    fits = all(len(str(node.number)) < columns.step for node in view.nodes.values())
-    lines += [beat, number] if fits else [beat]
-    if columns.hidden:
-        names.write(columns.label_x, f"and {counted(len(columns.hidden), 'more node')}", "dim")
+    lines = [
+        _names(view, columns, focus, glyphs, elections=elections),
+        _states(view, columns, elections=elections),
+    ]
+    if rows > len(lines):
+        lines.append(_heartbeats(view, columns, glyphs))
+    if rows > len(lines):
+        lines.append(_numbers(view, columns))
     return [line.parts() for line in lines[:rows]]
 
 
@@ -121,16 +90,117 @@ def partition_sides(view: ClusterView) -> list[list[str]]:
     return sorted(sides, key=lambda side: -len(acceptors.intersection(side)))
 
 
-def _line(label: str, columns: Columns) -> Canvas:
-    canvas = Canvas(columns.width)
-    if len(label) < columns.ends[0] - 2:
-        canvas.write(1, label, "dim")
-    return canvas
+def _names(
+    view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs, *, elections: bool
+) -> Canvas:
+    line = Canvas(columns.width)
+    for name, x in columns.positions.items():
+        node = view.nodes.get(name)
+        star = glyphs.leads if elections and node is not None and node.leads else ""
+        paint = "strong" if node is None or node.status == "up" else "down"
+        line.centre(x, f"{name}{star}", "primary" if star else paint)
+        if name == focus:
+            line.put(x - (len(name + star) - 1) // 2 - 1, glyphs.focus, "primary")
+    return line
 
 
-def _fitting(columns: Columns, *labels: str) -> str:
-    """Return the first of `labels` (longest first) that fits a column, or ""."""
-    return next((word for word in labels if len(word) < columns.step), "")
+def _servers(view: ClusterView, columns: Columns) -> dict[int, NodeView]:
+    """Return the leaders and acceptors that have a column, by its position."""
+    nodes = {x: view.nodes.get(name) for name, x in columns.positions.items()}
+    return {x: node for x, node in nodes.items() if node is not None and node.role != "client"}
+
+
+def _states(view: ClusterView, columns: Columns, *, elections: bool) -> Canvas:
+    sides = partition_sides(view)
+    with_quorum = {name for side in sides if _has_quorum(view, side) for name in side}
+    cells: dict[int, Labels] = {}
+    for x, node in _servers(view, columns).items():
+        cells[x] = _status_labels(node, elections)
+        if sides and node.status == "up" and node.status_seen:
+            if node.name not in with_quorum:
+                cells[x] = CUT_OFF
+            elif node.role == "acceptor":
+                cells[x] = MAJORITY_LABELS, "plain"
+    return _spaced_line(["state"] if elections else [], cells, columns)
+
+
+def _heartbeats(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canvas:
+    line, clock = Canvas(columns.width), heartbeat_clock(view)
+    width = columns.step - _spacing(columns)
+    starts = {x - (width - 1) // 2: node for x, node in _servers(view, columns).items()}
+    first = min(starts, default=columns.label_x)
+    _write_title(line, ("heartbeats", "beats"), first)
+    if clock is None:
+        is_recorded = view.header is None or view.header.level != "counters"
+        none = "none seen" if view.skipped else "none so far"
+        line.write(first + 1, none if is_recorded else "not recorded", "dim")
+        return line
+    for start, node in starts.items():
+        x = start
+        for part in heartbeat_strip(node, clock, width, glyphs):
+            line.write(x, *part)
+            x += len(part.text)
+    return line
+
+
+def _numbers(view: ClusterView, columns: Columns) -> Canvas:
+    cells: dict[int, Labels] = {}
+    for x, node in _servers(view, columns).items():
+        number = "-" if node.number in (None, ZERO) else str(node.number)
+        labels = (number, f"{number.partition('.')[0]}…", "…")
+        cells[x] = labels, "plain" if node.status == "up" else "dim"
+    return _spaced_line(["number"], cells, columns)
+
+
+def _spacing(columns: Columns) -> int:
+    """Return the least number of cells between the texts of two columns."""
+    return 2 if columns.step > NARROW else 1
+
+
+def _spaced_line(titles: Sequence[str], cells: Mapping[int, Labels], columns: Columns) -> Canvas:
+    """Write the longest words that keep their distance; equal labels stay equal."""
+    too_long = {
+        word for labels, _ in cells.values() for word in labels if len(word) >= columns.step
+    }
+    while True:
+        words = {
+            x: next((word for word in labels if word not in too_long), "")
+            for x, (labels, _) in cells.items()
+        }
+        starts, crowded = _place(words, _spacing(columns))
+        if not crowded:
+            break
+        too_long.add(crowded)
+    line = Canvas(columns.width)
+    _write_title(line, titles, min(starts.values(), default=columns.label_x))
+    for x, start in starts.items():
+        line.write(start, words[x], cells[x][1])
+    return line
+
+
+def _place(words: Mapping[int, str], spacing: int) -> tuple[dict[int, int], str]:
+    """Centre each word on its column, or one cell off if a neighbour is too near.
+
+    Return where each word starts, and a word that has to be shorter, or "".
+    """
+    centred = {x: x - (len(word) - 1) // 2 for x, word in words.items()}
+    starts: dict[int, int] = {}
+    free, previous = 0, ""
+    for x, following in zip(words, [*words, None][1:], strict=True):
+        start, word = centred[x], words[x]
+        if following is not None and start + len(word) + spacing > centred[following]:
+            start -= 1
+        starts[x] = max(start, free)
+        if starts[x] > centred[x] + 1 and (word or previous):
+            return starts, max(previous, word, key=len)
+        free, previous = starts[x] + len(word) + spacing, word
+    return starts, ""
+
+
+def _write_title(line: Canvas, titles: Sequence[str], before: int) -> None:
+    """Write the first of `titles` that ends a cell or more before position `before`."""
+    title = next((title for title in titles if len(title) < before), "")
+    line.write(min(1, before - len(title) - 1), title, "dim")
 
 
 def _status_labels(node: NodeView, elections: bool) -> tuple[tuple[str, ...], str]:
@@ -145,39 +215,7 @@ def _status_labels(node: NodeView, elections: bool) -> tuple[tuple[str, ...], st
     return ("up",), "dim"
 
 
-def _heartbeat_labels(node: NodeView, now: float, glyphs: Glyphs) -> tuple[tuple[str, ...], str]:
-    """Return a heart glyph while heartbeats come on time, or else the time since the last one."""
-    if node.heartbeat_at is None or node.status != "up":
-        return ("-",), "dim"
-    silent = now - node.heartbeat_at
-    if silent <= max(MIN_LATE_SECONDS, LATE_FACTOR * _median_interval(node.heartbeats)):
-        return (glyphs.beat,), "dim"
-    exact, seconds, minutes = f"{silent:.1f}s", f"{silent:.0f}s", f"{silent / 60:.0f}m"
-    labels = (f"{exact} ago", exact, seconds, minutes, f"{silent / 3600:.0f}h")
-    return labels, "fault"
-
-
-def _median_interval(beats: Iterable[float]) -> float:
-    """Return the median interval between recent heartbeats, in seconds."""
-    gaps = [later - earlier for earlier, later in pairwise([*beats][-8:])]
-    return statistics.median(gaps) if gaps else 0.0
-
-
 def _has_quorum(view: ClusterView, side: list[str]) -> bool:
     """Return whether a side of a partition has enough acceptors to choose values."""
     primary = next((node for node in view.leaders if node.is_primary and node.name in side), None)
     return sum(node.name in side for node in view.acceptors) >= required_quorum(view, primary)
-
-
-def _sides(view: ClusterView, columns: Columns) -> Canvas | None:
-    sides = partition_sides(view)
-    if not sides:
-        return None
-    line = _line("side", columns)
-    with_quorum = {name for side in sides if _has_quorum(view, side) for name in side}
-    for name, x in columns.positions.items():
-        if name in with_quorum:
-            line.centre(x, _fitting(columns, *MAJORITY_LABELS), "plain")
-        elif any(name in side for side in sides):
-            line.centre(x, _fitting(columns, *CUT_OFF[0]), CUT_OFF[1])
-    return line

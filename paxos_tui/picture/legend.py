@@ -30,7 +30,8 @@ LEGEND: Final = {
     "proposed": ("accepted", "this leader has proposed a value"),
     "gap": ("gap", "still open, although later instances are known"),
     "nothing": ("dim", "nothing yet"),
-    "beat": ("dim", "heartbeats arrive on time; otherwise, the time since the last one is shown"),
+    "beat": ("primary", "a heartbeat was sent or heard; a dot in its place was missed"),
+    "tall_beat": ("primary", "a heartbeat too: about every fifth is taller, to show time passing"),
 }
 """Glyph name -> (style name, meaning)."""
 
@@ -91,8 +92,7 @@ COMMON_GLYPHS: Final = frozenset({"alive", "nothing"})
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     "heads": {
         "state": "What the node is doing. A word in capitals says why it is down.",
-        "side": "The side of a partition that it is on: with a quorum, or cut off.",
-        "beat": "Whether heartbeats reach it as usual. If not: how long ago the last one came.",
+        "heartbeats": "The latest ones that it sent or heard, newest last. A dot is a missed one.",
         "number": "A leader's proposal number, or the highest that an acceptor has promised.",
     },
     "node": {

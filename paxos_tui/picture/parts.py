@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import locale
+from collections.abc import Iterable
 from itertools import groupby
 from typing import Final, NamedTuple
 
 from rich.cells import cell_len
+
+from paxos_tui.text import fit
 
 
 class Part(NamedTuple):
@@ -38,19 +41,20 @@ class Glyphs(NamedTuple):
     nothing: str = "·"
     gap: str = "◇"
     unsynced: str = "▫"
-    beat: str = "♥"
+    beat: str = "╻"
     focus: str = "▸"
     flying_right: str = "▷"
     flying_left: str = "◁"
     sent_earlier: str = "○"
+    tall_beat: str = "┃"
 
 
 GLYPHS: Final = Glyphs()
 
 ASCII: Final = Glyphs(
     *("|", ":", ".", "-", "o", ">", "<", "x", "v", "*", "!", "="),
-    *("#", "+", "%", "o", ".", "_", "~", "*", ">"),
-    *("}", "{", "^"),
+    *("#", "+", "%", "o", ".", "_", "~", "i", ">"),
+    *("}", "{", "^", "|"),
 )
 """For terminals that cannot draw the Unicode glyphs, or draw them two cells wide."""
 
@@ -99,3 +103,15 @@ def text_of(parts: list[Part]) -> str:
 def width_of(parts: list[Part]) -> int:
     """Return the total width of `parts`, in cells."""
     return sum(cell_len(part.text) for part in parts)
+
+
+def clipped(parts: Iterable[Part], width: int) -> list[Part]:
+    """Return `parts` in at most `width` cells; an ellipsis shows that something was cut."""
+    kept = [*parts]
+    if width_of(kept) <= width:
+        return kept
+    while len(kept) > 1 and width_of(kept[:-1]) >= width:
+        kept.pop()
+    *whole, last = kept
+    text = type(last.text)(f"{last.text} ")  # too long even if only later parts were cut
+    return [*whole, Part(fit(text, width - width_of(whole)), last.paint)]

@@ -23,7 +23,7 @@ async def test_every_heading_and_every_figure_has_a_meaning() -> None:
             assert {part.text.strip() for part in table.heading(200)} <= {*HEADINGS[name]}, name
         figures = {row[:24].partition(",")[0].strip() for row in console.rows("clients")}
         assert figures <= {*HEADINGS["clients"]}
-        columns = lay_out(["L1", "L2", "A1", "A2", "A3", "A4", "A5"], 160)
+        columns = lay_out(["C1", "L1", "L2", "A1", "A2", "A3", "A4", "A5"], 160)
         lines = [text_of(line) for line in heads(console.view, columns, rows=9)]
         assert {line[1:].partition(" ")[0] for line in lines} == {"", *HEADINGS["heads"]}
 
@@ -63,7 +63,7 @@ async def test_a_list_explains_its_headings_and_a_node_those_over_its_column() -
     async with open_trace("gap") as console:
         await console.settle()
         explanation = await console.why("e")
-        assert "beat  Whether heartbeats reach it as usual." in explanation
+        assert "heartbeats  The latest ones that it sent or heard" in explanation
         assert "▸  the selected node" in explanation
         await console.press("escape")
         console.app.main.activate("disks")

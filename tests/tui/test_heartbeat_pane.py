@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from paxos_engine import ClusterView, NodeView
-from paxos_engine.trace.view.nodeview import MAX_HEARTBEATS
-from paxos_tui.console.widgets.heartbeat_pane import BUCKET_SECONDS, HeartbeatPane, beats
+from paxos_engine import ClusterView
+from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from tests.tui.driving import recorded
 
 
@@ -26,13 +25,3 @@ def test_every_node_says_whom_it_hears_also_where_two_believe_that_they_lead() -
         **theirs,
     }
     assert heartbeat_senders("gap")["L2"] == "FAILED"
-
-
-def test_where_beats_are_no_longer_remembered_there_is_no_silence() -> None:
-    node = NodeView("A1", "acceptor")
-    for beat in range(2 * MAX_HEARTBEATS):
-        node.heartbeats.append(beat * BUCKET_SECONDS)
-    strip = beats(node, node.heartbeats[-1], MAX_HEARTBEATS + 9)
-    assert strip == " " * 9 + "┃" * MAX_HEARTBEATS
-    node.heartbeats.clear()
-    assert beats(node, 1.0, 4) == "····"

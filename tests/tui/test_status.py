@@ -44,8 +44,8 @@ def test_a_side_without_a_quorum_is_cut_off(groups: list[list[str]], away: int) 
     split = ev.FaultsChanged({"groups": groups}, "partition")
     view = view_of((0.0, "cluster", HEADER), (0.0, "network", split))
     columns = lay_out(["L1", "L2", "A1", "A2", "A3"], 160)
-    line = text_of(heads(view, columns)[2])
-    assert (line.count("cut off"), line.count("quorum")) == (away, 5 - away)
+    line = text_of(heads(view, columns)[1])
+    assert (line.count("cut off"), line.count("quorum")) == (away, 2 if away == 2 else 0)
 
 
 def test_missing_events_are_counted() -> None:
@@ -100,8 +100,10 @@ def test_the_status_line_has_whole_sentences_and_first_leaves_out_what_stands_ab
 def test_failed_node_shows_no_heartbeat(event: Event) -> None:
     beats = [(0.0, name, ev.HeartbeatHeard(ProposalNumber(1, 1), "L1")) for name in ("A1", "A2")]
     view = view_of((0.0, "cluster", HEADER), *beats, (0.0, "A1", event))
+    view.apply(Entry(9, 0.2, "A2", beats[1][2]))
+    view.apply(Entry(10, 0.4, "A2", beats[1][2]))
     line = heads(view, lay_out(["A1", "A2"], 120))[2]
-    assert text_of(line).split() == ["beat", "-", "♥"]
+    assert text_of(line).split() == ["beats", "┃·", "┃╻╻"]
 
 
 def test_no_spare_acceptor_is_claimed_while_links_are_cut() -> None:

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Vertical
+from textual.containers import Horizontal, Vertical
 from textual.screen import Screen
 from textual.widgets import Input, Static
 
@@ -21,6 +21,7 @@ from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.footer import KeyLine
 from paxos_tui.console.widgets.gap_pane import GapPane
+from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.heads import Heads
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import Instances, NodeTable
@@ -38,7 +39,6 @@ from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.picture.columns import DEFAULT_LABEL_WIDTH, Columns, active_nodes, lay_out, ordered
-from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.timeline.lab import LabTimeline
@@ -70,7 +70,7 @@ SIDE: Final = {
 SHORT: Final = {"log": "log", "gaps": "gaps", "hearts": "beats"}
 """Short tab titles for narrow terminals."""
 
-PINNED: Final = ("gaps", "hearts")
+PINNED: Final = ("hearts",)
 """The side panes that stay visible below the others in a large terminal."""
 
 PANES: Final = ("ladder", "instances", *SIDE)
@@ -131,6 +131,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             "state": StatePane("state"),
             "hearts": HeartbeatPane("hearts"),
         }
+        self._gap_summary = GapSummary()
         self.why = WhyPane(id="why")
         self._tabs = PaneTabs(SIDE, SHORT, id="tabs")
         self._progress, self._narration, self._status = Progress(), NarrationPane(), StatusLine()
@@ -142,9 +143,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
         yield self._top
         with Vertical(id="body"):
             with Vertical(id="picture"):
-                yield self._heads
+                with Horizontal(id="overview"):
+                    yield self._heads
                 yield self.acceptors
                 yield self._instances
+                yield WelcomePane()
+                yield self._gap_summary
                 yield self.ladder
                 yield self.choices
             with Vertical(id="side"):
@@ -153,7 +157,6 @@ class MainScreen(UsesLatestSize, Screen[None]):
                     yield self._lists[name]
             yield self.why
         yield Field(placeholder="words that a row must have: A1 accept, #4, pay Ann", id="filter")
-        yield WelcomePane()
         yield self.remark
         yield self.lesson
         yield self._narration
@@ -221,8 +224,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
         lab = timeline if isinstance(timeline, LabTimeline) else None
         self.ladder.shows_elections = self._heads.shows_elections = not timeline.is_single
         self._show_lab(lab, columns)
-        self._top.show(timeline)
+        self._top.show(timeline, columns.hidden)
         self._heads.show(view, columns, self.selected_node, self.glyphs)
+        self._gap_summary.show(timeline)
         self._instances.columns = columns
         for table in self._lists.values():
             if view_changed or not timeline.follows:
@@ -251,7 +255,6 @@ class MainScreen(UsesLatestSize, Screen[None]):
             "-single": timeline.is_single,
             "-told": timeline.story is not None,
             "-untouched": is_untouched(timeline),
-            "-split": bool(partition_sides(timeline.view)),
         }
         self.update_classes(classes, update=update)
 

@@ -13,7 +13,7 @@ from paxos_tui.picture.parts import Glyphs, Part
 
 
 class Heads(Drawn):
-    """Shows each node's name and status above its column."""
+    """Shows each node's name, status and heartbeats above its column."""
 
     class Chosen(Message):
         """A node was clicked."""
@@ -28,6 +28,8 @@ class Heads(Drawn):
 
     def show(self, view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs) -> None:
         """Update the headers from `view`."""
+        if columns != self._columns:
+            self.styles.width = columns.label_x
         self._columns = columns
         self._lines = heads(
             view, columns, focus, self.size.height, glyphs, elections=self.shows_elections

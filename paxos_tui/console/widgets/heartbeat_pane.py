@@ -4,33 +4,16 @@ from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
+from paxos_tui.picture.heartbeats import heartbeat_clock, heartbeat_step, heartbeat_strip
 from paxos_tui.picture.parts import GLYPHS, Part
-
-BUCKET_SECONDS = 0.25
-
-
-def beats(node: NodeView, now: float, width: int) -> str:
-    """Return a strip chart with a bar for each heartbeat received, newest on the right.
-
-    Time before the retained history is blank, because a dot would mean silence.
-    """
-    marks = ["·"] * width
-    if len(node.heartbeats) == node.heartbeats.maxlen:
-        forgotten = max(0, width - 1 - int((now - node.heartbeats[0]) / BUCKET_SECONDS))
-        marks[:forgotten] = " " * forgotten
-    for t in node.heartbeats:
-        position = width - 1 - int((now - t) / BUCKET_SECONDS)
-        if 0 <= position < width:
-            marks[position] = "┃"
-    return "".join(marks)
 
 
 class HeartbeatPane(LineTable):
     """A table with one row per leader and acceptor."""
 
     def fingerprint(self, view: ClusterView) -> object:
-        """Return a value that changes with each time bucket."""
-        return (int(view.now / BUCKET_SECONDS), view.primaries, len(view.nodes))
+        """Return a value that changes with each heartbeat."""
+        return (heartbeat_step(view), [(node.standing, node.leads) for node in view.nodes.values()])
 
     def row_count(self) -> int:
         """Return how many nodes there are."""
@@ -56,8 +39,7 @@ class HeartbeatPane(LineTable):
             column(since, 7, "down" if self._age(node) > 1.0 else "plain"),
         ]
         free = remaining_width(parts, width)
-        parts.append(Part(beats(node, self.view.now, free), "down" if failed else "primary"))
-        return parts
+        return [*parts, *heartbeat_strip(node, heartbeat_clock(self.view), free)]
 
     def _age(self, node: NodeView) -> float:
         assert self.view is not None

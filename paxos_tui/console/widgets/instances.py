@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from textual import events
 
@@ -11,6 +11,7 @@ from paxos_engine import CellState, ClusterView, Value, words
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.line_table import LineTable, column
 from paxos_tui.picture.columns import Columns, lay_out
+from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.instances import (
     GONE,
     NOT_SEEN,
@@ -21,6 +22,8 @@ from paxos_tui.picture.instances import (
 )
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.text import fit, visible
+
+TITLE: Final = "instance table"
 
 
 def value_text(value: Value | None, width: int) -> str:
@@ -92,15 +95,9 @@ class Instances(InstanceTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the title and the glyph legend."""
-        room = width - len("instance table") - 6
+        room = heading_room(TITLE, width)
         legend = instance_legend(self._glyphs_on_screen(), self.glyphs, room, verbose=width >= 100)
-        line = "─" * max(1, room - len(legend) - 1)
-        return [
-            Part("── ", "dim"),
-            Part("instance table", "strong"),
-            Part(f" {line} ", "dim"),
-            Part(legend, "dim"),
-        ]
+        return pane_heading(TITLE, width, legend, active=self.has_focus)
 
     def _glyphs_on_screen(self) -> set[str]:
         assert self.view is not None
@@ -115,7 +112,7 @@ class Instances(InstanceTable):
         """Return the row of one instance."""
         assert self.view is not None
         instance, which = self.instance_of_row(number)
-        columns = replace(self.columns, width=width)  # without the scroll bar
+        columns = replace(self.columns, width=width - 1)  # nothing ends against the edge
         return instance_row(self.view, instance, columns, self.glyphs, which)
 
 

@@ -13,9 +13,10 @@ from paxos_engine.ladder.rows import Row
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.headings import pane_heading
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.picture.rows import draw, draw_message
-from paxos_tui.text import counted, fit, visible
+from paxos_tui.text import counted, visible
 from paxos_tui.timeline.timeline import Timeline, row_at
 
 if TYPE_CHECKING:
@@ -267,7 +268,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         if pane.shows_elections or not pane.screen.has_class("-lesson"):
             if pane.screen.has_class("-single", "-low"):
                 panes.append("instance table")
-            panes += ["gap filling", "heartbeats"]
+            panes += ["gap filling", "heartbeats"] if pane.in_lab else ["lists"]
         for parts in (
             (legend, hint),
             (legend, "enter explains"),
@@ -285,15 +286,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
 
 def heading_rule(title: str, columns: Columns, right: str) -> list[Part]:
     """Return a horizontal rule with `title` on the left and `right`, if it fits, at the end."""
-    free = columns.width - cell_len(title) - 5 - (cell_len(right) + 2 if right else 0)
-    if free < 2 and right:
-        return heading_rule(title, columns, "")
-    return [
-        Part("── ", "dim"),
-        Part(title, "strong"),
-        Part(f" {'─' * free} ", "dim"),
-        Part(fit(right, cell_len(right)), "dim"),
-    ]
+    return pane_heading(title, columns.width, right)
 
 
 def _matches(row: Row, text: str, word: str) -> bool:

@@ -11,7 +11,7 @@ from rich.text import Text
 from paxos_engine import Header, words
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, width_of
-from paxos_tui.picture.status import active_faults, status_sentences
+from paxos_tui.picture.status import active_faults, names, status_sentences
 from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
@@ -44,8 +44,8 @@ class Line(Drawn):
 class TopLine(Line):
     """Shows the title, active faults, how far back the cursor is, and the safety verdict."""
 
-    def show(self, timeline: Timeline) -> None:
-        """Update the line, always keeping the verdict at the right end."""
+    def show(self, timeline: Timeline, hidden: Sequence[str] = ()) -> None:
+        """Update the line, always keeping the verdict; the nodes in `hidden` have no column."""
         width = self.size.width
         alarm = "alarm" if timeline.verdict.violation else "doubt"
         verdict = Part(
@@ -54,7 +54,7 @@ class TopLine(Line):
         )
         title = Part(Quoted(f" {timeline.title} "), "title")
         summary = Part(_cluster_summary(timeline.header), "plain")
-        hints = []
+        hints = [Part(f"{names(hidden)} not shown", "dim")] if hidden else []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
         if timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))

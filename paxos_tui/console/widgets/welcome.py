@@ -1,4 +1,4 @@
-"""The hint that an empty console shows until the first value is submitted."""
+"""The hint that stands in the empty instance table until the first value is submitted."""
 
 from __future__ import annotations
 
@@ -17,11 +17,12 @@ OFFERS: Final = (
 
 
 def is_untouched(timeline: Timeline) -> bool:
-    """Return whether this is a running cluster to which nothing was submitted yet."""
+    """Return whether this is a running cluster whose instance table is still empty."""
     view = timeline.latest
     if isinstance(timeline, AttachedTimeline):
         return False  # a real cluster is no place for first experiments
-    return timeline.is_live and not (view.pending or view.answered or view.unknown)
+    is_used = view.pending or view.answered or view.unknown or view.highest_instance
+    return timeline.is_live and not is_used
 
 
 class WelcomePane(Drawn):

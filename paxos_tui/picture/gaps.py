@@ -1,0 +1,124 @@
+"""The gap-filling pane of the main screen: the latest gaps, what filled them, and why."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import islice
+from typing import Final
+
+from paxos_engine import ClusterView, GapLine, words
+from paxos_tui.picture.headings import heading_room, pane_heading
+from paxos_tui.picture.parts import Part, clipped, width_of
+from paxos_tui.text import Quoted, visible
+
+TITLE: Final = "gap filling"
+
+FILLED: Final = frozenset({"no-op", "found", "own", "catch-up", "learned", "covered by a snapshot"})
+"""The outcomes after which the leader has the instance."""
+
+WHAT_A_GAP_IS: Final = "A gap is an open instance below a later one. The log stops there."
+
+SHORT_VALUE, LONG_VALUE = 12, 24
+"""Cells for a value in the heading, and in a row of its own."""
+
+
+def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list[list[Part]]:
+    """Return the pane's lines. If it has only one, the heading lists the latest gaps.
+
+    Args:
+        view: the cluster.
+        width: the total width, in cells.
+        height: the number of lines, including the heading.
+        key: the key that makes a gap; "" if none can be made.
+    """
+    if not view.gaps:
+        empty = [Part("  "), *_no_gaps(view, key)]
+        lines = [pane_heading(TITLE, width, inline=empty)]
+        return [*lines, clipped([Part(f"   {WHAT_A_GAP_IS}", "dim")], width - 1)][:height]
+    count = _count(view)
+    if height == 1:
+        latest = _latest(view, heading_room(TITLE, width, count))
+        return [pane_heading(TITLE, width, count, latest)]
+    shown = [*islice(reversed(view.gaps), height - 1)][::-1]
+    return [pane_heading(TITLE, width, count), *_rows(shown, width - 1)]
+
+
+def _no_gaps(view: ClusterView, key: str) -> list[Part]:
+    if view.header is not None and view.header.level == "counters":
+        return [Part("not recorded at this trace level", "dim")]
+    none = "none seen" if view.skipped else "none so far"
+    if not key:
+        return [Part(none, "dim")]
+    return [Part(f"{none}: press ", "dim"), Part(key, "key"), Part(" to make one", "dim")]
+
+
+def _count(view: ClusterView) -> str:
+    filled = sum(gap.outcome in FILLED for gap in view.gaps)
+    more = "+" if len(view.gaps) == view.gaps.maxlen else ""
+    counts = {"open": len(view.open_gaps), "filled": filled}
+    return "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
+
+
+def _latest(view: ClusterView, room: int) -> list[Part]:
+    """Return as many of the latest gaps as fit in `room`, oldest first."""
+    parts: list[Part] = []
+    for gap in reversed(view.gaps):
+        action = Part(Quoted(_action(gap, is_short=True)), _paint(gap))
+        item = [Part(f"  #{gap.instance} ", "strong"), action]
+        if width_of([*item, *parts]) > room:
+            return parts or clipped(item, room)
+        parts = [*item, *parts]
+    return parts
+
+
+def _rows(gaps: Sequence[GapLine], width: int) -> list[list[Part]]:
+    digits = max(len(str(gap.instance)) for gap in gaps)
+    rows = []
+    for gap in gaps:
+        row = [
+            Part(f"{gap.t:9.3f}  ", "dim"),
+            Part(f"#{gap.instance:<{digits}}  ", "strong"),
+            Part(Quoted(_action(gap, is_short=False)), _paint(gap)),
+        ]
+        reason = _reason(gap)
+        if width_of(row) + 2 + len(reason) > width:
+            reason = reason.partition(", so ")[0]
+        rows.append(clipped([*row, Part(f"  {reason}", "dim")], width))
+    return rows
+
+
+def _paint(gap: GapLine) -> str:
+    return "chosen" if gap.outcome in FILLED else "gap" if gap.outcome == "open" else "plain"
+
+
+def _action(gap: GapLine, *, is_short: bool) -> str:
+    width = SHORT_VALUE if is_short else LONG_VALUE
+    value = "" if gap.value is None else visible(words(gap.value), width)
+    match gap.outcome:
+        case "no-op":
+            return "no-op" if is_short else "filled with a no-op"
+        case "found" | "learned":
+            return f"{gap.outcome} {value}"
+        case "own":
+            return f"repeated {value}"
+        case "catch-up":
+            return f"fetched {value}"
+    return gap.outcome
+
+
+def _reason(gap: GapLine) -> str:
+    leader = gap.node
+    if gap.outcome == "open":
+        if gap.reason == "missed":
+            return f"{leader} missed it, so it asks another leader"
+        return f"{leader} knows no chosen value for it, so it proposes one"
+    return {
+        "no-op": f"no promise reported a value, so {leader} proposed a no-op",
+        "found": f"a promise reported it under {gap.found_number}, so {leader} proposed it again",
+        "own": f"no promise reported a value, so {leader} proposed its own again",
+        "catch-up": f"{leader} missed it, so it asked another leader",
+        "learned": f"{leader} heard that it was chosen",
+        "covered by a snapshot": f"{leader} got it with a snapshot",
+        "left to the next primary": f"{leader} stopped leading",
+        "forgotten in a crash": f"{leader} lost its memory",
+    }.get(gap.outcome, "events are missing")

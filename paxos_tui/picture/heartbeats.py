@@ -1,0 +1,100 @@
+"""Heartbeat strips: a mark for each beat that a node sent or heard, and for each that it missed."""
+
+from __future__ import annotations
+
+import math
+import statistics
+from collections.abc import Iterator
+from itertools import groupby, islice, pairwise
+from typing import Final, NamedTuple
+
+from paxos_engine import ClusterView, NodeView
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+
+DEFAULT_INTERVAL: Final = 0.2
+"""Seconds between heartbeats, assumed until the trace has enough of them to measure it."""
+
+MIN_INTERVAL: Final = 0.001
+
+MIN_SAMPLES, MAX_SAMPLES = 3, 9
+"""How many of the latest intervals the median is taken of."""
+
+BEATS_PER_TICK: Final = 5
+"""About one beat in this many is drawn taller, so that a strip without misses visibly moves."""
+
+
+class HeartbeatClock(NamedTuple):
+    """What the strips of all nodes share at one moment.
+
+    Args:
+        now: the time of the view.
+        interval: the usual number of seconds between two heartbeats.
+        first: the time of the oldest heartbeat that any node remembers.
+    """
+
+    now: float
+    interval: float
+    first: float
+
+
+def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
+    """Measure the heartbeat interval; return None if the view has no heartbeat."""
+    nodes = [node for node in view.nodes.values() if node.heartbeats]
+    if not nodes:
+        return None
+    # The sender's own times are free of the network's losses and delays.
+    sender = max(nodes, key=lambda node: (node.heartbeat_from == node.name, node.heartbeats[-1]))
+    latest = islice(reversed(sender.heartbeats), MAX_SAMPLES + 1)
+    gaps = [later - earlier for later, earlier in pairwise(latest)]
+    interval = statistics.median_low(gaps) if len(gaps) >= MIN_SAMPLES else DEFAULT_INTERVAL
+    first = min(node.heartbeats[0] for node in nodes)
+    return HeartbeatClock(view.now, max(MIN_INTERVAL, interval), first)
+
+
+def heartbeat_step(view: ClusterView) -> object:
+    """Return a value that changes once per heartbeat, whether it is sent or missing."""
+    clock = heartbeat_clock(view)
+    if clock is None:
+        return None
+    newest = max(node.heartbeats[-1] for node in view.nodes.values() if node.heartbeats)
+    return newest, _missed(clock.now - newest, clock.interval)
+
+
+def heartbeat_strip(
+    node: NodeView, clock: HeartbeatClock | None, width: int, glyphs: Glyphs = GLYPHS
+) -> list[Part]:
+    """Return the node's latest beats in `width` cells, the newest on the right.
+
+    Time that the view knows nothing about is blank, because a dot would mean a missed beat.
+    """
+    marks = [*islice(_marks(node, clock, glyphs), width)] if clock is not None else []
+    marks += [" "] * (width - len(marks))
+    heard = "primary" if node.status == "up" else "dim"
+    missed = "fault" if node.status == "up" else "down"
+    return [
+        Part("".join(run), missed if is_missed else heard)
+        for is_missed, run in groupby(reversed(marks), key=lambda mark: mark == glyphs.nothing)
+    ]
+
+
+def _marks(node: NodeView, clock: HeartbeatClock, glyphs: Glyphs) -> Iterator[str]:
+    """Yield a glyph for each beat and each missed beat, newest first."""
+    # A power of two does not change with the noise in the measured interval.
+    tick = 2.0 ** round(math.log2(BEATS_PER_TICK * clock.interval))
+    later = clock.now
+    beats = reversed(node.heartbeats)
+    t = next(beats, None)
+    while t is not None:
+        yield from (glyphs.nothing for _ in range(_missed(later - t, clock.interval)))
+        earlier = next(beats, None)
+        is_tick = earlier is None or earlier // tick != t // tick
+        yield glyphs.tall_beat if is_tick else glyphs.beat
+        later, t = t, earlier
+    if len(node.heartbeats) != node.heartbeats.maxlen:  # it missed all before its first
+        silence = later - clock.first + clock.interval
+        yield from (glyphs.nothing for _ in range(_missed(silence, clock.interval)))
+
+
+def _missed(silence: float, interval: float) -> int:
+    """Return how many beats are overdue by half an interval or more, `silence` after the last."""
+    return max(0, math.floor(silence / interval - 0.5))
