@@ -271,7 +271,7 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         assert "w LOAD" in app.main.footer.text
         await console.wait_for_status("is open. Press down to step on.")
         assert console.view.open_gaps
-        assert not console.timeline.follows
+        assert not app.timeline.follows
         for _ in range(3):
             await console.press("down")
         await console.wait_for_status("is filled with a no-op.")
