@@ -11,7 +11,7 @@ from typing import Final
 
 from paxos_engine.lab.save import is_saved_branch
 from paxos_engine.lessons.lesson import Lesson
-from paxos_engine.scenarios.model import Scenario
+from paxos_engine.scenarios.model import Feature, Scenario
 from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 
 BUILT_IN: Final = Path(__file__).with_name("course")
@@ -40,6 +40,16 @@ class Course:
             choices = f"1 to {len(self.lessons)}, or {', '.join(by_name)}"
             raise ScenarioError(f"there is no lesson {name!r}: choose from {choices}")
         return found
+
+    def hidden_at(self, lesson: Lesson, step: int) -> frozenset[Feature]:
+        """Return what the course introduces only after this step of `lesson`."""
+        known: set[Feature] = set()
+        later: set[Feature] = set()
+        for each in self.lessons:
+            for number, other in enumerate(each.scenario.steps, 1):
+                is_past = (each.number, number) <= (lesson.number, step)
+                (known if is_past else later).update(other.introduces)
+        return frozenset(later - known)
 
 
 def read_course(path: Path = BUILT_IN) -> Course:

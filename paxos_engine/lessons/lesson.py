@@ -9,6 +9,7 @@ from paxos_engine.roles.events import Sent
 from paxos_engine.scenarios.expectations import Check
 from paxos_engine.scenarios.model import Expectations, Puzzle, Scenario, ScenarioStep
 from paxos_engine.scenarios.parser import ScenarioError
+from paxos_engine.scenarios.patterns import EventPattern
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,12 +63,16 @@ class Lesson:
         """Return the text of the aside that the student's moves triggered last, or ""."""
         events = (entry.event for entry in (*lab.history(), *lab.entries))
         messages = {event.message: event.body for event in events if isinstance(event, Sent)}
+
+        def first_seq(pattern: EventPattern) -> int:
+            return next((e.seq for e in lab.entries if pattern.matches(e, messages)), 0)
+
         latest, text = 0, ""
         for aside in self.scenario.asides:
-            if aside.under in ("both", "wrong" if self.puzzle.wrong else "right"):
-                seq = next((e.seq for e in lab.entries if aside.when.matches(e, messages)), 0)
-                if seq > latest:
-                    latest, text = seq, aside.say
+            applies = aside.under in ("both", "wrong" if self.puzzle.wrong else "right")
+            seq = first_seq(aside.when) if applies else 0
+            if seq > latest and not any(map(first_seq, aside.unless)):
+                latest, text = seq, aside.say
         return text
 
     def verify(self) -> None:

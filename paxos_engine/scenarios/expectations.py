@@ -61,6 +61,8 @@ def check_expectations(
         violations: all violations in the trace.
     """
     yield _check_safety(expected, violations)
+    if expected.in_instance:
+        yield _check_violated_instance(expected, entries, violations)
     if expected.history is not None:
         yield _check_history(expected.history, entries)
     for instance, value in expected.chosen.items():
@@ -100,6 +102,16 @@ def _check_safety(expected: Expectations, violations: Sequence[Violation]) -> Ch
     first = next(iter(violations), None)
     text = "safe: no invariant is violated"
     return _expect(text, first is None, f"{first.rule}: {first.text}" if first else "")
+
+
+def _check_violated_instance(
+    expected: Expectations, entries: Sequence[Entry], violations: Sequence[Violation]
+) -> Check:
+    """Check the instance of the event that completes the violation."""
+    ends = {max(each.evidence, default=0) for each in violations if each.rule == expected.violates}
+    instances = {getattr(entry.event, "instance", 0) for entry in entries if entry.seq in ends}
+    text = f"the violation is in instance {expected.in_instance}"
+    return _expect(text, expected.in_instance in instances, "it is not")
 
 
 def _answered(entries: Sequence[Entry]) -> set[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from enum import StrEnum
 from typing import Final, Literal, TypeAlias
 
 from paxos_engine.scenarios.actions import Action
@@ -19,6 +20,22 @@ BUILT_IN_STARTS: Final = (DEFAULT_START, SINGLE_START)
 
 DEFAULT_STEP_TIMEOUT: Final = 30.0
 """Default time that a step waits for its trigger, in virtual seconds."""
+
+
+class Feature(StrEnum):
+    """A part of the screen, or a group of keys, that a step of a lesson can introduce."""
+
+    NODE_STATE = "node state"
+    MESSAGE_LOG = "message log"
+    CHECKER = "checker"
+    LOSING = "losing"
+    EXPLANATIONS = "explanations"
+    TAKEOVER = "takeover"
+    BRANCHES = "branches"
+    POWER_CUTS = "power cuts"
+    INSTANCES = "instances"
+    SUBMITTING = "submitting"
+    FAILURES = "failures"
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,10 +110,14 @@ class Setup:
 
 @dataclass(frozen=True, slots=True)
 class Prediction:
-    """A question that a lesson asks before a step. The first of the choices is right."""
+    """A question that a lesson asks before a step. The first of the choices is right.
+
+    `replies` is empty, or says for each choice why it is right or wrong.
+    """
 
     ask: str
     choices: tuple[str, ...]
+    replies: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,6 +132,8 @@ class ScenarioStep:
         within: the timeout for the trigger, in virtual seconds.
         under: the rules under which the step applies.
         prediction: the question that a lesson asks before this step, if any.
+        paragraphs: the narration as a lesson shows it, split at its empty lines.
+        introduces: what a course hides until this step.
     """
 
     line: int
@@ -120,16 +143,22 @@ class ScenarioStep:
     within: float = DEFAULT_STEP_TIMEOUT
     under: RuleScope = "both"
     prediction: Prediction | None = None
+    paragraphs: tuple[str, ...] = ()
+    introduces: frozenset[Feature] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
 class Aside:
-    """Narration that is shown at the first matching event, without blocking any step."""
+    """Narration that is shown at the first matching event, without blocking any step.
+
+    A lesson withholds it once the student has caused one of the events in `unless`.
+    """
 
     line: int
     when: EventPattern
     say: str
     under: RuleScope = "both"
+    unless: tuple[EventPattern, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,6 +175,7 @@ class Expectations:
         violates: the invariant that must be violated; empty if the run must be safe.
         see: events that must occur.
         never: events that must not occur.
+        in_instance: the instance in which `violates` must be violated; 0 for any.
     """
 
     line: int
@@ -156,6 +186,7 @@ class Expectations:
     violates: str = ""
     see: tuple[EventPattern, ...] = ()
     never: tuple[EventPattern, ...] = ()
+    in_instance: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,6 +200,10 @@ class Puzzle:
         goal: the goal, as it is checked.
         hints: the hints, from the gentlest to the plainest.
         solution: lab moves that meet the goal, each with its line number.
+        rule: the lines of pseudocode for a task under the right rules.
+        hide_rule: whether the wrong rule is a secret until the task is solved.
+        success: what meeting the goal means in the lesson's story, such as the harm done.
+        outlook: what to do after the lesson.
     """
 
     after: int
@@ -177,6 +212,10 @@ class Puzzle:
     goal: Expectations
     hints: tuple[str, ...]
     solution: tuple[tuple[int, str], ...]
+    rule: tuple[str, ...] = ()
+    hide_rule: bool = False
+    success: str = ""
+    outlook: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,6 +25,7 @@ from paxos_engine.scenarios.model import (
     Aside,
     Elapsed,
     Expectations,
+    Feature,
     Prediction,
     Puzzle,
     Quiet,
@@ -56,6 +57,9 @@ MAX_LINE_CHARACTERS: Final = 100_000
 
 MAX_CHOICES: Final = 9
 """A student answers a question with one digit."""
+
+MAX_RULE_LINES: Final = 3
+"""The pseudocode stays on the screen during a task, where room is short."""
 
 _SOURCE_FIELDS: Final = ("source", "at", "after", "wrong")
 
@@ -232,7 +236,9 @@ class _TableParser:
 
     def step(self, table: TomlTable) -> ScenarioStep:
         """Parse a `[[step]]` table."""
-        table.allow_only("when", "say", "do", "within", "under", "ask", "choices")
+        table.allow_only(
+            "when", "say", "do", "within", "under", "ask", "choices", "replies", "introduces"
+        )
         do = tuple(
             self._parse_checked(table, "do", line, self._parse_action) for line in table.texts("do")
         )
@@ -245,6 +251,8 @@ class _TableParser:
             table.seconds("within", DEFAULT_STEP_TIMEOUT, 3600.0),
             _under(table),
             _prediction(table),
+            table.paragraphs("say"),
+            _features(table),
         )
         if not (found.do or found.say or found.when or found.prediction):
             raise table.error("", 'this step is empty: it needs "do", "say" or "when"')
@@ -252,10 +260,12 @@ class _TableParser:
 
     def puzzle(self, table: TomlTable, steps: int, wrong_rule: str) -> Puzzle:
         """Parse the `[puzzle]` table of a scenario with this many steps."""
-        table.allow_only("after", "under", "task", "goal", "hints", "solution")
+        table.allow_only("under", *(key for key in Puzzle.__slots__ if key != "wrong"))
         under = table.choice("under", "wrong" if wrong_rule else "right", ("right", "wrong"))
         if under == "wrong" and not wrong_rule:
             raise table.error("under", 'this needs a wrong_rule = "..." at the top')
+        if table.flag("hide_rule") and under == "right":
+            raise table.error("hide_rule", "only a task under a wrong rule can hide it")
         if "goal" not in table:
             raise table.error("", '[puzzle] needs a goal, such as goal = { answered = ["X"] }')
         goal = self.expected(table.table("goal"))
@@ -271,15 +281,20 @@ class _TableParser:
             under == "wrong",
             table.text("task", required=True),
             goal,
-            tuple(" ".join(hint.split()) for hint in table.texts("hints")),
+            table.sentences("hints"),
             tuple(zip(table.item_lines("solution"), moves, strict=True)),
+            _rule_lines(table, is_wrong=under == "wrong"),
+            table.flag("hide_rule"),
+            table.text("success"),
+            table.text("outlook"),
         )
 
     def aside(self, table: TomlTable) -> Aside:
         """Parse an `[[aside]]` table."""
-        table.allow_only("when", "say", "under")
+        table.allow_only("when", "say", "under", "unless")
         when = self._parse_checked(table, "when", table.text("when", required=True), event_pattern)
-        return Aside(table.line(), when, table.text("say", required=True), _under(table))
+        say, unless = table.text("say", required=True), self._events(table, "unless")
+        return Aside(table.line(), when, say, _under(table), unless)
 
     def expected(self, table: TomlTable) -> Expectations:
         """Parse an `[expect.right]` or `[expect.wrong]` table."""
@@ -291,6 +306,8 @@ class _TableParser:
                 "violates",
                 f"there is no invariant {violates!r}{suggestion(violates, INVARIANT_NAMES)}",
             )
+        if "in_instance" in table and not violates:
+            raise table.error("in_instance", 'this needs violates = "..."')
         return Expectations(
             table.line(),
             tuple(table.texts("history")) if "history" in table else None,
@@ -300,6 +317,7 @@ class _TableParser:
             violates,
             self._events(table, "see"),
             self._events(table, "never"),
+            table.number("in_instance", 0, 1, 2**48),
         )
 
     def _events(self, table: TomlTable, key: str) -> tuple[EventPattern, ...]:
@@ -335,13 +353,40 @@ def _trigger(text: str) -> Trigger:
 
 
 def _prediction(table: TomlTable) -> Prediction | None:
-    if "ask" not in table and "choices" not in table:
+    if not any(key in table for key in ("ask", "choices", "replies")):
         return None
-    choices = tuple(" ".join(choice.split()) for choice in table.texts("choices"))
+    choices = table.sentences("choices")
     if not 2 <= len(choices) <= MAX_CHOICES or len(set(choices)) < len(choices):
         advice = f"write 2 to {MAX_CHOICES} different answers, the right one first"
         raise table.error("choices", advice)
-    return Prediction(table.text("ask", required=True), choices)
+    replies = table.sentences("replies")
+    if "replies" in table and len(replies) != len(choices):
+        advice = f"write one for each of the {len(choices)} choices, in the same order"
+        raise table.error("replies", advice)
+    return Prediction(table.text("ask", required=True), choices, replies)
+
+
+def _features(table: TomlTable) -> frozenset[Feature]:
+    names, known = table.sentences("introduces"), [each.value for each in Feature]
+    for name in names:
+        if name.lower() not in known:
+            raise table.error("introduces", f"there is no {name!r:.80}{suggestion(name, known)}")
+    if names and _under(table) == "wrong":
+        raise table.error(
+            "introduces", "a lesson does not show a step that is under the wrong rule"
+        )
+    return frozenset(Feature(name.lower()) for name in names)
+
+
+def _rule_lines(table: TomlTable, *, is_wrong: bool) -> tuple[str, ...]:
+    lines = tuple(
+        line for text in table.texts("rule") for line in text.splitlines() if line.strip()
+    )
+    if lines and is_wrong:
+        raise table.error("rule", "a wrong rule brings its own pseudocode: remove this key")
+    if len(lines) > MAX_RULE_LINES:
+        raise table.error("rule", f"write at most {MAX_RULE_LINES} lines, not {len(lines)}")
+    return tuple(line.rstrip().expandtabs(2) for line in lines)
 
 
 def _under(table: TomlTable) -> RuleScope:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -75,6 +76,15 @@ class TomlTable:
         if not isinstance(value, str) or not value.strip():
             raise self.error(key, f"write a text, not {value!r:.80}")
         return " ".join(value.split())
+
+    def paragraphs(self, key: str) -> tuple[str, ...]:
+        """Return an optional string, split at its empty lines, with normalised whitespace."""
+        pieces = re.split(r"\n[^\S\n]*\n", self._raw[key]) if self.text(key) else []
+        return tuple(" ".join(piece.split()) for piece in pieces if piece.strip())
+
+    def sentences(self, key: str) -> tuple[str, ...]:
+        """Return a list of strings, each with normalised whitespace."""
+        return tuple(" ".join(item.split()) for item in self.texts(key))
 
     def texts(self, key: str) -> list[str]:
         """Return a list of strings; a single string counts as a list of one."""

@@ -5,15 +5,14 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator
 from enum import Enum, auto
-from typing import NamedTuple
 
 from paxos_engine.lab import Lab
 from paxos_engine.lab.narration import describe_move
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.comparison import Comparison, compare_with_right_rules
 from paxos_engine.lessons.lesson import Lesson
-from paxos_engine.scenarios import WRONG_RULES
-from paxos_engine.scenarios.model import Prediction
+from paxos_engine.scenarios.model import Feature, Prediction
+from paxos_tui.course.pages import Paragraph, feedback, pages_of, pseudocode, success
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.prose import readable
 from paxos_tui.timeline.lab import LabTimeline
@@ -29,26 +28,6 @@ class Stage(Enum):
     CONCLUSION = auto()
 
 
-class Page(NamedTuple):
-    """A page of the introduction, which shows the cluster `after` some steps.
-
-    A prediction has two pages: one that `asks` it, and one that reveals the answer.
-    """
-
-    after: int
-    text: str
-    prediction: Prediction | None = None
-    asks: bool = False
-
-
-class Paragraph(NamedTuple):
-    """A piece of the lesson's text. `answer` is the number of the choice that it offers, or 0."""
-
-    text: str
-    paint: str = "plain"
-    answer: int = 0
-
-
 class LessonTimeline(LabTimeline):
     """A lab that belongs to a lesson."""
 
@@ -60,12 +39,12 @@ class LessonTimeline(LabTimeline):
     @property
     def is_reading(self) -> bool:
         """Whether the student reads a page, and cannot make moves."""
-        return self.session.stage is not Stage.TASK
+        return not self.session.can_move
 
     @property
     def notes(self) -> list[str]:
         """Status notes, including trouble with the progress file."""
-        problem = self.session.progress.problem if self.is_reading else ""
+        problem = self.session.progress.problem if self.session.stage is not Stage.TASK else ""
         return [readable(problem), *super().notes] if problem else super().notes
 
     @property
@@ -82,14 +61,16 @@ class LessonSession:
         self.course, self.lesson, self.progress = course, lesson, progress
         self.stage = Stage.INTRODUCTION
         self.marked = 0  # the number of the answer under the cursor; 0 for none
-        self._pages = [*_pages(lesson)]
+        self._pages = [*pages_of(lesson)]
         self._page = 0
+        self.hidden: frozenset[Feature] = frozenset()  # what the course has yet to introduce
         self._guesses: dict[Prediction, str] = {}
         self._hints_given = 0
         self._has_asked_for_solution = False
         self._advice: Paragraph | None = None  # shown below the task
         self._hint: Paragraph | None = None
         self._dead_ends: set[tuple[str, ...]] = set()  # move sequences that rule out the goal
+        self._solved_by: tuple[str, ...] | None = None  # the moves that met the goal
         self._comparison: Comparison | None = None
         self._solution = tuple(move for _, move in lesson.puzzle.solution)
         self.timeline = self._attempt = LessonTimeline(lesson.lab(), self)
@@ -115,7 +96,21 @@ class LessonSession:
     @property
     def is_finished(self) -> bool:
         """Whether the last page of the lesson is shown."""
-        return self.stage is (Stage.CONCLUSION if self.lesson.puzzle.wrong else Stage.SOLVED)
+        return self.stage is Stage.CONCLUSION
+
+    @property
+    def can_move(self) -> bool:
+        """Whether the student can make moves: during the task, and after solving it."""
+        return self.stage in (Stage.TASK, Stage.SOLVED)
+
+    @property
+    def is_rule_secret(self) -> bool:
+        """Whether nothing may name the wrong rule yet."""
+        return self.lesson.puzzle.hide_rule and self._solved_by is None
+
+    @property
+    def _is_at_goal(self) -> bool:
+        return self._attempt.moves == self._solved_by
 
     @property
     def _is_replaying(self) -> bool:
@@ -136,8 +131,13 @@ class LessonSession:
             if page.prediction is not None and page.asks:
                 self._guesses[page.prediction] = self.choices[self.marked - 1]
             self._turn_to(self._page + 1)
+        elif self.stage is Stage.SOLVED and not self.lesson.puzzle.wrong:
+            self._go_to(self._solved_by or ())
+            self.stage = Stage.CONCLUSION
         elif self.stage is Stage.SOLVED:
-            self._comparison = compare_with_right_rules(self.lesson, self._attempt.lab)
+            solved = self._attempt.lab.fork()
+            solved.go_to(self._solved_by or ())
+            self._comparison = compare_with_right_rules(self.lesson, solved)
             self.stage = Stage.REPLAY
             self.timeline = LessonTimeline(self.lesson.lab_after(self.lesson.puzzle.after), self)
             self.timeline.play_moves(self._moves_to_divergence)
@@ -148,14 +148,12 @@ class LessonSession:
             self._go_to(self._comparison.moves)
 
     def go_back(self) -> None:
-        """Go to the previous page; if the task was just solved, undo the last move."""
-        if self.stage is Stage.CONCLUSION:
+        """Go to the previous page."""
+        if self.stage is Stage.CONCLUSION and self.lesson.puzzle.wrong:
             self.stage = Stage.REPLAY
             self._go_to(self._moves_to_divergence)
-        elif self.stage is Stage.REPLAY:
+        elif self.stage in (Stage.REPLAY, Stage.CONCLUSION):
             self.stage, self.timeline = Stage.SOLVED, self._attempt
-        elif self.stage is Stage.SOLVED:
-            self._go_to(self._attempt.moves[:-1])
         else:
             self._turn_to(max(0, self._page - 1))
 
@@ -177,9 +175,13 @@ class LessonSession:
 
     def _turn_to(self, page: int) -> None:
         self._page, self.marked = page, 0
+        step = (
+            self._pages[page].after if page < len(self._pages) else len(self.lesson.scenario.steps)
+        )
+        self.hidden = self.course.hidden_at(self.lesson, step)
         if page < len(self._pages):
             self.stage = Stage.INTRODUCTION
-            self.timeline = LessonTimeline(self.lesson.lab_after(self._pages[page].after), self)
+            self.timeline = LessonTimeline(self.lesson.lab_after(step), self)
         else:
             self.stage, self.timeline = Stage.TASK, self._attempt
 
@@ -192,7 +194,11 @@ class LessonSession:
         lesson, lab = self.lesson, self._attempt.lab
         is_solution = bool(lab.moves) and lab.moves == self._solution[: len(lab.moves)]
         is_watching = self._has_asked_for_solution and is_solution
-        self.stage = Stage.TASK if lesson.unmet(lab) else Stage.SOLVED
+        if self._solved_by is not None and lab.moves[: len(self._solved_by)] == self._solved_by:
+            self.stage = Stage.SOLVED  # later moves cannot take the success away
+            return
+        self._solved_by = None if lesson.unmet(lab) else lab.moves
+        self.stage = Stage.TASK if self._solved_by is None else Stage.SOLVED
         if self.stage is Stage.SOLVED:
             self.progress.record(lesson, "watched" if is_watching else "solved")
         elif is_watching:
@@ -215,75 +221,86 @@ class LessonSession:
 
     def paragraphs(self) -> Iterator[Paragraph]:
         """Yield the text of the current page."""
-        scenario, comparison = self.lesson.scenario, self._comparison
+        lesson, comparison = self.lesson, self._comparison
         if self.stage is Stage.INTRODUCTION:
             yield from self._introduction()
         elif self.stage is Stage.TASK:
-            yield Paragraph(f"Task: {self.lesson.puzzle.task}", "strong")
+            yield Paragraph(f"Task: {lesson.puzzle.task}", "strong")
+            yield from self._rule()
             # Advice is about the latest move, so it does not hold in the past.
             if advice := self._advice if self.timeline.follows else self._hint:
                 yield advice
-            elif rule := self.lesson.wrong_rule:
-                yield Paragraph(f"Wrong rule: {WRONG_RULES[rule].wrong}.")
         elif self.stage is Stage.SOLVED:
-            yield Paragraph("Solved!", "chosen")
-            if not self.is_finished:
-                yield Paragraph("That was under a wrong rule. Would your moves break real Paxos?")
+            yield from self._solved()
         elif self.stage is Stage.REPLAY:
             yield from self._replay()
-        elif comparison is not None:
-            yield Paragraph(comparison.outcome, "chosen")
-        if self.is_finished:
-            yield Paragraph(scenario.answer)
+        else:
+            if comparison is not None:
+                yield Paragraph(comparison.outcome, "chosen")
+            yield Paragraph(lesson.scenario.answer)
+            if lesson.puzzle.outlook:
+                yield Paragraph(lesson.puzzle.outlook, "strong")
 
     @property
-    def prompt(self) -> str:
-        """The hint that names the next key to press."""
-        if self.choices:
-            return f"answer with 1 to {len(self.choices)}"
-        if self.stage is Stage.TASK:
-            return "H hint  V solution"
+    def position(self) -> str:
+        """Where in the lesson the student is."""
+        if self.stage is Stage.INTRODUCTION:
+            return f"page {self._page + 1} of {len(self._pages)}"
+        return f"move {self.timeline.move_number}" if self.can_move else ""
+
+    @property
+    def next_step(self) -> str:
+        """What Enter leads to, in a few words."""
         if self.is_finished:
-            return "enter: next lesson" if self.next_lesson else "enter: finish"
-        return "enter: replay them" if self.stage is Stage.SOLVED else "enter: continue"
+            return "next lesson" if self.next_lesson else "finish"
+        is_replay_next = self.stage is Stage.SOLVED and self.lesson.puzzle.wrong
+        return "replay" if is_replay_next else "continue"
 
     def _introduction(self) -> Iterator[Paragraph]:
         page = self._pages[self._page]
         if page.prediction is not None and not page.asks:
-            right = page.prediction.choices[0]
-            is_right = self._guesses[page.prediction] == right
-            text = f"{'Right' if is_right else 'Not quite'}. The answer: {right.rstrip('.')}."
-            yield Paragraph(text, "chosen" if is_right else "accepted")
+            yield from feedback(page.prediction, self._guesses[page.prediction])
         elif self._page == 0 and not page.asks:
-            yield Paragraph(self.lesson.scenario.question, "strong")
-        if page.text:
-            yield Paragraph(page.text, "strong" if page.asks else "plain")
+            yield Paragraph(self.lesson.scenario.question, "primary")
+        yield from (Paragraph(text, "strong" if page.asks else "plain") for text in page.paragraphs)
         for number, choice in enumerate(self.choices, 1):
             mark, paint = (">", "primary") if number == self.marked else (" ", "plain")
-            yield Paragraph(f"{mark} {number}  {choice}", paint, number)
+            yield Paragraph(f"{mark} {number}  {choice}", paint, number, is_attached=number > 1)
+        if self._page == len(self._pages) - 1:
+            yield from self._rule()
+
+    def _rule(self) -> Iterator[Paragraph]:
+        if not self.lesson.puzzle.hide_rule:
+            yield from pseudocode(self.lesson, "wrong")
+
+    def _solved(self) -> Iterator[Paragraph]:
+        lesson = self.lesson
+        result = success(lesson, self._attempt.lab)
+        if lesson.puzzle.wrong:
+            yield Paragraph("Solved!" if self._is_at_goal else "Solved, and playing on.", "chosen")
+            if result and self._is_at_goal:
+                yield Paragraph(result, "fault")
+            yield from pseudocode(lesson, "wrong")
+            yield Paragraph("Play on, or press Enter to try your moves under the right rule.")
+        else:
+            text = f"Solved! {result}" if self._is_at_goal else "Solved, and playing on."
+            yield Paragraph(text, "chosen")
+            yield Paragraph("Play on, or press Enter to read what it means.")
 
     def _replay(self) -> Iterator[Paragraph]:
         assert self._comparison is not None
-        divergence = self._comparison.divergence
+        divergence, moves = self._comparison.divergence, self._attempt.moves
         if self._is_replaying:
             yield Paragraph("The same moves, under the right rule:", "strong")
-            yield from (Paragraph(describe_move(move)) for move in self.timeline.moves[-1:])
+            for move in self.timeline.moves[-1:]:
+                yield Paragraph(describe_move(move), is_attached=True)
         elif divergence is None:
             yield Paragraph("The right rule stops none of your moves.", "strong")
+            yield from pseudocode(self.lesson, "wrong", "right")
         else:
-            moves = self._attempt.moves
             where = f"move {divergence.move} of {len(moves)}"
             yield Paragraph(f"The right rule stops you at {where}.", "strong")
-            yield Paragraph(f"Your move:  {describe_move(moves[divergence.move - 1])}")
+            yield Paragraph(describe_move(moves[divergence.move - 1]), is_attached=True)
+            yield from pseudocode(self.lesson, "wrong", "right")
             yield Paragraph(f"Wrong rule: {divergence.wrong}.", "lost")
-            yield Paragraph(f"Right rule: {divergence.right}.", "chosen")
-
-
-def _pages(lesson: Lesson) -> Iterator[Page]:
-    previous = 0
-    for number, step in lesson.introduction():
-        if step.prediction is not None:
-            yield Page(previous, step.prediction.ask, step.prediction, asks=True)
-        if step.say or step.prediction is not None:
-            yield Page(number, step.say, step.prediction)
-        previous = number
+            yield Paragraph(f"Right rule: {divergence.right}.", "chosen", is_attached=True)

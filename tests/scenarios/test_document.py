@@ -56,7 +56,7 @@ def test_every_verb_is_defined_and_none_that_is_not_there() -> None:
 def test_every_key_of_a_table_is_defined(title: str, form: type) -> None:
     keys = set(form.__slots__) - {"line"}
     if "prediction" in keys:
-        keys = keys - {"prediction"} | set(Prediction.__slots__)
+        keys = keys - {"prediction", "paragraphs"} | set(Prediction.__slots__)
     assert words(section(title)) == {"from" if key == "source" else key for key in keys}
 
 
@@ -66,4 +66,4 @@ def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:
     }
     keys = set(Scenario.__slots__) - {"file", "steps", "asides"} | {"step", "aside"}
     assert defined == keys
-    assert set(Aside.__slots__) - {"line"} == {"when", "say", "under"}
+    assert set(Aside.__slots__) - {"line"} == {"when", "say", "under", "unless"}

@@ -35,6 +35,9 @@ SOLUTIONS = {
     "gap": ("L p T > > >", ""),
     "no-op": ("> L p T > > >", "L2 proposes X in #2"),
     "retry": ("T > > down > space", "L2 skips #3"),
+    "same-number": ("T right l > > >", ""),
+    "be-the-leader": ("T l . . l . > L T > > >", ""),
+    "mystery": ("l l l > T . . . L > . . . L T l l > > >", "L1 proposes Y in #1"),
 }
 """The keys that solve each lesson, and what the right rule then does instead."""
 
@@ -71,8 +74,8 @@ async def test_a_lesson_is_solved_by_keys(name: str) -> None:
         if instead:
             await console.keys("enter enter")
             assert instead in text(console).partition("Right rule:")[2]
-            await console.keys("enter")
-            assert "do no harm" in text(console)
+        await console.keys("enter")
+        assert ("do no harm" in text(console)) == bool(instead)
         assert COURSE.find(name).scenario.answer in text(console)
     assert CourseProgress(COURSE).status(COURSE.find(name)) == "solved"
 
@@ -84,15 +87,16 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         choices = console.app.handlers.course.session.choices
         right = next(n for n, choice in enumerate(choices, 1) if choice.startswith("X"))
         await console.keys(f"{right % 3 + 1}")
-        assert "Not quite. The answer: X" in text(console)
+        assert "Not quite. You said" in text(console)
+        assert "The answer: X" in text(console)
         await console.keys(f"backspace {'down ' * right} enter")
         assert "Right. The answer: X" in text(console)
-        await console.keys("enter H")
+        await console.keys("enter enter H")
         assert "Hint 1 of 2" in text(console)
         await console.keys("H")
         assert "Hint 2 of 2" in text(console)
         await console.keys("> >")
-        assert "L2 has heard of A1's vote" in text(console)
+        assert "L2 has heard of a vote for X" in text(console)
         await console.keys(">")
         assert "out of reach" in text(console)
         await console.keys(">")
@@ -101,8 +105,8 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         assert "out of reach" not in text(console)
         await console.keys("V space")
         assert "Solved!" in text(console)
-        await console.keys("enter")
-        assert "lesson 6 of 13" in console.top()
+        await console.keys("enter enter")
+        assert "lesson 6 of 16" in console.top()
     assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
 
 
@@ -121,7 +125,7 @@ async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
         await console.keys("> >")
         assert "cannot be saved" in console.status()
         await console.keys("U")
-        await console.until(lambda: "1 of 13 done" in painted(console))
+        await console.until(lambda: "1 of 16 done" in painted(console))
 
 
 async def test_a_lecturers_long_text_is_shown_whole_and_as_written(tmp_path: Path) -> None:
@@ -190,9 +194,9 @@ async def test_the_single_instance_lab_names_the_four_panes() -> None:
 
 SCREENS = {
     "question": "enter",
-    "hint": "enter 1 enter H",
-    "success": "enter 1 enter right right . > >",
-    "right rule": "enter 1 enter right right . > > enter enter",
+    "hint": "enter 1 enter enter H",
+    "success": "enter 1 enter enter right right . > >",
+    "right rule": "enter 1 enter enter right right . > > enter enter",
 }
 
 

@@ -61,7 +61,7 @@ def list_lessons(course: Course, lessons: Sequence[Lesson], *, as_json: bool) ->
             "title": lesson.scenario.title,
             "question": lesson.scenario.question,
             "task": lesson.puzzle.task,
-            "wrong_rule": lesson.wrong_rule,
+            "wrong_rule": lesson.wrong_rule if _is_revealed(lesson, progress) else "hidden",
             "status": progress.status(lesson),
         }
         for lesson in lessons
@@ -73,6 +73,10 @@ def list_lessons(course: Course, lessons: Sequence[Lesson], *, as_json: bool) ->
     for row in rows:
         line = f"{row['number']:2}  {row['id']:{width}}  {row['status']:7}  {row['title']}"
         click.echo(readable(line))
+
+
+def _is_revealed(lesson: Lesson, progress: CourseProgress) -> bool:
+    return not lesson.puzzle.hide_rule or progress.status(lesson) != "new"
 
 
 def check_lessons(course: Course, lessons: Sequence[Lesson]) -> int:

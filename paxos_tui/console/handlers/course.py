@@ -49,15 +49,15 @@ class CourseHandler(Handler):
             return False
         if name in ("lesson.answer", "lesson.mark"):
             return bool(session.choices)
-        is_reading = session.stage is not Stage.TASK
         if name == "lesson.proceed":
-            return self.timeline.follows and (is_reading or self.main.lesson.has_more)
-        return name == "lesson.skip" or is_reading or not session.timeline.moves
+            has_next = session.stage is not Stage.TASK or self.main.lesson.has_more
+            return self.timeline.follows and has_next
+        return name == "lesson.skip" or not session.can_move or not session.timeline.moves
 
     def refuses(self, name: str) -> bool:
         """Return whether a lab action is disabled on this page; if so, show a hint."""
         session = self.session
-        if session is None or session.stage is Stage.TASK or name in READ_ONLY_ACTIONS:
+        if session is None or session.can_move or name in READ_ONLY_ACTIONS:
             return False
         self._remind(session)
         return True

@@ -24,8 +24,8 @@ TITLE_WIDTH: Final = 36
 MAX_QUESTION_WIDTH: Final = 300
 
 FINISHED: Final = (
-    "You have finished the course. Next, try paxos-tui lab for your own experiments, or paxos-tui"
-    " for a running cluster."
+    "You have finished the course. Now write Paxos yourself: paxos-tui grade --new mine.py."
+    " Or try paxos-tui lab for your own experiments, and paxos-tui for a running cluster."
 )
 
 

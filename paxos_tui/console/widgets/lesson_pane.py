@@ -14,13 +14,20 @@ from paxos_tui.prose import prose_width, readable, wrap_prose
 from paxos_tui.text import Quoted
 
 if TYPE_CHECKING:
-    from paxos_tui.course.session import LessonSession, Paragraph
+    from paxos_tui.course.pages import Paragraph
+    from paxos_tui.course.session import LessonSession
 
 MAX_TEXT_WIDTH: Final = 100
 """Longer lines are hard to read."""
 
 RESERVED_LINES: Final = 10
 """The lines of the screen that a long text leaves to the rest."""
+
+
+def _prompt(session: LessonSession) -> str:
+    if session.choices:
+        return f"answer with 1 to {len(session.choices)}"
+    return "H hint  V solution" if session.stage.name == "TASK" else f"enter: {session.next_step}"
 
 
 class LessonPane(Drawn):
@@ -55,7 +62,7 @@ class LessonPane(Drawn):
                 for paragraph in paragraphs
                 for line in wrap_prose(paragraph.text, width)
             ]
-        prompt = f" {'enter: more' if self.has_more else session.prompt} "
+        prompt = f" {'enter: more' if self.has_more else _prompt(session)} "
         title = readable(session.lesson.scenario.title, width - len(prompt) - 1)
         gap = " " * (width - prose_width(title) - len(prompt))
         self._heading = (Part(title, "primary"), Part(gap), Part(prompt, "title"))
@@ -65,7 +72,7 @@ class LessonPane(Drawn):
     def _line_at(self, y: int) -> tuple[str, str, int]:
         """Return the text, paint and answer number of a line."""
         index = self._top + y - 1
-        return self._lines[index] if y > 0 and index < len(self._lines) else ("", "plain", 0)
+        return self._lines[index][:3] if y > 0 and index < len(self._lines) else ("", "plain", 0)
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return one line."""

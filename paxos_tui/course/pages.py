@@ -1,0 +1,86 @@
+"""The text of a lesson: the pages of its introduction, its rule, and the harm that was done."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Literal, NamedTuple
+
+from paxos_engine.lab import Lab
+from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.scenarios.model import Prediction
+from paxos_engine.scenarios.wrong_rules.pseudocode import PSEUDOCODE
+
+
+class Page(NamedTuple):
+    """A page of the introduction, which shows the cluster `after` some steps.
+
+    A prediction has two pages: one that `asks` it, and one that reveals the answer.
+    """
+
+    after: int
+    paragraphs: tuple[str, ...]
+    prediction: Prediction | None = None
+    asks: bool = False
+
+
+class Paragraph(NamedTuple):
+    """A piece of the lesson's text.
+
+    Args:
+        text: the words.
+        paint: the style.
+        answer: the number of the choice that it offers, or 0.
+        is_attached: whether it follows the previous paragraph without an empty line.
+    """
+
+    text: str
+    paint: str = "plain"
+    answer: int = 0
+    is_attached: bool = False
+
+
+def pages_of(lesson: Lesson) -> Iterator[Page]:
+    """Yield the pages of the introduction."""
+    previous = 0
+    for number, step in lesson.introduction():
+        if step.prediction is not None:
+            yield Page(previous, (step.prediction.ask,), step.prediction, asks=True)
+        if step.paragraphs or step.prediction is not None:
+            yield Page(number, step.paragraphs, step.prediction)
+        previous = number
+
+
+def feedback(prediction: Prediction, guess: str) -> Iterator[Paragraph]:
+    """Say whether a guess is right and why; after a wrong one, give the answer too."""
+    replies = dict(zip(prediction.choices, prediction.replies, strict=False))
+    right = prediction.choices[0]
+    answer = f"The answer: {right.rstrip('.')}."
+    if guess == right:
+        yield Paragraph(f"Right. {answer}", "chosen")
+    elif replies:
+        yield Paragraph(f"Not quite. You said: {guess.rstrip('.')}.", "accepted")
+        yield Paragraph(replies[guess], is_attached=True)
+        yield Paragraph(answer, "chosen")
+    else:
+        yield Paragraph(f"Not quite. {answer}", "accepted")
+    if replies:
+        yield Paragraph(replies[right], is_attached=True)
+
+
+def pseudocode(lesson: Lesson, *versions: Literal["wrong", "right"]) -> Iterator[Paragraph]:
+    """Yield the rule of the task. Under a wrong rule, `versions` of its line are marked."""
+    if not lesson.wrong_rule:
+        for number, line in enumerate(lesson.puzzle.rule):
+            yield Paragraph(f"{'' if number else 'rule':7}{line}", "primary", 0, number > 0)
+        return
+    code = PSEUDOCODE[lesson.wrong_rule]
+    yield Paragraph(f"{'rule':7}{code.trigger}", "primary")
+    for version in versions:
+        line, paint = (code.wrong, "lost") if version == "wrong" else (code.right, "chosen")
+        yield Paragraph(f"{version.upper():7}  {line}", paint, is_attached=True)
+
+
+def success(lesson: Lesson, lab: Lab) -> str:
+    """Say what meeting the goal has done: in the lesson's words, or else in the checker's."""
+    broken = (each for each in lab.violations if each.rule == lesson.puzzle.goal.violates)
+    return lesson.puzzle.success or next((f"The harm: {each.text}." for each in broken), "")
