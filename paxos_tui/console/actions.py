@@ -50,8 +50,8 @@ def _toggle(node: str, keys: str, shown: str) -> Action:
 _SUBMIT: Final = (
     Action("submit.one", "s", "s", "submit", "Submit a value; up and down recall earlier ones"),
     Action("submit.burst", "b", "b", "burst", "Submit many values at once"),
-    Action("submit.workload", "w", "w", "workload", "Start or stop a steady workload"),
-    Action("submit.rate", "W", "W", "workload rate", "Set the rate of the workload, and start it"),
+    Action("submit.workload", "w", "w", "steady load", "Start or stop a steady workload"),
+    Action("submit.rate", "W", "W", "load rate", "Set the rate of the steady load, and start it"),
     Action(
         "submit.give_up",
         "u",
@@ -105,8 +105,8 @@ _NODES: Final = (
 
 _NETWORK: Final = (
     Action(
-        *("network.adversary", "a", "a", "hostile network"),
-        "Make the network hostile, or calm again",
+        *("network.adversary", "a", "a", "adversary"),
+        "Switch the adversary on or off: a hostile network loses, delays and duplicates messages",
     ),
     Action(
         *("network.next_profile", "A", "A", "next network"),
@@ -187,19 +187,19 @@ _DISPLAY: Final = (
         *("look.filter", "slash", "/", "filter"),
         "Show only rows with these words: A1 accept, #4, pay Ann; escape shows all",
     ),
-    Action("look.clear", "c", "c", "clear", "Clear the list; escape shows all rows again"),
+    Action("look.clear", "c", "c", "clear", "Clear the message log; escape shows all rows again"),
     Action(
         "look.zoom",
         "z",
         "z",
         "zoom",
-        "Enlarge the messages, or the list in use, to the whole screen",
+        "Enlarge the message log, or the list in use, to the whole screen",
     ),
     Action("look.next_node", "n", "n", "next node", "Select the next node", (1,)),
     Action("look.next_node", "N", "N", "previous node", "Select the previous node", (-1,)),
     Action(
         *("look.export_rows", "y", "y", "save as text"),
-        "Export the rows as text and as a Mermaid diagram, and copy the text",
+        "Export the message log as text and as a Mermaid diagram, and copy the text",
     ),
     Action(
         *("look.save_range", "Y", "Y", "save a range"),
@@ -211,10 +211,10 @@ _DISPLAY: Final = (
     ),
     Action("look.screenshot", "P", "P", "screenshot", "Export the screen as SVG, for slides"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
-    Action("look.help", "question_mark,f1", "?", "help", "Explain every key, sign and colour"),
+    Action("look.help", "question_mark,f1", "?", "help", "Explain Paxos, the keys and the signs"),
     Action(
         *("look.palette", "colon", ":", "commands"),
-        "Find any command by its name, or by what it does",
+        "Find any command or list by its name, or by what it does",
     ),
     Action("look.quit", "q", "q", "quit", "Stop the cluster and quit; ctrl+q does the same"),
 )
@@ -270,7 +270,7 @@ QUIT_BINDING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, 
 NAVIGATION_KEYS: Final = (
     ("up down j k", "Go back and forward in time, row by row; in a list: move the cursor"),
     ("pgup pgdn", "The same, a screen at a time"),
-    ("tab", "Go to the next list: instances, a node, gap filling, heartbeats and others"),
+    ("tab", "Go to the next list: the instance table, gap filling, heartbeats and others"),
     ("escape", "Close what is open; return from a scenario to the cluster"),
     ("ctrl+z", "Return to the shell; fg continues"),
     ("mouse", "Click a node, a row, a tab, or a word of the footer"),

@@ -16,7 +16,7 @@ from textual.theme import Theme
 from textual.widgets import Input
 
 from paxos_tui.console import garbage
-from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, QUIT_BINDING
+from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
@@ -25,7 +25,7 @@ from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 from paxos_tui.console.restrictions import help_text, refusal
-from paxos_tui.console.screens.commands import PaletteProvider
+from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
@@ -305,19 +305,12 @@ class PaxosApp(PaintingApp):
         self.handlers.display.palette()
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
-        """Offer every action in the command palette, every scenario and every theme by name."""
-        nodes = [*self.timeline.view.nodes]
-        actions, handlers = [*ACTIONS, *PALETTE_ACTIONS], {*self.handlers.usual}
-        if self._in_lab:
-            replaced = {action.key_label for action in LAB_ACTIONS}
-            actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
-            handlers.update(self.handlers.in_lab)
-        for action in actions:
-            exists = action.name != "nodes.toggle" or action.args[0] in nodes
-            if action.name.partition(".")[0] in handlers and exists:
-                callback = partial(self.call_later, self.action_do, action.name, *action.args)
-                key = f" ({action.key_label})" if action.keys else ""
-                yield SystemCommand(action.title, help_text(self.timeline, action) + key, callback)
+        """Offer every action, list and theme in the command palette."""
+        handlers = {*self.handlers.usual, *(self.handlers.in_lab if self._in_lab else ())}
+        for action in palette_actions(self.timeline, handlers):
+            callback = partial(self.call_later, self.action_do, action.name, *action.args)
+            key = f" ({action.key_label})" if action.keys else ""
+            yield SystemCommand(action.title, help_text(self.timeline, action) + key, callback)
         for name in self.theme_names:
             yield SystemCommand(
                 f"theme {name}", "Change to this theme", partial(self._select_theme, name)

@@ -59,7 +59,7 @@ LAB_NAVIGATION_KEYS: Final = (
     ("left right", "Select a message"),
     ("s p f x", "Submit, and every fault key, work as in a cluster, without confirmations"),
     ("tab", "List the branches, and the instances in which they differ"),
-    ("y P", "Export for slides: the rows as text and Mermaid, or the screen as SVG"),
+    ("y P", "Export for slides: the message log as text and Mermaid, or the screen as SVG"),
     ("escape", "Leave the lab"),
     ("mouse", "Click a message or a row to select it; double-click to deliver it"),
 )

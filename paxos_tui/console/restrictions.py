@@ -17,7 +17,7 @@ READ_ONLY: Final = "This console is read-only. Attach without --readonly to chan
 
 FOREIGN_FAULTS: Final = "Another console has set these faults. They end when it quits."
 
-ALWAYS_KNOWN_KEYS: Final = ("?", "q")
+ALWAYS_KNOWN_KEYS: Final = ("?", "q", "arrows")
 
 _UNAVAILABLE: Final = {
     "enter.lab": "The lab is not available when attached: these nodes record no inputs.",

@@ -39,8 +39,9 @@ NOTATION: Final = {
     "#4": "the fourth instance of the history",
     "1.L2": "a proposal number: round 1 of leader L2. The higher one wins",
     "3 of 5": "how many acceptors had accepted or promised it by then",
-    "[CHOSEN]": "a quorum has accepted it: no other value can be chosen any more",
-    "X?": "X is accepted, but not by a quorum yet: another value may be chosen",
+    "[CHOSEN]": "a quorum has accepted it under one number: no other value can be chosen any more",
+    "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",
+    "nack": "an acceptor's no to a prepare or an accept: it has promised a higher number",
     "no-op": "a value that does nothing, and fills a gap",
     "open session": (
         "the first command of each client: with a session, a command that is sent twice is applied"
@@ -100,7 +101,7 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "state": "What this node knows about the instance.",
         "number": "The proposal number that belongs to this state.",
         "value": "What it has proposed or accepted there, or learned.",
-        "rejected": "How often it has refused a number, because it had promised a higher one.",
+        "nacks": "How many nacks it has sent, because it had promised a higher number.",
     },
     "log": {
         "time": "When the message left, in seconds since the cluster began.",

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_tui.console.screens.help import INTRO
+from paxos_tui.console.screens.help_pages import INTRO
 from paxos_tui.console.screens.scenarios import ScenarioList
 from paxos_tui.picture.instances import instance_legend
 from paxos_tui.picture.parts import GLYPHS
@@ -35,11 +35,11 @@ async def test_help_begins_with_paxos_in_six_lines() -> None:
         assert [line in painted(console) for line in INTRO] == [True] * 6
 
 
-async def test_help_in_a_lesson_has_paxos_before_the_keys_of_the_lab() -> None:
+async def test_help_in_a_lesson_has_paxos_before_its_keys() -> None:
     async with open_lab(lesson("majority"), fps=0) as console:
         await console.press("question_mark")
-        await console.until(lambda: "keys in the lab" in painted(console))
-        above = painted(console).partition("keys in the lab")[0]
+        await console.until(lambda: "keys for " in painted(console))
+        above = painted(console).partition("keys for ")[0]
         assert all(line in above for line in INTRO)
 
 

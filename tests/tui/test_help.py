@@ -1,47 +1,69 @@
-"""Help explains every key, glyph and colour, using glyphs that the terminal can draw."""
+"""Help begins with one small page, and explains every key, glyph and colour after it."""
 
 from __future__ import annotations
 
-from io import StringIO
-
 import pytest
-from rich.console import Console as Terminal
 
+from paxos_engine.lab import Lab
 from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS
-from paxos_tui.console.screens.help import SIDE_BY_SIDE, HelpText
+from paxos_tui.console.lab_actions import LAB_ACTIONS
+from paxos_tui.console.screens.footer_actions import Mode
+from paxos_tui.console.screens.help_pages import MAIN_KEYS, help_pages
 from paxos_tui.console.widgets.paint import COLOURS, PAINTS
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
-from tests.tui.driving import open_run
+from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
+from tests.tui.driving import open_run, timeline_of
 
 
-def words(text: HelpText) -> str:
-    """Return the help text with whitespace collapsed."""
-    terminal = Terminal(width=300, record=True, file=StringIO())
-    terminal.print(text.text(SIDE_BY_SIDE - 1))
-    return " ".join(terminal.export_text().split())
+def rows(timeline: Timeline, page: str, glyphs: Glyphs = GLYPHS) -> list[tuple[str, str]]:
+    sections = help_pages(timeline, glyphs)[page]
+    return [(sign.text, text) for section in sections for sign, text in section.rows if sign.text]
+
+
+@pytest.mark.parametrize("is_live", [True, False])
+async def test_the_first_page_fits_80x24_and_leads_to_the_others(is_live, monkeypatch) -> None:
+    monkeypatch.setattr(RecordedTimeline, "is_live", is_live)
+    async with open_run("fresh", (80, 24)) as console:
+        assert len(rows(console.app.timeline, "start")) == 12
+        await console.press("question_mark")
+        await console.until(lambda: console.app.screen.query("#help"))
+        box = console.app.screen.query_one("#help")
+        await console.until(lambda: box.children[0].size.height > 12)
+        await console.pilot.pause()
+        assert box.children[0].size.height <= box.size.height < 24
+        for key, page in (("space", "all keys"), ("tab", "signs"), ("right", "start")):
+            await console.press(key)
+            assert f"[{page}]" in str(box.border_title)
+
+
+def test_the_first_page_names_only_keys_that_exist() -> None:
+    keys = {action.key_label for action in (*ACTIONS, *LAB_ACTIONS)}
+    of_widgets = {"up down", "home end", "arrows", "digits", "tab", "escape"}
+    assert {key for mode in Mode for key in MAIN_KEYS[mode]} <= keys | of_widgets
+
+
+def test_every_key_is_explained() -> None:
+    found = rows(timeline_of("fresh"), "all keys")
+    keys = [(each.key_label, each.help) for each in ACTIONS if not each.key_label.isdecimal()]
+    assert {*keys, *NAVIGATION_KEYS, ("1-5", "Fail or recover an acceptor")} == {*found}
 
 
 @pytest.mark.parametrize("signs", [GLYPHS, ASCII], ids=["drawn", "plain"])
-async def test_every_key_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
-    async with open_run("fresh", glyphs=signs) as console:
-        await console.press("question_mark")
-        await console.until(lambda: console.app.screen.query(HelpText))
-        help_text = words(console.app.screen.query_one(HelpText))
-    for action in ACTIONS:
-        if not action.key_label.isdecimal():
-            assert f"{action.key_label} {action.help}" in help_text
-    assert "1 to 9 Fail or recover acceptor" in help_text
-    explained = [(getattr(signs, name), meaning) for name, (_, meaning) in LEGEND.items()]
-    headings = HEADINGS["heads"].items()
+def test_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
+    found = rows(timeline_of("fresh"), "signs", signs)
+    drawn = [(getattr(signs, name), meaning) for name, (_, meaning) in LEGEND.items()]
     states = [(word, status(word)) for word in STATUS]
-    for sign, meaning in (*explained, *NOTATION.items(), *headings, *states, *NAVIGATION_KEYS):
-        assert f"{sign} {meaning}" in help_text
-    for meaning in COLOURS.values():
-        assert meaning in help_text
-    assert help_text.index(LEGEND["sender"][1]) < help_text.index(ACTIONS[0].help), (
-        "signs come first"
-    )
+    assert {*drawn, *NOTATION.items(), *HEADINGS["heads"].items(), *states} <= {*found}
+    assert {*COLOURS.values()} <= {meaning for _, meaning in found}
+
+
+def test_the_help_of_a_lab_can_be_limited_to_known_keys_and_signs() -> None:
+    lab = LabTimeline(Lab())
+    lab.known_keys, lab.known_signs = {".", "l"}, {"lost", "X?"}
+    assert [key for key, _ in rows(lab, "start")] == ["arrows", ".", "l"]
+    assert [sign for sign, _ in rows(lab, "signs")] == [GLYPHS.lost, "X?"]
 
 
 def test_no_sign_and_no_colour_is_left_out() -> None:

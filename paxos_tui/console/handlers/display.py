@@ -66,6 +66,11 @@ class DisplayHandler(Handler):
         """Maximise the active pane, or restore the layout."""
         self.main.zoom()
 
+    def show_pane(self, name: str) -> None:
+        """Show the pane `name`, and give it the arrow keys."""
+        self.main.close_explanation()
+        self.main.activate(name)
+
     def back(self) -> None:
         """Return from a scenario to the initial timeline."""
         self.viewer.switch(self.viewer.home)

@@ -1,18 +1,87 @@
-"""Search for the command palette, by command name and description."""
+"""The command palette: its entries, most useful first, and the search in them."""
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterator
 from typing import Final
 
-from textual.command import Hit, Hits
+from textual.command import DiscoveryHit, Hit, Hits
 from textual.system_commands import SystemCommandsProvider
+
+from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, Action
+from paxos_tui.console.lab_actions import LAB_ACTIONS
+from paxos_tui.console.restrictions import refusal
+from paxos_tui.console.screens.footer_actions import footer_actions
+from paxos_tui.console.screens.main import LAB_SIDE, SIDE
+from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.timeline import Timeline
 
 DESCRIPTION_SCORE: Final = 0.01
 """The score of a match in the description only, which ranks below every name match."""
 
+_MAIN_PANES: Final = {"instances": "instance table", "ladder": "message log"}
+
+_PANE_CONTENTS: Final = {
+    "instances": "What each node holds in each instance",
+    "ladder": "The messages between the nodes, round by round",
+    "branches": "The branches of the lab, and where they differ",
+    "node": "The instances of the selected node",
+    "log": "One line for each message, with its fate",
+    "gaps": "Each gap, who found it and what filled it",
+    "disks": "What each node has written and synced",
+    "clients": "What became of the commands",
+    "state": "The keys of the store, and how far each leader is",
+    "hearts": "Who hears whom, and how long ago",
+}
+
+
+def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Action]:
+    """Return the actions of `handlers`: the urgent ones, the footer's, the lists, the rest."""
+    actions, panes = [*ACTIONS, *PALETTE_ACTIONS], SIDE
+    if isinstance(timeline, LabTimeline):
+        replaced = {action.key_label for action in LAB_ACTIONS}
+        actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
+        panes = LAB_SIDE
+    lists = [
+        Action("look.show_pane", "", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
+        for name, title in (_MAIN_PANES | panes).items()
+    ]
+    urgent = [each for name in _called_for(timeline) for each in actions if each.name == name]
+    usual = [entry.action for entry in footer_actions(timeline) if not entry.is_pinned]
+    usual = [each for each in usual if each in actions and each.name != "look.palette"]
+    nodes = timeline.view.nodes
+    offered = [
+        action
+        for action in dict.fromkeys((*urgent, *usual, *lists, *actions))
+        if action.name.partition(".")[0] in handlers
+        and (action.name != "nodes.toggle" or action.args[0] in nodes)
+    ]
+    return sorted(offered, key=lambda each: bool(refusal(timeline, each.name, each.args)))
+
+
+def _called_for(timeline: Timeline) -> Iterator[str]:
+    """Yield the names of the actions that explain or end what is wrong now."""
+    view = timeline.latest
+    nodes = (*view.leaders, *view.acceptors)
+    reasons: dict[str, object] = {"time.violation": timeline.violation}
+    if timeline.is_live or isinstance(timeline, LabTimeline):
+        reasons |= {
+            "time.now": not timeline.follows,
+            "nodes.recover_all": any(n.standing not in ("up", "wiped", "broken") for n in nodes),
+            "network.heal": view.faults.get("groups") or view.faults.get("cuts"),
+            "network.adversary": view.faults.get("profile", "calm") != "calm",
+            "network.fill_gaps": view.open_gaps,
+        }
+    yield from (name for name, reason in reasons.items() if reason)
+
 
 class PaletteProvider(SystemCommandsProvider):
-    """Searches command names first, then their descriptions."""
+    """Lists the commands in the app's order. Searches their names first, then descriptions."""
+
+    async def discover(self) -> Hits:
+        """Yield every command. Textual would sort them by the alphabet."""
+        for name, description, callback, _ in self.app.get_system_commands(self.screen):
+            yield DiscoveryHit(name, callback, help=description)
 
     async def search(self, query: str) -> Hits:
         """Yield the commands that match `query`."""

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from enum import Enum, auto
 from typing import Final
 
-from paxos_tui.console.actions import ACTIONS, Action
+from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
 from paxos_tui.console.restrictions import FOREIGN_FAULTS, is_key_known, refusal
@@ -73,30 +73,57 @@ _PAGE_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in 
 MAX_ACCEPTOR_KEY: Final = 9
 
 
+class Mode(Enum):
+    """A kind of run with keys of its own. Scenarios and read-only consoles count as recordings."""
+
+    CLUSTER = auto()
+    RECORDING = auto()
+    LAB = auto()
+    LESSON_TASK = auto()
+    LESSON_PAGE = auto()
+
+
+_TABLES: Final = {
+    Mode.CLUSTER: (_CLUSTER, _USUAL_ACTIONS),
+    Mode.RECORDING: (_RECORDING, _USUAL_ACTIONS),
+    Mode.LAB: (_LAB, _LAB_ACTIONS),
+    Mode.LESSON_TASK: (_LESSON_TASK, _LAB_ACTIONS),
+    Mode.LESSON_PAGE: (_LESSON_PAGE, _PAGE_ACTIONS),
+}
+
+
+def mode_of(timeline: Timeline) -> Mode:
+    """Return which keys apply to `timeline`."""
+    if isinstance(timeline, LabTimeline):
+        from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
+
+        if not isinstance(timeline, LessonTimeline):
+            return Mode.LAB
+        return Mode.LESSON_PAGE if timeline.is_reading else Mode.LESSON_TASK
+    can_change = timeline.is_live and not refusal(timeline, "submit.one")
+    return Mode.CLUSTER if can_change else Mode.RECORDING
+
+
 def footer_actions(timeline: Timeline) -> list[FooterEntry]:
     """Return the footer's entries from left to right."""
-    labels, actions = _tables(timeline)
+    mode = mode_of(timeline)
+    labels, actions = _TABLES[mode]
     last = {"?": "help", "q": "quit"}
-    if timeline.violation and labels is not _LESSON_PAGE:
+    if timeline.violation and mode is not Mode.LESSON_PAGE:
         last = {"!": "violation", **last}
-    hidden, switched_on = unused_keys(timeline), _switched_on(timeline)
-    entries = []
-    for key, label in (*labels.items(), *last.items()):
-        action = actions[key]
-        reason = refusal(timeline, action.name, action.args)
-        is_known = labels is _LESSON_PAGE or is_key_known(timeline, key)
-        if is_known and key not in hidden and reason in ("", FOREIGN_FAULTS):
-            entries.append(
-                FooterEntry(
-                    action,
-                    "bksp" if key == "backspace" else shown_key(timeline, key),
-                    label,
-                    is_on=key in switched_on,
-                    is_refused=bool(reason),
-                    is_pinned=key in last,
-                )
-            )
-    return entries
+    switched_on = _switched_on(timeline)
+    return [
+        FooterEntry(
+            actions[key],
+            "bksp" if key == "backspace" else shown_key(timeline, key),
+            label,
+            is_on=key in switched_on,
+            is_refused=bool(refusal(timeline, actions[key].name)),
+            is_pinned=key in last,
+        )
+        for key, label in (*labels.items(), *last.items())
+        if is_offered(timeline, mode, key)
+    ]
 
 
 def shown_key(timeline: Timeline, key: str) -> str:
@@ -105,24 +132,17 @@ def shown_key(timeline: Timeline, key: str) -> str:
     return f"1-{count}" if key == "1" and count > 1 else key
 
 
-def unused_keys(timeline: Timeline) -> set[str]:
-    """Return the keys of the footer's tables that have no use in this run."""
+def is_offered(timeline: Timeline, mode: Mode, key: str) -> bool:
+    """Return whether the footer and the first page of the help may name `key` in this run."""
     if isinstance(timeline, LabTimeline):
-        return {*("sp" if timeline.is_single else ""), *("RB" if timeline.has_fixed_rules else "")}
-    return set() if timeline.story is not None and timeline.story.scenario.wrong_rule else {"R"}
-
-
-def _tables(timeline: Timeline) -> tuple[Mapping[str, str], Mapping[str, Action]]:
-    if isinstance(timeline, LabTimeline):
-        from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
-
-        if not isinstance(timeline, LessonTimeline):
-            return _LAB, _LAB_ACTIONS
-        return (
-            (_LESSON_PAGE, _PAGE_ACTIONS) if timeline.is_reading else (_LESSON_TASK, _LAB_ACTIONS)
+        is_unused = (timeline.is_single and key in ("s", "p")) or (
+            timeline.has_fixed_rules and key in ("R", "B")
         )
-    can_change = timeline.is_live and not refusal(timeline, "submit.one")
-    return _CLUSTER if can_change else _RECORDING, _USUAL_ACTIONS
+        return mode is Mode.LESSON_PAGE or (not is_unused and is_key_known(timeline, key))
+    if key == "R":
+        return timeline.story is not None and bool(timeline.story.scenario.wrong_rule)
+    action = _USUAL_ACTIONS.get(key)
+    return action is None or refusal(timeline, action.name) in ("", FOREIGN_FAULTS)
 
 
 def _switched_on(timeline: Timeline) -> set[str]:

@@ -157,6 +157,6 @@ class NodeTable(InstanceTable):
         if self.view is None or self.node not in self.view.nodes:
             return ""
         node = self.view.nodes[self.node]
-        names = ("learned", "promised", "accepted", "rejected")
-        labels = [f"{name} {node.counters[name]}" for name in names if node.counters[name]]
-        return "  ".join(labels)
+        names = {name: name for name in ("learned", "promised", "accepted")} | {"rejected": "nacks"}
+        counts = node.counters
+        return "  ".join(f"{label} {counts[name]}" for name, label in names.items() if counts[name])

@@ -1,0 +1,173 @@
+"""The text of the help screen: a first page that fits 80x24, all keys, and the signs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, SECTIONS, Action
+from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
+from paxos_tui.console.restrictions import help_text, is_sign_known
+from paxos_tui.console.screens.footer_actions import Mode, is_offered, mode_of, shown_key
+from paxos_tui.console.widgets.paint import COLOURS
+from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
+from paxos_tui.picture.parts import Glyphs, Part
+from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.timeline import Timeline
+
+INTRO: Final = (
+    "Nodes must agree on one value for each instance: #1, #2, and so on.",
+    "Clients (C) submit values, leaders (L) propose, acceptors (A) vote.",
+    "Phase 1: a leader sends prepare with a new number: 1.L2, L2's round 1.",
+    "Acceptors report their last vote, and promise a nack (no) to lower numbers.",
+    "Phase 2: it proposes the highest-numbered value reported, or its own.",
+    "A quorum of votes under one number chooses that value for good.",
+)
+"""Paxos in six lines, each of which fits an 80-column terminal."""
+
+MAX_MAIN_KEYS: Final = 12
+
+_LOOKING: Final = {
+    "enter": "Explain what is under the cursor",
+    "tab": "Go to the next list; escape returns to the message log",
+    ":": "Find any command or list by its name",
+}
+_MOVES: Final = {
+    "arrows": "Select a message that is on its way",
+    ".": "Deliver the selected message",
+    ">": "Deliver every message of the selected row",
+    "l": "Lose the selected message",
+    "T": "Make another leader take over",
+    "backspace": "Undo the last move",
+    "space": "Deliver everything until all commands are answered",
+}
+_LESSON: Final = {
+    "H": "Show the next hint",
+    "V": "Play the solution",
+    "U": "List all lessons",
+}
+MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
+    Mode.CLUSTER: {
+        "s": "Submit a value",
+        "w": "Start or stop a steady load",
+        "1": "Fail an acceptor; again: recover it",
+        "p": "Fail the primary; again: recover it",
+        "a": "Switch the adversary on or off: it loses and delays messages",
+        "G": "Make a gap, and step through its filling",
+        "r": "Recover every node",
+        "up down": "Step through the message log; end returns to the present",
+        **_LOOKING,
+        "U": "Learn Paxos in short lessons",
+        "x": "Cut the primary off; h heals the partition",
+    },
+    Mode.RECORDING: {
+        ">": "Go to the next notable event",
+        "<": "Go to the previous notable event",
+        "space": "Play or pause; + and - change the speed",
+        "up down": "Step through the message log",
+        "home end": "Go to the start, or to the end",
+        "#": "Go to an instance, an event or a time",
+        "R": "Switch between the wrong rule and the right ones",
+        **_LOOKING,
+        "O": "Open the lab here, and decide what happens next",
+        "o": "Choose a scenario",
+        "U": "Learn Paxos in short lessons",
+    },
+    Mode.LAB: {
+        **_MOVES,
+        "s": "Submit a value",
+        "B": "Choose a wrong rule, and search for a violation",
+        "S": "Save this branch as a scenario",
+        "enter": "Explain the selected message",
+        "escape": "Leave the lab",
+        ":": _LOOKING[":"],
+    },
+    Mode.LESSON_TASK: {**_MOVES, "enter": "Explain the selected message", **_LESSON},
+    Mode.LESSON_PAGE: {
+        "enter": "Go to the next page",
+        "backspace": "Go to the previous page",
+        "digits": "Answer a question",
+        "J": "Jump to the next lesson",
+        "U": _LESSON["U"],
+    },
+}
+"""The keys of the first page, most important first. It shows the first twelve that apply."""
+
+_PLACES: Final = {
+    Mode.CLUSTER: "a running cluster",
+    Mode.RECORDING: "looking at a run",
+    Mode.LAB: "the lab",
+    Mode.LESSON_TASK: "this task",
+    Mode.LESSON_PAGE: "a lesson",
+}
+
+
+class Section(NamedTuple):
+    """A titled table of keys or signs, each with its meaning. Plain lines have an empty sign."""
+
+    title: str
+    rows: Sequence[tuple[Part, str]]
+
+
+def help_pages(timeline: Timeline, glyphs: Glyphs) -> dict[str, list[Section]]:
+    """Return the sections of each page, by the page's name."""
+    pages = {
+        "start": _start(timeline),
+        "all keys": _all_keys(timeline),
+        "signs": _signs(timeline, glyphs),
+    }
+    return {name: [each for each in sections if each.rows] for name, sections in pages.items()}
+
+
+def _start(timeline: Timeline) -> Iterator[Section]:
+    yield Section("Paxos in six lines", [(Part(""), line) for line in INTRO])
+    mode = mode_of(timeline)
+    keys = [
+        (shown_key(timeline, key), text)
+        for key, text in MAIN_KEYS[mode].items()
+        if is_offered(timeline, mode, key)
+    ]
+    yield _key_section(f"keys for {_PLACES[mode]}", keys[:MAX_MAIN_KEYS])
+
+
+def _all_keys(timeline: Timeline) -> Iterator[Section]:
+    """Yield every key. Those that a lesson has not introduced are here too, since they work."""
+    actions: Sequence[Action] = ACTIONS
+    if isinstance(timeline, LabTimeline):
+        own = {action.key_label: action.help for action in LAB_ACTIONS}
+        yield _key_section("keys in the lab", (*own.items(), *LAB_NAVIGATION_KEYS))
+        actions = [action for action in ACTIONS if action.key_label not in own]
+    for handler, title in SECTIONS.items():
+        keys = [
+            (shown_key(timeline, each.key_label), _describe(timeline, each))
+            for each in actions
+            if each.name.partition(".")[0] == handler and each.key_label not in {*"23456789"}
+        ]
+        yield _key_section(title, keys)
+    yield _key_section("move", NAVIGATION_KEYS)
+
+
+def _describe(timeline: Timeline, action: Action) -> str:
+    """Return what a key does; the line of the key 1 stands for all acceptors."""
+    return re.sub("(acceptor )?A1$", "an acceptor", help_text(timeline, action))
+
+
+def _key_section(title: str, keys: Iterable[tuple[str, str]]) -> Section:
+    return Section(title, [(Part(key, "primary"), text) for key, text in keys])
+
+
+def _signs(timeline: Timeline, glyphs: Glyphs) -> Iterator[Section]:
+    drawn = [
+        (Part(getattr(glyphs, name), paint), meaning)
+        for name, (paint, meaning) in LEGEND.items()
+        if is_sign_known(timeline, name)
+    ]
+    yield Section("signs", drawn)
+    heads = {**HEADINGS["heads"], **{word: status(word) for word in STATUS}}
+    for title, table in (("words", NOTATION), ("under the name of a node", heads)):
+        known = [word for word in table if is_sign_known(timeline, word)]
+        yield Section(title, [(Part(word, "strong"), table[word]) for word in known])
+    if is_sign_known(timeline, "colours"):
+        sample = 3 * glyphs.knows
+        yield Section("colours", [(Part(sample, paint), text) for paint, text in COLOURS.items()])
