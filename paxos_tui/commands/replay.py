@@ -26,10 +26,12 @@ def _span(context: click.Context, parameter: click.Parameter, text: str | None) 
 @trace_argument()
 @click.option("--ladder", is_flag=True, help="Print what happened as text, without a console.")
 @click.option("--mermaid", is_flag=True, help="Print it as a Mermaid sequence diagram.")
+@click.option("--chart", is_flag=True, help="Print answers, waits and faults over time.")
+@click.option("--json", "as_json", is_flag=True, help="With --chart: print the series as JSON.")
 @click.option(
     "--width",
     type=click.IntRange(40, 500),
-    help="With --ladder: columns of the text; by default, those of the terminal.",
+    help="With --ladder or --chart: columns of the text; by default, those of the terminal.",
 )
 @click.option(
     "--instance",
@@ -46,6 +48,8 @@ def replay(
     file: Path,
     ladder: bool,
     mermaid: bool,
+    chart: bool,
+    as_json: bool,
     width: int | None,
     instances: Span | None,
     events: Span | None,
@@ -55,24 +59,35 @@ def replay(
 ) -> None:
     """Open a recording in the console, or print it.
 
-    The console opens at the first violation, if there is one. With --ladder or --mermaid, the exit
-    code is 3 if the file is damaged or the printed part lacks events.
+    The console opens at the first violation, if there is one. With --ladder, --mermaid or --chart,
+    the exit code is 3 if the file is damaged or the printed part lacks events.
 
     FILE may come from another program, and may still be growing. A damaged file is read up to the
-    damage. It may be compressed with gzip or zstd. With --ladder or --mermaid, - is standard input.
+    damage. It may be compressed with gzip or zstd. When printing, - is standard input.
 
     First keys: space plays, . and , step, ! goes to a violation, # to an event, ? explains all.
     "paxos-tui help console" explains them too.
     """
-    if width is not None and not ladder:
-        fail("--width needs --ladder")
+    if width is not None and not (ladder or chart):
+        fail("--width needs --ladder or --chart")
+    if as_json and not chart:
+        fail("--json needs --chart")
+    if as_json and width is not None:
+        fail("--width is for text: leave it out with --json")
     if ladder and mermaid:
         fail("--ladder prints text and --mermaid a diagram: choose one")
-    if not (ladder or mermaid):
-        if instances or events:
-            fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
+    if chart and (ladder or mermaid):
+        fail(f"--chart and {'--ladder' if ladder else '--mermaid'} exclude each other")
+    if (instances or events) and not (ladder or mermaid):
+        fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
+    if not (ladder or mermaid or chart):
         require_terminal(f"paxos-tui replay {file} --ladder")
     try:
+        if chart:
+            from paxos_tui.commands.reports.chart import show_chart
+
+            show_chart(file, as_json=as_json, width=width, plain=plain)
+            return
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show
 

@@ -1,0 +1,1 @@
+"""The activity of a run over time: answers, waiting times, faults and outages."""

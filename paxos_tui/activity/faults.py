@@ -1,0 +1,114 @@
+"""Tracks the faults in force, to mark their changes and to name the causes of an outage."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from paxos_engine.ladder.network import describe_change
+from paxos_engine.roles import events as ev
+from paxos_engine.trace.wording import listed
+from paxos_tui.activity.intervals import Mark, MarkKind
+
+FAULT_EVENTS: Final = (
+    *(ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted),
+    *(ev.FaultsChanged, ev.BecamePrimary, ev.Yielded),
+)
+
+_DOWN_WORDS: Final = {
+    "fail": "fails",
+    "pause": "is paused",
+    "crash": "crashes",
+    "power cut": "loses power",
+    "wipe": "loses its disk",
+}
+
+
+class FaultTracker:
+    """The nodes that are down, the fault plan and the primary.
+
+    Args:
+        header: the run's header.
+    """
+
+    def __init__(self, header: ev.Header) -> None:
+        self.primary = ""  # the last leader that took over; empty if none is known
+        self._header = header
+        self._nodes = (*header.leaders, *header.acceptors)
+        self._plan: dict[str, Any] = header.faults
+        self._down: dict[str, float] = {}  # node -> since when
+        self._has_yielded = False
+        self._has_missed_events = False
+
+    def forget(self) -> None:
+        """Forget what missing events may have changed."""
+        self.primary, self._has_missed_events = "", True
+        self._down.clear()
+
+    def apply(self, entry: ev.Entry, t: float) -> Mark | None:
+        """Apply one of `FAULT_EVENTS`, and return its mark if it changes anything."""
+        node, event = entry.node, entry.event
+        match event:
+            case ev.Failed() | ev.Paused() | ev.Crashed():
+                self._down.setdefault(node, t)
+                words = _DOWN_WORDS.get(event.kind, "goes down")
+                if isinstance(event, ev.Crashed) and event.exit_reason:
+                    words = f"goes down: {event.exit_reason}"
+                return Mark(t, "failure", node, f"{node} {words}")
+            case ev.Recovered() | ev.Resumed() | ev.Restarted():
+                was_down = self._down.pop(node, None) is not None
+                is_restart = isinstance(event, ev.Restarted)  # nodes also report their first start
+                self._has_yielded |= is_restart and node == self.primary
+                if was_down or not is_restart:
+                    return Mark(t, "recovery", node, f"{node} is back")
+            case ev.BecamePrimary() if node != self.primary or self._has_yielded:
+                self.primary, self._has_yielded = node, False
+                return Mark(t, "takeover", node, f"{node} leads")
+            case ev.Yielded():
+                self._has_yielded |= node == self.primary
+            case ev.FaultsChanged(plan):
+                return self._change_plan(t, plan)
+        return None
+
+    def _change_plan(self, t: float, plan: dict[str, Any]) -> Mark | None:
+        before, self._plan = self._plan, plan
+        text = describe_change(before, plan, self._nodes).replace("  ", ": ")
+        kind: MarkKind = "network"
+        if _barriers(plan) != _barriers(before):
+            kind = "partition" if any(_barriers(plan)) else "recovery"
+        return Mark(t, kind, "", text) if text else None
+
+    def obstacles(self) -> list[str]:
+        """Return a sentence for each fault that can keep commands from being answered now."""
+        header, found = self._header, []
+        down = [name for name in header.acceptors if name in self._down]
+        has_primary = self.primary and self.primary not in self._down and not self._has_yielded
+        needed = header.quorum[1] if has_primary else max(header.quorum)
+        if (up := len(header.acceptors) - len(down)) < needed:
+            found.append(
+                f"There was no quorum: {up} of {len(header.acceptors)} acceptors up,"
+                f" {needed} needed ({listed(down)} down)."
+            )
+        if all(name in self._down for name in header.leaders):
+            found.append("Every leader was down.")
+        elif self.primary in self._down:
+            since = self._down[self.primary]
+            found.append(f"The primary, {self.primary}, went down at {since:,.3f} s.")
+        elif not has_primary and (self.primary or not self._has_missed_events):
+            found.append("No leader was primary.")
+        found += [f"The client {name} was down." for name in self._down if name not in self._nodes]
+        faults = {name: value for name, value in self._plan.items() if value and value != "calm"}
+        if network := describe_change({}, faults, self._nodes).replace("  ", ": "):
+            found.append(f"A fault was on: {network}.")
+        return found
+
+    def fallback_cause(self) -> str:
+        """Return what can be said about an outage without `obstacles`."""
+        if down := [name for name in self._header.leaders if name in self._down]:
+            return f"The primary was up, but the client may have asked {listed(down)} (down) first."
+        if self._has_missed_events:
+            return "The cause may be among the missing events."
+        return "No recorded fault explains it."
+
+
+def _barriers(plan: dict[str, Any]) -> tuple[Any, Any]:
+    return plan.get("groups") or None, plan.get("cuts") or None

@@ -1,0 +1,80 @@
+"""Chooses the time axis of a chart, and takes the values for it from a series."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cached_property
+from itertools import count
+from typing import Final
+
+from paxos_tui.activity.intervals import Interval
+from paxos_tui.activity.series import MAX_SECONDS, ActivitySeries, Outage
+
+RECENT_WIDTH_MS: Final = 1_000
+"""The width of an interval when only the recent past is shown."""
+
+SMOOTH_WIDTH_MS, SMOOTH_FROM_MS = 500, 10_000
+"""The narrowest interval of a longer run. In narrower ones, a steady load looks like noise."""
+
+
+def round_widths() -> Iterator[int]:
+    """Yield 1, 2, 5, 10, 20, 50 and so on."""
+    return (digit * 10**power for power in count() for digit in (1, 2, 5))
+
+
+class ActivityWindow:
+    """A part of a series, in intervals of one width. It does not change as the series grows."""
+
+    is_recent = False  # it moves with the present
+
+    def __init__(self, series: ActivitySeries, start_ms: int, end_ms: int, width_ms: int) -> None:
+        self.leaders = series.header.leaders
+        self.start_ms, self.end_ms, self.width_ms = start_ms, end_ms, width_ms
+        self.intervals = series.resample(start_ms, end_ms, width_ms)
+        self.outages = series.outages(end_ms / 1000)
+        self.dropped_outages = series.dropped_outages
+
+    @classmethod
+    def whole_run(cls, series: ActivitySeries, end: float, max_count: int) -> ActivityWindow:
+        """Return the run up to `end`, in at most `max_count` intervals of a round width."""
+        end_ms = int(min(max(end, series.end), MAX_SECONDS) * 1000) + 1
+        unit = series.store.resolution_ms(0)
+        widths = (unit * factor for factor in round_widths())
+        min_width = max(end_ms / max_count, SMOOTH_WIDTH_MS if end_ms > SMOOTH_FROM_MS else 0)
+        return cls(series, 0, end_ms, next(each for each in widths if each >= min_width))
+
+    @classmethod
+    def recent(cls, series: ActivitySeries, end: float, max_count: int) -> ActivityWindow:
+        """Return the last complete seconds before `end`; `max_count` is at most 600."""
+        end_ms = int(end * 1000) // RECENT_WIDTH_MS * RECENT_WIDTH_MS
+        window = cls(series, max(0, end_ms - max_count * RECENT_WIDTH_MS), end_ms, RECENT_WIDTH_MS)
+        window.is_recent = True
+        return window
+
+    @cached_property
+    def total(self) -> Interval:
+        """All intervals as one."""
+        total = Interval(self.start_ms, self.end_ms - self.start_ms)
+        for interval in self.intervals:
+            total.merge(interval)
+        return total
+
+    def index_at(self, seconds: float) -> int:
+        """Return the index of the interval that contains a time, or of the nearest."""
+        index = (int(min(seconds, MAX_SECONDS) * 1000) - self.start_ms) // self.width_ms
+        return max(0, min(index, len(self.intervals) - 1))
+
+    @staticmethod
+    def moment_of(interval: Interval) -> int:
+        """Return where the cursor goes for an interval, in microseconds: its first mark or end."""
+        if interval.marks:
+            return int(interval.marks[0].t * 1e6) + 1
+        return (interval.start_ms + interval.width_ms) * 1000 - 1
+
+    def outages_in(self, interval: Interval) -> list[Outage]:
+        """Return the outages that overlap an interval."""
+        return [
+            each
+            for each in self.outages
+            if each.start < interval.end and each.end >= interval.start
+        ]

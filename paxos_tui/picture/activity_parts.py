@@ -1,0 +1,139 @@
+"""The time axis, signs and number formats that the activity strip and the large chart share."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from paxos_tui.activity.intervals import Interval, MarkKind
+from paxos_tui.activity.series import MIN_OUTAGE_SECONDS
+from paxos_tui.activity.window import ActivityWindow
+from paxos_tui.picture.parts import ASCII, Glyphs, Part
+
+PRIMARY_PAINTS: Final = ("other-primary", "primary", "chosen", "plain")
+"""The colours of the leaders' answers, in the order of the leaders."""
+
+MAX_MARK_SHIFT: Final = 2
+"""Cells by which a mark may move to the right, if another has taken its place."""
+
+
+class ChartSigns(NamedTuple):
+    """The signs that only charts have. No meaning depends on colour alone."""
+
+    bars: str = "▁▂▃▄▅▆▇█"
+    idle: str = "·"  # no command was waiting
+    stalled: str = "_"  # commands were waiting, and none was answered
+    missing: str = "?"
+    p99: str = "▒"
+    longest: str = "░"
+    cursor: str = "↑"
+    partition: str = "‖"
+
+
+_UNICODE_SIGNS: Final = ChartSigns()
+_ASCII_SIGNS: Final = ChartSigns("---===##", ".", "_", "?", "%", ":", "^", "|")
+
+
+def signs_for(glyphs: Glyphs) -> ChartSigns:
+    """Return the chart signs that go with a glyph set."""
+    return _ASCII_SIGNS if glyphs is ASCII else _UNICODE_SIGNS
+
+
+def mark_signs(glyphs: Glyphs) -> dict[MarkKind, Part]:
+    """Return the sign of each kind of mark."""
+    return {
+        "failure": Part(glyphs.fails, "down"),
+        "recovery": Part("+", "up"),
+        "takeover": Part(glyphs.leads, "primary"),
+        "partition": Part(signs_for(glyphs).partition, "fault"),
+        "network": Part("~", "fault"),
+    }
+
+
+class TimeAxis:
+    """Assigns the intervals of a window to cells.
+
+    A whole run is stretched to fill the cells. The recent past has a cell for each interval, and
+    ends at the right edge.
+    """
+
+    def __init__(self, window: ActivityWindow, cells: int) -> None:
+        self._intervals = window.intervals
+        count = len(window.intervals)
+        self.indexes: list[int | None] = (
+            [*[None] * (cells - count), *range(count)]
+            if window.is_recent
+            else [x * count // cells for x in range(cells)]
+        )
+
+    def interval_at(self, x: int) -> Interval | None:
+        """Return the interval that is drawn at `x`, if any."""
+        index = self.indexes[x] if 0 <= x < len(self.indexes) else None
+        return None if index is None else self._intervals[index]
+
+    def marks(self, glyphs: Glyphs, cursor: int | None) -> dict[int, Part]:
+        """Return the signs of the marks by cell, and that of the cursor at interval `cursor`."""
+        signs, placed, free = mark_signs(glyphs), {}, 0
+        for at, interval in enumerate(self._intervals):
+            if not interval.marks:
+                continue
+            first = self.indexes.index(at)
+            limit = min(len(self.indexes), first + self.indexes.count(at) + MAX_MARK_SHIFT)
+            kinds = [*dict.fromkeys(mark.kind for mark in interval.marks)]
+            first = max(free, min(first, len(self.indexes) - len(kinds)))
+            for x, kind in zip(range(first, limit), kinds, strict=False):
+                placed[x], free = signs[kind], x + 1
+        if cursor is not None and cursor in self.indexes:
+            x = self.indexes.index(cursor)
+            pointer = Part(signs_for(glyphs).cursor, "key")
+            placed[x] = Part(placed[x].text, "on") if x in placed else pointer
+        return placed
+
+
+def baseline_sign(interval: Interval, signs: ChartSigns) -> Part | None:
+    """Return what stands in place of the bar of answers, or None if there is a bar."""
+    if interval.is_incomplete:
+        return Part(signs.missing, "dim")
+    if interval.answers:
+        return None
+    if interval.longest is None:
+        return Part(signs.idle, "dim")
+    return Part(signs.stalled, "down" if is_long(interval.longest) else "dim")
+
+
+def is_long(seconds: float) -> bool:
+    """Return whether a wait is long enough to stand out."""
+    return seconds >= MIN_OUTAGE_SECONDS
+
+
+def wait_paint(seconds: float) -> str:
+    """Return the colour of a waiting time."""
+    return "fault" if is_long(seconds) else "accepted"
+
+
+def primary_paint(primary: str, leaders: Sequence[str]) -> str:
+    """Return the colour of a primary's answers."""
+    if primary not in leaders:
+        return "dim"
+    return PRIMARY_PAINTS[leaders.index(primary) % len(PRIMARY_PAINTS)]
+
+
+def format_duration(seconds: float) -> str:
+    """Format a duration in at most seven cells, to about two digits: "2 ms", "0.5 s", "3 min"."""
+    if seconds < 0.00995:
+        return f"{round(seconds * 1000, 1):g} ms"
+    if seconds < 0.9995:
+        return f"{seconds * 1000:.0f} ms"
+    if seconds < 99.95:
+        return f"{round(seconds, 1):g} s"
+    for limit, unit, name in ((999.5, 1, "s"), (59_000, 60, "min"), (3e6, 3600, "h")):
+        if seconds < limit:
+            return f"{seconds / unit:.0f} {name}"
+    return f"{seconds / 86_400:.0f} d"
+
+
+def format_rate(rate: float) -> str:
+    """Format a rate in at most four cells: "0.5", "20", "1200", "15k"."""
+    if rate < 9.95:
+        return f"{round(rate, 2 if rate < 0.1 else 1):g}"
+    return f"{rate:.0f}" if rate < 9_999.5 else f"{rate / 1000:.0f}k"

@@ -1,0 +1,117 @@
+"""Draws the activity strip: answers, the longest wait and marks over one time axis."""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from typing import Final
+
+from paxos_tui.activity.intervals import Interval
+from paxos_tui.activity.window import ActivityWindow
+from paxos_tui.picture.activity_parts import (
+    ChartSigns,
+    TimeAxis,
+    baseline_sign,
+    format_duration,
+    format_rate,
+    is_long,
+    primary_paint,
+    signs_for,
+    wait_paint,
+)
+from paxos_tui.picture.parts import Canvas, Glyphs, Part
+
+WAIT_STEPS: Final = (0.01, 0.03, 0.1, 0.25, 0.5, 1.0, 2.0)
+"""The waits at which the bar grows. The scale is fixed, so a height always means the same."""
+
+RATE_HEADROOM: Final = 0.85
+"""The height of the highest bar of answers, which then does not touch the line above."""
+
+MIN_CELLS, MAX_CELLS = 6, 120
+SHORT_LABEL, LONG_LABEL = 13, 16
+LONG_LABELS_FROM: Final = 42
+
+
+def strip_cells(width: int) -> int:
+    """Return the cells that the time axis gets in a strip of `width`; 0 if it does not fit."""
+    cells = width - 1 - (LONG_LABEL if width >= LONG_LABELS_FROM else SHORT_LABEL)
+    return min(cells, MAX_CELLS) if cells >= MIN_CELLS else 0
+
+
+class ActivityStripPicture:
+    """The lines of the strip.
+
+    Args:
+        window: the values.
+        width: the cells for the axis and the labels.
+        cursor: the index of the interval under the cursor; None at the present.
+        glyphs: the glyph set to draw with.
+    """
+
+    def __init__(
+        self, window: ActivityWindow, width: int, cursor: int | None, glyphs: Glyphs
+    ) -> None:
+        self._window, self._width, self._cursor, self._glyphs = window, width, cursor, glyphs
+        self._cells = strip_cells(width)
+        self.axis = TimeAxis(window, self._cells)
+
+    def lines(self, height: int, key: str) -> list[list[Part]]:
+        """Return three lines, or four with a title; `key` enlarges the chart."""
+        window, signs = self._window, signs_for(self._glyphs)
+        title, answers, waits, marks = (Canvas(self._width) for _ in range(4))
+        rates = [interval.rate for interval in window.intervals]
+        full = max(rates, default=0.0) / RATE_HEADROOM
+        for x, at in enumerate(self.axis.indexes):
+            if at is None:
+                answers.put(x, signs.idle, "dim")
+                waits.put(x, signs.idle, "dim")
+                continue
+            interval = window.intervals[at]
+            answer = baseline_sign(interval, signs) or Part(
+                signs.bars[math.ceil(rates[at] / full * len(signs.bars)) - 1],
+                primary_paint(interval.primary, window.leaders),
+            )
+            is_later = self._cursor is not None and at > self._cursor
+            for canvas, part in ((answers, answer), (waits, _wait_bar(interval, signs))):
+                canvas.put(x, part.text, "dim" if is_later else part.paint)
+        for x, part in self.axis.marks(self._glyphs, self._cursor).items():
+            marks.put(x, *part)
+        self._write_values(answers, waits)
+        span = self._cells if window.is_recent else window.end_ms / 1000
+        scope = f"{'last' if window.is_recent else 'all'} {format_duration(span)}"
+        title.write(0, "activity", "strong")
+        if len("activity  ") + len(scope) <= self._cells:
+            title.write(self._cells - len(scope), scope, "dim")
+        marks.write(self._cells + 1, key, "key")
+        marks.write(self._cells + 2 + len(key), "chart", "dim")
+        rows = (title, answers, waits, marks) if height > 3 else (answers, waits, marks)
+        return [row.parts() for row in rows]
+
+    def _write_values(self, answers: Canvas, waits: Canvas) -> None:
+        window, is_wide = self._window, self._width >= LONG_LABELS_FROM
+        at = len(window.intervals) - 1 if self._cursor is None else self._cursor
+        interval = window.intervals[at] if window.intervals else Interval(0, 0)
+        rate = Part(format_rate(interval.rate), "strong")
+        wait = Part("no", "dim")
+        if interval.longest is not None:
+            wait = Part(format_duration(interval.longest), "strong")
+            if is_long(interval.longest):
+                wait = wait._replace(paint="fault")
+                rate = rate if interval.answers else rate._replace(paint="down")
+        if interval.is_incomplete:
+            rate = wait = Part("?", "strong")
+        rate_unit = " answers/s" if is_wide or len(rate.text) < 3 else "/s"
+        wait_unit = " longest" if is_wide and wait.text != "no" else " wait"
+        for canvas, value, unit in ((answers, rate, rate_unit), (waits, wait, wait_unit)):
+            canvas.write(self._cells + 1, *value)
+            canvas.write(self._cells + 1 + len(value.text), unit, "dim")
+
+
+def _wait_bar(interval: Interval, signs: ChartSigns) -> Part:
+    if interval.is_incomplete:
+        return Part(signs.missing, "dim")
+    if interval.longest is None:
+        return Part(signs.idle, "dim")
+    return Part(
+        signs.bars[bisect_right(WAIT_STEPS, interval.longest)], wait_paint(interval.longest)
+    )

@@ -1,0 +1,88 @@
+"""Says in words what the activity chart shows: the whole run, one interval, or an outage."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from paxos_tui.activity.intervals import Interval, Mark
+from paxos_tui.activity.series import Outage, OutageEnd
+from paxos_tui.activity.window import ActivityWindow
+from paxos_tui.picture.activity_parts import format_duration, format_rate, is_long
+from paxos_tui.text import counted, visible
+
+_ENDINGS: Final[dict[OutageEnd, str]] = {
+    "answered": "",
+    "given up": " Then the client gave up.",
+    "events missing": " Then events are missing, so its end is unknown.",
+    "not over": " It is not over.",
+}
+
+
+def run_summary(window: ActivityWindow) -> list[str]:
+    """Return the totals of a run as phrases, the most important first."""
+    total = window.total
+    at_least = "at least " if total.is_incomplete else ""
+    answers = f"{at_least}{counted(total.answer_count, 'answer')} in {format_duration(total.end)}"
+    outages = len(window.outages) + window.dropped_outages
+    phrases = [answers, *([counted(outages, "outage")] if outages else []), *_waits(total)]
+    return phrases + ([f"{total.given_up:,} given up"] if total.given_up else [])
+
+
+def interval_summary(window: ActivityWindow, index: int) -> list[str]:
+    """Return the values of one interval as phrases, the most important first."""
+    interval = window.intervals[index]
+    phrases = [f"{interval.start:,.10g}-{interval.end:,.10g} s"]
+    if interval.is_incomplete:
+        return [*phrases, "events are missing", f"{counted(interval.answer_count, 'answer')} seen"]
+    if interval.answers:
+        primary = f" by {visible(interval.primary, 8)}" if interval.primary else ""
+        phrases.append(f"{format_rate(interval.rate)} answers/s{primary}")
+    else:
+        phrases.append("no commands" if interval.longest is None else "no answers")
+    phrases += _waits(interval)
+    return phrases + ([f"{interval.given_up:,} given up"] if interval.given_up else [])
+
+
+def _waits(interval: Interval) -> list[str]:
+    waits = {f"p{percent}": interval.latencies.percentile(percent) for percent in (50, 99)}
+    waits["longest"] = interval.longest
+    return [f"{name} {format_duration(wait)}" for name, wait in waits.items() if wait is not None]
+
+
+def describe_marks(marks: Sequence[Mark], omitted: int = 0) -> str:
+    """List marks with their times."""
+    texts = [f"{visible(mark.text)} at {mark.t:,.3f} s" for mark in marks]
+    return "; ".join([*texts, *([f"{omitted:,} more"] if omitted else [])])
+
+
+def describe_outage(outage: Outage) -> tuple[str, str]:
+    """Return how long an outage lasted, and why."""
+    at_least = "at least " if outage.ending in ("events missing", "not over") else ""
+    length = (
+        f"No answer for {at_least}{format_duration(outage.seconds)}, from {outage.start:,.3f} to"
+        f" {outage.end:,.3f} s; {counted(outage.waiting, 'command')} waited."
+    ) + _ENDINGS[outage.ending]
+    why = [str(visible(cause)) for cause in outage.causes]
+    if outage.marks:
+        why.append(f"Meanwhile: {describe_marks(outage.marks)}.")
+    return length, " ".join(why)
+
+
+def explain_interval(window: ActivityWindow, index: int) -> tuple[str, str]:
+    """Return a headline and details on the longest outage in an interval, or on its absence."""
+    interval = window.intervals[index]
+    if outages := window.outages_in(interval):
+        length, why = describe_outage(max(outages, key=lambda outage: outage.seconds))
+        more = f" This is the longest of {len(outages):,} outages here." if len(outages) > 1 else ""
+        return length, why + more
+    marks = describe_marks(interval.marks, interval.omitted_marks)
+    details = f"{marks[:1].upper()}{marks[1:]}." if marks else ""
+    if interval.is_incomplete:
+        return "Events are missing here, so an outage would not be seen.", details
+    if interval.longest is None:
+        return "There was no outage here: no command was waiting.", details
+    if window.dropped_outages and is_long(interval.longest):
+        return "Commands waited here, but the details of short, old outages are not kept.", details
+    longest = format_duration(interval.longest)
+    return f"There was no outage here. The longest wait was {longest}.", details
