@@ -166,6 +166,11 @@ _TIME: Final = (
     ),
 )
 
+CHART: Final = Action(
+    *("look.chart", "T", "T", "activity chart"),
+    "Enlarge the chart of answers, waiting times and faults to the whole run",
+)
+
 _DISPLAY: Final = (
     Action(
         *("why.here", "enter", "enter", "explain"),
@@ -183,6 +188,7 @@ _DISPLAY: Final = (
         *("look.about", "i", "i", "about"),
         "Describe what is running; for a scenario: its question, its answer and what was expected",
     ),
+    CHART,
     Action(
         *("look.filter", "slash", "/", "filter"),
         "Show only rows with these words: A1 accept, #4, pay Ann; escape shows all",

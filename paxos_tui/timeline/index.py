@@ -13,6 +13,7 @@ from paxos_engine import (
     Damage,
     Entry,
     EntryReader,
+    Header,
     Ladder,
     MessageLog,
     Place,
@@ -26,6 +27,7 @@ from paxos_engine.journal.checkpoints import PackedCheckpoints
 from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
 from paxos_engine.trace.store.packed import Packable
+from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.sources import LiveSource, Source
@@ -87,6 +89,8 @@ class TraceIndex:
         self.view = view
         self.view.messages = MessageLog(MESSAGES_KEPT)
         self.ladder = Ladder()
+        assert isinstance(start.entry.event, Header), "a trace begins with its header"
+        self.activity = ActivitySeries(start.entry.event)  # of the whole run: in no checkpoint
         self.checkpoints = PackedCheckpoints[ViewCheckpoint](
             CHECKPOINT_SPACING, MAX_UNPACKED, packing_time_ratio
         )
@@ -137,6 +141,7 @@ class TraceIndex:
         for each in self.entries_at(position):
             self.view.apply(each)
             self.ladder.apply(each)
+            self.activity.apply(each)
         if is_turn(entry) or self.view.chosen_count > chosen:
             self.milestones.append(line)
         instance = instance_of(entry)

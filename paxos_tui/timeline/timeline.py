@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
 from paxos_engine.ladder.rows import Row
+from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
@@ -117,6 +118,11 @@ class Timeline:
         return self.cursor.is_indexed
 
     @property
+    def is_damaged(self) -> bool:
+        """Whether reading has stopped at damage."""
+        return bool(self.cursor.damage)
+
+    @property
     def is_seeking(self) -> bool:
         """Whether the cursor is on its way to a target."""
         return self.cursor.target is not None
@@ -130,6 +136,11 @@ class Timeline:
     def latest(self) -> ClusterView:
         """The cluster's state after the newest event, which actions always apply to."""
         return self.cursor.index.view
+
+    @property
+    def activity(self) -> ActivitySeries:
+        """The answers, waits and faults of the whole run, as far as it is indexed."""
+        return self.cursor.index.activity
 
     @property
     def seq(self) -> int:

@@ -21,12 +21,14 @@ from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.scenarios import ScenariosScreen
 from paxos_tui.console.screenshot import screenshot
 from paxos_tui.console.viewer import Viewer
+from paxos_tui.console.widgets.do import Do
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import ScenarioTimeline
 
@@ -126,6 +128,20 @@ class DisplayHandler(Handler):
     def about(self) -> None:
         """Open the screen that describes the run or scenario."""
         self.dialogs.open(AboutScreen(self.timeline))
+
+    def chart(self) -> None:
+        """Open the enlarged activity chart; when it closes, move the cursor to its cursor."""
+        from paxos_tui.console.screens.chart import PRESENT, ChartScreen  # noqa: PLC0415
+
+        def closed(moment: int | None) -> None:
+            if moment is not None:
+                action = Do("time.now") if moment == PRESENT else Do("time.moment", moment)
+                self.main.post_message(action)
+
+        if isinstance(self.timeline, LabTimeline):
+            self.dialogs.show_status("The lab has no chart: time stands still here.", warning=True)
+        else:
+            self.dialogs.open(ChartScreen(self.timeline, self.main.glyphs), closed)
 
     def export_rows(self) -> None:
         """Save the rows that are shown as text and as a diagram, and offer the text to copy."""

@@ -71,6 +71,12 @@ class SeekHandler(Handler):
         self.timeline.go_to_event(seq)
         self._seek_and_paint()
 
+    def moment(self, microseconds: int) -> None:
+        """Go to the last event at or before a time."""
+        self._take_control()
+        self.timeline.go_to_time(microseconds / 1e6)
+        self._seek_and_paint()
+
     def step(self, step: int) -> None:
         """Go one event forward or back."""
         self._take_control()

@@ -15,6 +15,7 @@ from textual.widgets import Input, Static
 from paxos_engine import ClusterView, Explanation
 from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.screens.resizing import UsesLatestSize
+from paxos_tui.console.widgets.activity_strip import ActivityStrip
 from paxos_tui.console.widgets.choice_pane import ChoicePane
 from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
@@ -132,6 +133,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             "hearts": HeartbeatPane("hearts"),
         }
         self._gap_summary = GapSummary()
+        self._activity = ActivityStrip(glyphs)
         self.why = WhyPane(id="why")
         self._tabs = PaneTabs(SIDE, SHORT, id="tabs")
         self._progress, self._narration, self._status = Progress(), NarrationPane(), StatusLine()
@@ -145,6 +147,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             with Vertical(id="picture"):
                 with Horizontal(id="overview"):
                     yield self._heads
+                    yield self._activity
                 yield self.acceptors
                 yield self._instances
                 yield WelcomePane()
@@ -226,6 +229,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._show_lab(lab, columns)
         self._top.show(timeline, columns.hidden)
         self._heads.show(view, columns, self.selected_node, self.glyphs)
+        self._activity.show(timeline)
         self._gap_summary.show(timeline)
         self._instances.columns = columns
         for table in self._lists.values():

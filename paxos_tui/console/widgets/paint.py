@@ -21,6 +21,7 @@ COLOURS: Final = {
     "up": "as it should be",
     "down": "down",
     "primary": "the primary, clients, what is selected",
+    "other-primary": "in the activity chart: the answers of another primary",
     "delayed": "a message that was delayed or duplicated",
     "lost": "a message that was lost or refused",
     "fault": "look here: a fault is on, a command waits, or something is wrong",

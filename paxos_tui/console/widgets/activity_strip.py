@@ -1,0 +1,76 @@
+"""The activity strip beside the column heads; a click moves the cursor."""
+
+from __future__ import annotations
+
+from textual import events
+
+from paxos_tui.activity.series import MAX_SECONDS
+from paxos_tui.activity.window import ActivityWindow
+from paxos_tui.console.actions import CHART
+from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.picture.activity_strip import ActivityStripPicture, strip_cells
+from paxos_tui.picture.parts import Glyphs
+from paxos_tui.timeline.timeline import Timeline
+
+
+class ActivityStrip(Drawn):
+    """Shows the last seconds of a live cluster, or else the whole run.
+
+    While the cursor follows a live cluster, the strip changes once a second.
+    """
+
+    def __init__(self, glyphs: Glyphs) -> None:
+        super().__init__(id="activity")
+        self._glyphs = glyphs
+        self._timeline: Timeline | None = None
+        self._window: ActivityWindow | None = None
+        self._picture: ActivityStripPicture | None = None
+        self._lines: list[DrawnLine] = []
+        self._window_key: object = None
+        self._picture_key: object = None
+
+    def show(self, timeline: Timeline) -> None:
+        """Update the strip, if an interval has ended or the cursor has moved to another."""
+        self._timeline = timeline
+        width, height = self.size
+        if not (cells := strip_cells(width)) or not height:
+            self._picture, self._picture_key, self._lines = None, None, []
+            return
+        window = self._window_for(timeline, cells)
+        is_present = timeline.follows or not window.intervals
+        cursor = None if is_present else window.index_at(timeline.view.now)
+        if (key := (window, cursor, width, height)) != self._picture_key:
+            self._picture_key = key
+            self._picture = ActivityStripPicture(window, width, cursor, self._glyphs)
+            lines = self._picture.lines(height, CHART.key_label)
+            self._lines = [DrawnLine(tuple(parts)) for parts in lines]
+            self.refresh_changed()
+
+    def on_resize(self) -> None:
+        """Draw for the new size, which depends on the width of the heads."""
+        if self._timeline is not None:
+            self.show(self._timeline)
+
+    def _window_for(self, timeline: Timeline, cells: int) -> ActivityWindow:
+        series, end = timeline.activity, min(timeline.latest.now, MAX_SECONDS)
+        is_recent = timeline.is_live and timeline.view.now >= int(end) - cells
+        is_final = not timeline.is_growing and timeline.is_indexed
+        key = (series, int(end), is_final, cells, is_recent)
+        if self._window is None or key != self._window_key:
+            choose = ActivityWindow.recent if is_recent else ActivityWindow.whole_run
+            self._window, self._window_key = choose(series, end, cells), key
+        return self._window
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one line."""
+        return self._lines[y] if y < len(self._lines) else DrawnLine()
+
+    def on_click(self, event: events.Click) -> None:
+        """Move the cursor to the time that was clicked; a click on the labels enlarges."""
+        if self._picture is None:
+            return
+        if (interval := self._picture.axis.interval_at(event.x)) is not None:
+            self.post_message(Do("time.moment", ActivityWindow.moment_of(interval)))
+        elif event.x >= strip_cells(self.size.width):
+            self.post_message(Do(CHART.name))
