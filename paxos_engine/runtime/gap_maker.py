@@ -104,8 +104,7 @@ class _Attempt:
     def run(self) -> ev.GapFilled | None:
         """Return the event that filled the gap, or None if the instance never became a gap."""
         cluster = self._cluster
-        capacity = min(cluster.config.pipeline, MIN_WINDOW) // 2
-        self._wait(lambda: cluster.unanswered < capacity, "too many commands are waiting")
+        self._wait_for_room()
         try:
             with cluster.trace.hooked(self._on_entry):
                 answer = cluster.submit(GAP_VALUE)
@@ -121,6 +120,19 @@ class _Attempt:
         if error := answer.exception():  # the user gave up, or the cluster stopped
             raise GapError(f"no gap was made: {error}")
         return self._filled
+
+    def _wait_for_room(self) -> None:
+        """Wait until few commands are unanswered, however long their number keeps falling."""
+        cluster = self._cluster
+        capacity = min(cluster.config.pipeline, MIN_WINDOW) // 2
+        fewest = cluster.unanswered
+
+        def has_fallen() -> bool:
+            return cluster.unanswered < fewest
+
+        while fewest >= capacity:
+            self._wait(has_fallen, "too many commands are waiting")
+            fewest = min(fewest - 1, cluster.unanswered)
 
     def _wait(self, condition: Callable[[], bool], failure: str) -> None:
         seconds = 10 + 10 * self._cluster.config.election_timeout

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import itertools
+from types import SimpleNamespace
+
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, TraceLevel
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP
+from paxos_engine.runtime import gap_maker
 from paxos_engine.runtime.gap_maker import GapError, make_gap
 from tests.work_budget import one_in
 
@@ -62,6 +66,17 @@ def test_make_gap_preserves_existing_faults_and_failed_nodes():
         assert make_gap(cluster, found=True).outcome == "found"
         assert cluster.faults.to_dict() == before
         assert [*filter(cluster.is_failed, cluster.nodes)] == ["L1", "A1"]
+
+
+def test_make_gap_waits_for_a_backlog_as_long_as_it_shrinks(monkeypatch):
+    backlog, seconds = iter(range(400, 0, -1)), itertools.count()
+    with Cluster() as cluster, monkeypatch.context() as patch:
+        # Each look at the clock takes a second, so the backlog outlasts any fixed deadline.
+        clock = SimpleNamespace(monotonic=lambda: next(seconds), sleep=lambda _: None)
+        patch.setattr(gap_maker, "time", clock)
+        patch.setattr(Cluster, "unanswered", property(lambda _: next(backlog) // 4 * 4))
+        gap_maker._Attempt(cluster, False, bool)._wait_for_room()
+    assert next(seconds) > 100
 
 
 def test_cancelling_recovers_the_primary_and_heals_the_network():

@@ -9,6 +9,7 @@ from functools import partial
 
 from paxos_engine import PROFILES
 from paxos_engine.roles.events import GapFilled
+from paxos_engine.roles.flow import MIN_WINDOW
 from paxos_engine.runtime.gap_maker import (
     GAP_VALUE,
     POLL_INTERVAL,
@@ -105,11 +106,17 @@ class NetworkHandler(ClusterHandler):
         who = "one acceptor" if found else "no acceptor"
         ended = threading.Event()
         opened: list[int] = []
+
+        def describe() -> str:
+            if ended.is_set() or not self.viewer.is_home:
+                return ""
+            if (waiting := self.cluster.unanswered) > MIN_WINDOW:
+                return f"Making a gap, after {waiting:,} waiting commands."
+            return f"Making a gap: {who} gets {GAP_VALUE}."
+
         try:
             check_can_make_gap(self.local_cluster)
-            self.dialogs.show_guide(
-                lambda: "" if ended.is_set() else f"Making a gap: {who} gets {GAP_VALUE}."
-            )
+            self.dialogs.show_guide(describe)
             filled = await asyncio.to_thread(
                 make_gap,
                 self.local_cluster,
