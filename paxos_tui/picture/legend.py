@@ -7,7 +7,7 @@ from typing import Final
 
 from paxos_engine.why.glossary import meaning, raft_counterpart
 from paxos_tui.picture.heads import CUT_OFF, MAJORITY_LABELS, PHASES, STATUS_LABELS
-from paxos_tui.picture.parts import GLYPHS, Glyphs
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 
 LEGEND: Final = {
     "sender": ("primary", "sends a message; the line leads to the receiver"),
@@ -65,6 +65,15 @@ STATUS: Final = {
 }
 """The meaning of each status label in the column headers."""
 
+MARKS: Final = {
+    "failure": "third row: a node failed",
+    "recovery": "a node recovered",
+    "takeover": "a leader took over",
+    "partition": "a partition began or ended",
+    "network": "the network changed, as when the adversary is switched on or off",
+}
+"""The meaning of each kind of mark in the activity chart."""
+
 ABBREVIATIONS: Final = {
     full: rest
     for full, *rest in (*STATUS_LABELS.values(), *PHASES.values(), MAJORITY_LABELS, CUT_OFF[0])
@@ -76,6 +85,23 @@ def status(word: str) -> str:
     """Return the meaning of a status label, with its abbreviations."""
     shorter = ABBREVIATIONS.get(word)
     return STATUS[word] + (f"; in narrow columns: {', '.join(shorter)}" if shorter else "")
+
+
+def activity_legend(glyphs: Glyphs) -> list[tuple[Part, str]]:
+    """Return the signs of the activity chart, each with its meaning."""
+    from paxos_tui.picture.activity_parts import mark_signs, signs_for  # noqa: PLC0415 - slow
+
+    signs = signs_for(glyphs)
+    bars = signs.bars[1::3]
+    return [
+        (Part(bars, "primary"), "first row: answers per second, in the colour of the primary"),
+        (Part(bars, "fault"), "second row: the longest wait, of unanswered commands too"),
+        (Part(signs.idle, "dim"), "no command was waiting"),
+        (Part(signs.stalled, "down"), "commands were waiting, and none was answered"),
+        (Part(signs.missing, "dim"), "events are missing"),
+        *((sign, MARKS[kind]) for kind, sign in mark_signs(glyphs).items()),
+        (Part(signs.cursor, "key"), "the cursor is here; a click moves it"),
+    ]
 
 
 def glyphs_in(text: str, glyphs: Glyphs) -> Iterator[tuple[str, str]]:

@@ -10,7 +10,8 @@ from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.screens.footer_actions import Mode
 from paxos_tui.console.screens.help_pages import MAIN_KEYS, help_pages
 from paxos_tui.console.widgets.paint import COLOURS, PAINTS
-from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
+from paxos_tui.picture.activity_parts import mark_signs
+from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
@@ -56,6 +57,8 @@ def test_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
     drawn = [(getattr(signs, name), meaning) for name, (_, meaning) in LEGEND.items()]
     states = [(word, status(word)) for word in STATUS]
     assert {*drawn, *NOTATION.items(), *HEADINGS["heads"].items(), *states} <= {*found}
+    assert {*mark_signs(signs).values()} <= {sign for sign, _ in activity_legend(signs)}
+    assert {(sign.text, meaning) for sign, meaning in activity_legend(signs)} <= {*found}
     assert {*COLOURS.values()} <= {meaning for _, meaning in found}
 
 

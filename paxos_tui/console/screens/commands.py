@@ -8,7 +8,7 @@ from typing import Final
 from textual.command import DiscoveryHit, Hit, Hits
 from textual.system_commands import SystemCommandsProvider
 
-from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, Action
+from paxos_tui.console.actions import ACTIONS, CHART, PALETTE_ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
@@ -46,6 +46,7 @@ def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Actio
         Action("look.show_pane", "", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
         for name, title in (_MAIN_PANES | panes).items()
     ]
+    lists += [CHART] if CHART in actions else []
     urgent = [each for name in _called_for(timeline) for each in actions if each.name == name]
     usual = [entry.action for entry in footer_actions(timeline) if not entry.is_pinned]
     usual = [each for each in usual if each in actions and each.name != "look.palette"]

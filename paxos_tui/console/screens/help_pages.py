@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, SECTIONS, Action
+from paxos_tui.console.actions import ACTIONS, CHART, NAVIGATION_KEYS, SECTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
 from paxos_tui.console.restrictions import help_text, is_sign_known
 from paxos_tui.console.screens.footer_actions import Mode, is_offered, mode_of, shown_key
 from paxos_tui.console.widgets.paint import COLOURS
-from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, status
+from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import Glyphs, Part
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
@@ -29,6 +29,7 @@ INTRO: Final = (
 MAX_MAIN_KEYS: Final = 12
 
 _LOOKING: Final = {
+    CHART.key_label: "Enlarge the activity chart: what did each fault cost?",
     "enter": "Explain what is under the cursor",
     "tab": "Go to the next list; escape returns to the message log",
     ":": "Find any command or list by its name",
@@ -55,10 +56,10 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         "p": "Fail the primary; again: recover it",
         "a": "Switch the adversary on or off: it loses and delays messages",
         "G": "Make a gap, and step through its filling",
-        "r": "Recover every node",
         "up down": "Step through the message log; end returns to the present",
         **_LOOKING,
         "U": "Learn Paxos in short lessons",
+        "r": "Recover every node",
         "x": "Cut the primary off; h heals the partition",
     },
     Mode.RECORDING: {
@@ -168,6 +169,8 @@ def _signs(timeline: Timeline, glyphs: Glyphs) -> Iterator[Section]:
     for title, table in (("words", NOTATION), ("under the name of a node", heads)):
         known = [word for word in table if is_sign_known(timeline, word)]
         yield Section(title, [(Part(word, "strong"), table[word]) for word in known])
+    if not isinstance(timeline, LabTimeline):
+        yield Section("activity", activity_legend(glyphs))
     if is_sign_known(timeline, "colours"):
         sample = 3 * glyphs.knows
         yield Section("colours", [(Part(sample, paint), text) for paint, text in COLOURS.items()])
