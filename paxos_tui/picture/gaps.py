@@ -36,6 +36,8 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         lines = [pane_heading(TITLE, width, inline=empty)]
         return [*lines, clipped([Part(f"   {WHAT_A_GAP_IS}", "dim")], width - 1)][:height]
     count = _count(view)
+    if key and not view.open_gaps:  # the footer has no room for this key at 80 columns
+        count = f"{count}  {key} makes one".lstrip()
     if height == 1:
         latest = _latest(view, heading_room(TITLE, width, count))
         return [pane_heading(TITLE, width, count, latest)]

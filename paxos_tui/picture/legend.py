@@ -67,9 +67,9 @@ STATUS: Final = {
 
 MARKS: Final = {
     "failure": "third row: a node failed",
-    "recovery": "a node recovered",
+    "recovery": "a node recovered, or a partition ended",
     "takeover": "a leader took over",
-    "partition": "a partition began or ended",
+    "partition": "a partition began",
     "network": "the network changed, as when the adversary is switched on or off",
 }
 """The meaning of each kind of mark in the activity chart."""

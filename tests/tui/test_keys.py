@@ -277,6 +277,7 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         await console.wait_for_status("is filled with a no-op.")
         await console.press("end", "w")
         assert "Gap" not in app.dialogs.status_message.text
+        await console.wait_for_text("G makes one")
         assert "w load" in app.main.footer.text
         app.action_do("network.make_gap", "found")
         await console.wait_for_status("is open.")
