@@ -36,6 +36,7 @@ LAZY_COMMANDS: Final = {
     "scenarios": "Watch and learn",
     "play": "Watch and learn",
     "lab": "Watch and learn",
+    "grade": "Watch and learn",
     "run": "Watch and learn",
     "replay": "Recordings",
     "explain": "Recordings",
@@ -94,7 +95,7 @@ class CommandGroup(click.Group):
         """Return the command that was named. For a file name, suggest the command that opens it."""
         is_unknown = self.get_command(ctx, args[0]) is None and not ctx.resilient_parsing
         if is_unknown and os.path.isfile(args[0]):
-            opens = "play" if args[0].endswith(".toml") else "replay"
+            opens = {".toml": "play", ".py": "grade"}.get(os.path.splitext(args[0])[1], "replay")
             ctx.fail(f"{args[0]!r} is a file. To open it: paxos-tui {opens} {shlex.quote(args[0])}")
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:

@@ -9,6 +9,7 @@ from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.explain import explain
 from paxos_engine.checks.invariants import INVARIANTS, all_checks, checks_at
+from paxos_engine.checks.outcomes import OutcomeCheck
 from paxos_engine.checks.quorums import ConfiguredQuorums
 from paxos_engine.checks.recent import KINDS_KEPT, RecentEntries
 from paxos_engine.roles.clone import clone
@@ -110,6 +111,13 @@ class SafetyChecker:
         """
         self.agreement.miss(hole)
         self._check_agreement_only()
+
+    def check_outcomes_only(self, quorum: int) -> None:
+        """From now on, check only what is chosen and learned. No acceptor may have voted yet."""
+        self.agreement.on_decided = lambda decided: None
+        self.checks = self._active = (OutcomeCheck(self.agreement, quorum),)
+        self.rules = OutcomeCheck.rules
+        self._observers = self._dispatch_table()
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
         """Store a violation, and build the explanation if it is the first."""

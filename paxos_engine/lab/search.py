@@ -107,7 +107,7 @@ def break_it(
     if wrong_rule is not None and wrong_rule != lab.wrong_rule:
         start.do(f"rules {wrong_rule or 'right'}")
     rule = start.wrong_rule
-    if rule and rule not in SAFETY_RULES:
+    if rule and WRONG_RULES[rule].breaks != "safety":
         raise LabError(f"{rule} only stops progress, and the search looks for broken safety")
     if violation_of(lab, ONE_VALUE):
         raise LabError("two values are chosen already: go back to an earlier moment")

@@ -132,6 +132,10 @@ def earliest(times: Iterable[float | None]) -> float | None:
     return first
 
 
+class RoleFailure(Exception):
+    """A role cannot go on. Its text is the whole reason why the node is broken."""
+
+
 class Role:
     """The interface through which both drivers run an acceptor, leader or client.
 

@@ -22,7 +22,7 @@ from paxos_engine.scenarios.patterns import (
     parse_nodes,
     split,
 )
-from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import USER_CODE, WRONG_RULES
 from paxos_engine.tomlfile import suggestion
 
 
@@ -301,6 +301,8 @@ def _pass_time(delivers: bool, rest: str) -> Action | None:
 
 def _rules(rest: str) -> Action | None:
     name = rest.lower()
+    if name == USER_CODE and name not in WRONG_RULES:
+        raise PatternError("these moves need your own Paxos: play them with --code FILE")
     if name != "right" and name not in WRONG_RULES:
         raise PatternError(f"there is no wrong rule {rest!r:.80}{suggestion(name, WRONG_RULES)}")
     return SwitchRules("" if name == "right" else name)

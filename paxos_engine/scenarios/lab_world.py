@@ -16,6 +16,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.config import RIGHT, Rules
+from paxos_engine.roles.effects import RoleFailure
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
@@ -32,7 +33,7 @@ from paxos_engine.scenarios.actions import (
 from paxos_engine.scenarios.patterns import NODE
 from paxos_engine.scenarios.scripted_world import NEVER, ScriptedWorld
 from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader, single_instance_rules
-from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import USER_CODE, WRONG_RULES
 from paxos_engine.simulation.cut import RunCut
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import Sink
@@ -54,6 +55,8 @@ MAX_WAIT: Final = 2.5
 
 MAX_INSTANT_DELIVERIES: Final = 10_000
 """Ends an exchange of released messages that would go on for ever while no time passes."""
+
+MAX_USER_PROPOSERS: Final = 3
 
 _NEWS: Final = frozenset({ev.Prepared, ev.Yielded, ev.FellSilent, ev.Learned, ev.ValueChosen})
 """The events that end a `wait`, besides a message that is not housekeeping."""
@@ -160,13 +163,23 @@ class LabWorld(ScriptedWorld):
             case PassTime():
                 self._wait(action.seconds)
             case SwitchRules(name):
-                self.cluster.resume(self.cluster.states(), self.rules_called(name))
+                return self._switch_rules(name)
             case NetworkProfile(name):
                 self.faults.set_profile(name)
             case MessageAction(verb="delay"):
                 return "a message waits until it is delivered, so it needs no delay"
             case _:
                 return super().execute(action)
+        return ""
+
+    def _switch_rules(self, name: str) -> str:
+        if USER_CODE in (name, self.wrong_rule):
+            if self._sent or self.wrong_rule == USER_CODE:
+                return "your code and the built-in rules cannot take over from each other"
+            if not self.is_single or len(self.cluster.shape.leader_names) > MAX_USER_PROPOSERS:
+                return f"your code needs the textbook case, with 1 to {MAX_USER_PROPOSERS} leaders"
+            self.checker.check_outcomes_only(self.cluster.shape.quorums.phase2)
+        self.cluster.resume(self.cluster.states(), self.rules_called(name))
         return ""
 
     def rules_called(self, name: str) -> Rules:
@@ -201,7 +214,9 @@ class LabWorld(ScriptedWorld):
             return super()._run_node_action(action, name)
         except AssertionError as error:  # a restart from records that a wrong rule wrote
             node.break_down(f"AssertionError: {error}")
-            return ""
+        except RoleFailure as error:
+            node.break_down(str(error))
+        return ""
 
     # --- time ----------------------------------------------------------------------------
 

@@ -55,6 +55,8 @@ class SingleInstanceLeader(PaxosLeader):
 @cache
 def single_instance_rules(rules: Rules) -> Rules:
     """Return `rules` with a leader that is limited to one instance."""
+    if issubclass(rules.leader, SingleInstanceLeader):
+        return rules
     leader = type(
         f"SingleInstance{rules.leader.__name__}", (SingleInstanceLeader, rules.leader), {}
     )

@@ -16,7 +16,7 @@ from paxos_engine.node.node import Action, Node
 from paxos_engine.roles.client import check_value
 from paxos_engine.roles.clone import clone, clone_replacing
 from paxos_engine.roles.config import ProtocolConfig, Rules
-from paxos_engine.roles.effects import Role, SnapshotRecord
+from paxos_engine.roles.effects import Role, RoleFailure, SnapshotRecord
 from paxos_engine.roles.events import Entry, Header, WrittenOff
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
@@ -149,7 +149,9 @@ class SimulatedNodes:
             return node.role
         if self._remembered.get(name, (0,))[0] != node.incarnation:
             role = self.shape.make(name, node.incarnation)
-            with contextlib.suppress(AssertionError):  # records that a wrong rule wrote
+            with contextlib.suppress(
+                AssertionError, RoleFailure
+            ):  # records that a wrong rule wrote
                 role.restore([*disk.durable, *disk.pending], disk.mark)
             self._remembered[name] = (node.incarnation, role)
         return self._remembered[name][1]
@@ -191,7 +193,8 @@ class SimulatedNodes:
         try:
             return self.nodes[name].turn(envelopes, actions, local)
         except Exception as error:
-            self.defects[name] = f"{type(error).__name__}: {error}"
+            kind = "" if isinstance(error, RoleFailure) else f"{type(error).__name__}: "
+            self.defects[name] = f"{kind}{error}"
             self.nodes[name].break_down(self.defects[name])
             return None
 

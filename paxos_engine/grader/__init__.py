@@ -1,0 +1,1 @@
+"""Grades a user's own Paxos, and plays it in the lab."""

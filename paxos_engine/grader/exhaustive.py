@@ -1,0 +1,398 @@
+"""A breadth-first search of every state of two of the user's proposers and a few acceptors.
+
+A message that was sent can arrive at any later time, so a node is its state and all that it has
+sent. Three reductions keep the search small:
+
+- A turn is any number of silent steps of one node, up to the first that sends something new.
+- An echo, an answer that leaves its acceptor unchanged, counts as sent as soon as it is possible.
+- States that differ only in the names of the acceptors count as one.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import cache
+from itertools import combinations
+from typing import Final, NamedTuple, TypeAlias
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import (
+    ACCEPTOR,
+    CRASH,
+    TIMEOUT,
+    Input,
+    Message,
+    acceptor_names,
+    answer_input,
+)
+from paxos_engine.grader.story import Fault, Move, Story, confirm, run_alone
+
+PROPOSERS: Final = ("L1", "L2")
+
+MAX_SILENT_STATES: Final = 1_000
+"""The states that one node may reach without sending. With more, it probably grows for ever."""
+
+MAX_STEPS_WHEN_GROWING: Final = 20_000
+MAX_STEPS: Final = 600_000
+MAX_STATES: Final = 400_000
+REPORT_EVERY: Final = 200
+
+Mail: TypeAlias = tuple[str, Message]
+"""A message with its other end: the sender if it is incoming, the receiver if it is an answer."""
+
+Path: TypeAlias = tuple[Mail, ...]
+"""What one node gets in a turn."""
+
+Cluster: TypeAlias = tuple[int, ...]
+"""The ids of all nodes: both proposers, then the acceptors."""
+
+
+@dataclass(frozen=True, slots=True)
+class Bounds:
+    """The limits of one search.
+
+    Args:
+        acceptors: the number of acceptors.
+        numbers: how many proposal numbers both proposers may use together.
+        progress: whether to test in each state that a proposer can still learn a value.
+        lost_attempt: whether L1 begins with an attempt of which everything is lost.
+        drops_stale: whether to drop the kinds of stale answer that have had no effect so far.
+    """
+
+    acceptors: int
+    numbers: int
+    progress: bool = False
+    lost_attempt: bool = False
+    drops_stale: bool = False
+
+
+class Found(Exception):
+    """The search has found a fault."""
+
+    def __init__(self, story: Story) -> None:
+        self.story = story
+
+
+class LimitReached(Exception):
+    """The search cannot visit every state; the text says why."""
+
+
+class _Turns(NamedTuple):
+    """What a node can do with its mail: each outcome with the path to it."""
+
+    nodes: dict[int, Path]
+    learned: dict[str, Path]
+    silent: dict[int, Path]
+    error: Path | None = None
+
+
+class _Visit(NamedTuple):
+    """A state of the cluster, and the turn that first led to it."""
+
+    cluster: Cluster
+    parent: _Visit | None
+    node: int
+    path: Path
+
+
+class ExhaustiveSearch:
+    """One search. `run` raises `Found` or `LimitReached`, or returns if all is well.
+
+    Args:
+        program: the user's code.
+        bounds: the limits.
+        heeded: the kinds of stale answer that have had an effect. Searches add to it.
+    """
+
+    def __init__(self, program: Program, bounds: Bounds, heeded: set[str]) -> None:
+        self._program, self._bounds, self._heeded = program, bounds, heeded
+        self._kept = frozenset(heeded)
+        self._acceptors = acceptor_names(bounds.acceptors)
+        self._names = (*PROPOSERS, *self._acceptors)
+        self._nodes: list[tuple[int, frozenset[Mail]]] = []
+        self._node_ids: dict[tuple[int, frozenset[Mail]], int] = {}
+        self._inboxes: list[tuple[frozenset[Mail], frozenset[Mail]]] = []
+        self._ids: dict[object, int] = {}
+        self._seen: set[Cluster] = set()
+        self._proposer_turns: dict[tuple[int, ...], _Turns] = {}
+        self._live: set[tuple[int, ...]] = set()
+        self._finished: set[int] = set()  # proposers that rest because they have learned
+        self._overflow: int | None = None  # a state beyond `MAX_SILENT_STATES`
+        self._inbox = cache(self._inbox_of)
+        self._inbox_id = cache(self._add_inbox)
+        self._requests = cache(self._requests_in)
+        self._settle = cache(self._with_echoes)
+        self._acceptor_turns = cache(self._settled_turns)
+        self._answers_id = cache(lambda node, name: self._id(self._answers(node, name)))
+        self._numbers = cache(lambda node: len({m[1] for _, m in self._nodes[node][1]}))
+        self._votes = cache(self._votes_of)
+        self._chosen = cache(self._chosen_by)
+        self._shape = cache(self._shape_of)
+        self._renamed = cache(self._renamed_state)
+        self._staleness = cache(_staleness)
+        self._is_live = cache(self._learns_alone)
+
+    @property
+    def states(self) -> int:
+        """How many states of the cluster have been found."""
+        return len(self._seen)
+
+    def run(self, report: Callable[[int, int], None]) -> None:
+        """Search. `report` is called with the states that were visited, and those found."""
+        start = self._start()
+        self._seen.add(self._key(start))
+        queue = [_Visit(start, None, 0, ())]
+        for visited, visit in enumerate(queue):
+            if visited % REPORT_EVERY == 0:
+                report(visited, len(queue))
+            self._check_limits()
+            for cluster, node, path in self._successors(visit):
+                if (key := self._key(cluster)) not in self._seen:
+                    self._seen.add(key)
+                    queue.append(_Visit(cluster, visit, node, path))
+        if self._overflow is not None:
+            raise self._growth(self._overflow)
+
+    def _start(self) -> Cluster:
+        ranks = (1, 2, *[ACCEPTOR] * self._bounds.acceptors)
+        states = [self._program.start(rank, self._bounds.acceptors).after for rank in ranks]
+        if self._bounds.lost_attempt:
+            states[0] = self._program.step(states[0], TIMEOUT).after
+        return tuple(self._node(state, frozenset()) for state in states)
+
+    def _check_limits(self) -> None:
+        steps = self._program.step_count
+        if self._overflow is not None and steps > MAX_STEPS_WHEN_GROWING:
+            raise self._growth(self._overflow)
+        if len(self._seen) > MAX_STATES:
+            raise LimitReached(f"the cluster has more than {MAX_STATES:,} states")
+        if steps > MAX_STEPS:
+            raise LimitReached(f"the nodes can take more than {MAX_STEPS:,} different steps")
+
+    def _growth(self, state: int) -> LimitReached:
+        return LimitReached(f"{self._program.growing(state)} keeps taking new values")
+
+    def _successors(self, visit: _Visit) -> Iterator[tuple[Cluster, int, Path]]:
+        cluster = visit.cluster
+        first, second, *acceptors = cluster
+        chosen = self._chosen(*map(self._votes, acceptors))
+        if len(chosen) > 1:
+            self._confirm(visit, 0, ())
+        inbox = self._inbox(first, second)
+        for index, acceptor in enumerate(acceptors, 2):
+            turns = self._acceptor_turns(acceptor, inbox)
+            if turns.error:
+                self._confirm(visit, index, turns.error)
+            for node, path in turns.nodes.items():
+                yield (*cluster[:index], node, *cluster[index + 1 :]), index, path
+        for index in (0, 1):
+            turns = self._turns_of_proposer(cluster[index], PROPOSERS[index], acceptors)
+            if turns.error:
+                self._confirm(visit, index, turns.error)
+            for value, path in turns.learned.items():
+                if value not in chosen:
+                    self._confirm(visit, index, path)
+            if self._bounds.progress:
+                self._check_progress(visit, index, turns)
+            left = self._bounds.numbers - self._numbers(cluster[1 - index])
+            for node, path in turns.nodes.items():
+                if self._numbers(node) <= left:
+                    pair = (first, node) if index else (node, second)
+                    after = self._inbox(*pair)
+                    yield (*pair, *[self._settle(each, after) for each in acceptors]), index, path
+
+    # --- nodes and their turns -----------------------------------------------------------
+
+    def _id(self, value: object) -> int:
+        return self._ids.setdefault(value, len(self._ids))
+
+    def _node(self, state: int, sent: frozenset[Mail]) -> int:
+        node = self._node_ids.setdefault((state, sent), len(self._nodes))
+        if node == len(self._nodes):
+            self._nodes.append((state, sent))
+        return node
+
+    def _turns(self, node: int, mail: Sequence[Mail], *, is_proposer: bool) -> _Turns:
+        start, sent = self._nodes[node]
+        inputs = [answer_input(*each) if is_proposer and each[0] else each[1] for each in mail]
+        ignored = "" if self._program.has_on_nack else "nack"
+        turns, queue = _Turns({}, {}, {start: ()}), [start]
+        for state in queue:
+            for each, step in zip(mail, self._program.steps(state, inputs), strict=True):
+                if step.after == state and not (step.sent or step.error):
+                    continue
+                path, new = (*turns.silent[state], each), []
+                if step.error:
+                    return turns._replace(error=path)
+                if is_proposer and each[0]:
+                    self._heeded.add(self._staleness(sent, each[1]))
+                for message, _ in step.sent:
+                    out = ("" if is_proposer else each[0], message)
+                    if message[0] == "learn":
+                        turns.learned.setdefault(message[1], path)
+                    elif out not in sent and message[0] != ignored:
+                        new.append(out)
+                if new:
+                    turns.nodes.setdefault(self._node(step.after, sent.union(new)), path)
+                elif step.after not in turns.silent and self._has_room(queue):
+                    turns.silent[step.after] = path
+                    queue.append(step.after)
+        return turns
+
+    def _has_room(self, silent: list[int]) -> bool:
+        if len(silent) >= MAX_SILENT_STATES and self._overflow is None:
+            self._overflow = max(silent)
+        return len(silent) < MAX_SILENT_STATES
+
+    def _turns_of_proposer(self, node: int, name: str, acceptors: list[int]) -> _Turns:
+        key = (node, *[self._answers_id(acceptor, name) for acceptor in acceptors])
+        turns = self._proposer_turns.get(key)
+        if turns is None:
+            answers = [
+                (sender, message)
+                for sender, acceptor in zip(self._acceptors, acceptors, strict=True)
+                for message in self._answers(acceptor, name)
+            ]
+            turns = self._turns(node, [("", TIMEOUT), *answers, ("", CRASH)], is_proposer=True)
+            if not self._bounds.progress:
+                turns.silent.clear()
+            self._proposer_turns[key] = turns
+        return turns
+
+    def _answers(self, acceptor: int, proposer: str) -> tuple[Message, ...]:
+        return tuple(sorted((m for to, m in self._nodes[acceptor][1] if to == proposer), key=repr))
+
+    def _inbox_of(self, first: int, second: int) -> int:
+        return self._inbox_id(self._nodes[first][1], self._nodes[second][1])
+
+    def _add_inbox(self, first: frozenset[Mail], second: frozenset[Mail]) -> int:
+        self._inboxes.append((first, second))
+        return len(self._inboxes) - 1
+
+    def _requests_in(self, inbox: int) -> list[Mail]:
+        senders = zip(PROPOSERS, self._inboxes[inbox], strict=True)
+        return [(name, message) for name, sent in senders for _, message in sorted(sent)]
+
+    def _settled_turns(self, acceptor: int, inbox: int) -> _Turns:
+        turns = self._turns(acceptor, [*self._requests(inbox), ("", CRASH)], is_proposer=False)
+        nodes: dict[int, Path] = {}
+        for node, path in turns.nodes.items():
+            nodes.setdefault(self._settle(node, inbox), path)
+        nodes.pop(acceptor, None)
+        return _Turns(nodes, {}, {}, turns.error)
+
+    def _echoes(self, state: int, inbox: int) -> Iterator[tuple[Mail, list[Message]]]:
+        """Yield the requests that leave an acceptor unchanged, with its answers."""
+        requests = self._requests(inbox)
+        steps = self._program.steps(state, [message for _, message in requests])
+        for request, step in zip(requests, steps, strict=True):
+            if step.after == state and step.sent:
+                yield request, [message for message, _ in step.sent]
+
+    def _with_echoes(self, acceptor: int, inbox: int) -> int:
+        state, sent = self._nodes[acceptor]
+        echoes = ((to, m) for (to, _), answers in self._echoes(state, inbox) for m in answers)
+        kept = (each for each in sent.union(echoes) if self._matters(each, inbox))
+        return self._node(state, frozenset(kept))
+
+    def _matters(self, answer: Mail, inbox: int) -> bool:
+        proposer, message = answer
+        if message[0] == "nack" and not self._program.has_on_nack:
+            return False
+        if message[0] == "accepted" or not self._bounds.drops_stale:
+            return True
+        kind = self._staleness(self._inboxes[inbox][PROPOSERS.index(proposer)], message)
+        return not kind or kind in self._kept
+
+    def _votes_of(self, acceptor: int) -> frozenset[Message]:
+        return frozenset(m for _, m in self._nodes[acceptor][1] if m[0] == "accepted")
+
+    def _chosen_by(self, *votes: frozenset[Message]) -> set[str]:
+        counts = Counter(vote for each in votes for vote in each)
+        return {vote[2] for vote, count in counts.items() if count > len(votes) // 2}
+
+    # --- symmetry ------------------------------------------------------------------------
+
+    def _key(self, cluster: Cluster) -> Cluster:
+        acceptors = cluster[2:]
+        order = tuple(sorted(range(len(acceptors)), key=acceptors.__getitem__))
+        return (self._shape(cluster[0], order), self._shape(cluster[1], order), *sorted(acceptors))
+
+    def _shape_of(self, proposer: int, order: tuple[int, ...]) -> int:
+        state, sent = self._nodes[proposer]
+        renamed = self._renamed(state, order)
+        return self._id((state, order, sent) if renamed is None else (renamed, sent))
+
+    def _renamed_state(self, state: int, order: tuple[int, ...]) -> int | None:
+        """Return the state that a proposer would have if the acceptors were in this order.
+
+        The steps that led to the state are made again with other names. So it does not matter how
+        the code remembers acceptors. The result is None if it treats them differently.
+        """
+        history: list[tuple[int, Input]] = []
+        while origin := self._program.origin(state):
+            history.append(origin)
+            state = origin[0]
+        names = {self._acceptors[old]: self._acceptors[new] for new, old in enumerate(order)}
+        for before, given in reversed(history):
+            is_answer = len(given) > 1
+            if is_answer and given[1] not in names:
+                return None
+            renamed = (given[0], names[given[1]], *given[2:]) if is_answer else given
+            step = self._program.step(state, renamed)
+            if step.error or step.sent != self._program.step(before, given).sent:
+                return None
+            state = step.after
+        return state
+
+    # --- faults --------------------------------------------------------------------------
+
+    def _check_progress(self, visit: _Visit, index: int, turns: _Turns) -> None:
+        states = [self._nodes[acceptor][0] for acceptor in visit.cluster[2:]]
+        if (key := (id(turns), *states)) in self._live:
+            return
+        self._live.add(key)
+        for majority in combinations(
+            zip(self._acceptors, states, strict=True), len(states) // 2 + 1
+        ):
+            for state, path in turns.silent.items():
+                if state not in self._finished and not self._is_live(state, majority):
+                    self._confirm(visit, index, path, (PROPOSERS[index], *dict(majority)))
+                    self._finished.add(state)
+
+    def _learns_alone(self, proposer: int, majority: tuple[tuple[str, int], ...]) -> bool:
+        return run_alone(self._program, {"L": proposer, **dict(majority)})[1]
+
+    def _confirm(self, visit: _Visit, node: int, path: Path, alone: tuple[str, ...] = ()) -> None:
+        """Play the moves to a state and one more turn, and raise `Found` if they end in a fault."""
+        moves = [*self._moves_to(visit), *(Move(self._names[node], *each) for each in path)]
+        story = Story(Fault.STUCK, self._bounds.acceptors, len(PROPOSERS), moves, alone)
+        if found := confirm(self._program, story):
+            raise Found(found)
+        assert alone, "only a proposer that has learned before can clear a suspected fault"
+
+    def _moves_to(self, visit: _Visit) -> list[Move]:
+        if visit.parent is None:
+            return [Move(PROPOSERS[0], "", TIMEOUT)] * self._bounds.lost_attempt
+        moves = self._moves_to(visit.parent)
+        moves += (Move(self._names[visit.node], *each) for each in visit.path)
+        inbox = self._inbox(*visit.cluster[:2])
+        for index, name in enumerate(self._acceptors, 2):
+            state, earlier = self._nodes[visit.cluster[index]][0], visit.parent.cluster[index]
+            moves += (
+                Move(name, *request)
+                for request, answers in self._echoes(state, inbox)
+                if any((request[0], answer) not in self._nodes[earlier][1] for answer in answers)
+            )
+        return moves
+
+
+def _staleness(sent: frozenset[Mail], answer: Message) -> str:
+    """Return which kind of stale answer this is for a proposer; empty if it is not stale."""
+    kind, number = answer[:2]
+    if any(number < message[1] for _, message in sent):
+        return f"old {kind}"
+    has_proposed = any(message[:2] == ("accept", number) for _, message in sent)
+    return "late promise" if kind == "promise" and has_proposed else ""

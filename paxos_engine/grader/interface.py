@@ -1,0 +1,147 @@
+"""The `node` that the user's classes are given, and the methods that they must have."""
+
+from __future__ import annotations
+
+import inspect
+import reprlib
+from collections.abc import Callable
+from types import ModuleType
+from typing import Any, Final, NoReturn
+
+from paxos_engine.grader.steps import VALUES, CodeError, Message, acceptor_names
+
+METHODS: Final = {
+    "Acceptor": {
+        "__init__": ("node", "saved"),
+        "on_prepare": ("number",),
+        "on_accept": ("number", "value"),
+    },
+    "Proposer": {
+        "__init__": ("node", "saved"),
+        "on_timeout": (),
+        "on_promise": ("acceptor", "number", "accepted_number", "accepted_value"),
+        "on_accepted": ("acceptor", "number"),
+        "on_nack": ("acceptor", "number", "promised"),
+    },
+}
+"""The parameters of each method, after `self`. Only `on_nack` is optional."""
+
+MAX_NUMBER: Final = 2**62
+
+
+class Misuse(BaseException):
+    """The code broke a rule of the interface. `except Exception` does not hide it."""
+
+
+class _Node:
+    """The part of `node` that both classes have. It keeps no state of its own."""
+
+    def __init__(self, send: Callable[[Message], None], save: Callable[[Any], None]) -> None:
+        vars(self).update(_send=send, _save=save)
+
+    _send: Callable[[Message], None]
+    _save: Callable[[Any], None]
+
+    def save(self, data: Any) -> None:
+        """Replace the disk with a copy of `data`."""
+        self._save(data)
+
+    def __setattr__(self, name: str, value: object) -> NoReturn:
+        raise Misuse(f"node.{name} cannot be set: keep it in self, or call node.save")
+
+    def __getattr__(self, name: str) -> NoReturn:
+        owner = "an acceptor" if isinstance(self, AcceptorNode) else "a proposer"
+        offered = ", ".join(each for each in dir(self) if not each.startswith("_"))
+        raise AttributeError(f"the node of {owner} has no {name!r}, only {offered}")
+
+    def __deepcopy__(self, memo: object) -> _Node:
+        return self
+
+    def __repr__(self) -> str:
+        return "node"
+
+
+class AcceptorNode(_Node):
+    """An acceptor's `node`. Its answers go to the sender of the request."""
+
+    def promise(self, number: object, accepted_number: object, accepted_value: object) -> None:
+        """Promise `number`, and report the latest vote."""
+        value = None if accepted_value is None else _value(accepted_value)
+        self._send(("promise", _number(number), _number(accepted_number), value))
+
+    def nack(self, number: object, promised: object) -> None:
+        """Refuse `number`."""
+        self._send(("nack", _number(number), _number(promised)))
+
+    def accepted(self, number: object) -> None:
+        """Vote for the value of the accept that is being handled."""
+        self._send(("accepted", _number(number)))
+
+
+class ProposerNode(_Node):
+    """A proposer's `node`. Its requests go to all acceptors."""
+
+    def __init__(
+        self, send: Callable[[Message], None], save: Callable[[Any], None], rank: int, count: int
+    ) -> None:
+        super().__init__(send, save)
+        vars(self).update(rank=rank, value=VALUES[rank - 1], acceptors=acceptor_names(count))
+
+    def prepare(self, number: object) -> None:
+        """Ask for promises."""
+        self._send(("prepare", _number(number)))
+
+    def accept(self, number: object, value: object) -> None:
+        """Propose `value`."""
+        self._send(("accept", _number(number), _value(value)))
+
+    def learn(self, value: object) -> None:
+        """Announce that `value` is chosen."""
+        self._send(("learn", _value(value)))
+
+
+def _number(number: object) -> tuple[int, int]:
+    if isinstance(number, tuple) and len(number) == 2:
+        first, second = number
+        is_pair = isinstance(first, int) and isinstance(second, int)
+        if is_pair and 0 <= first < MAX_NUMBER and 0 <= second < MAX_NUMBER:
+            return int(first), int(second)
+    raise Misuse(
+        f"{reprlib.repr(number)} is not a proposal number: use (round, rank), or (0, 0) for none"
+    )
+
+
+def _value(value: object) -> str:
+    if isinstance(value, str) and value in VALUES:
+        return VALUES[VALUES.index(value)]
+    raise Misuse(
+        f"{reprlib.repr(value)} is not a value: use node.value, or one that a message has brought"
+    )
+
+
+def check_classes(module: ModuleType) -> None:
+    """Raise CodeError unless the module has both classes with their methods."""
+    for role, methods in METHODS.items():
+        kind = vars(module).get(role)
+        if not isinstance(kind, type):
+            raise CodeError(f"there is no class {role}")
+        for name, parameters in methods.items():
+            wanted = f"{name}({', '.join(('self', *parameters))})"
+            method = getattr(kind, name, None)
+            if method is None and name == "on_nack":
+                continue
+            if not callable(method) or method is object.__init__:
+                raise CodeError(f"class {role} has no method {wanted}")
+            if inspect.isfunction(inspect.getattr_static(kind, name)):
+                _check_method(method, len(parameters) + 1, f"{role}.{name}", wanted)
+
+
+def _check_method(method: Any, arguments: int, name: str, wanted: str) -> None:
+    code = method.__code__
+    where = "" if code.co_filename.startswith("<") else f"line {code.co_firstlineno}: "
+    if code.co_flags & (inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR):
+        raise CodeError(f"{where}{name} must be a plain method, without async or yield")
+    try:
+        inspect.signature(method).bind(*range(arguments))
+    except TypeError:
+        raise CodeError(f"{where}{name} has other parameters than {wanted}") from None

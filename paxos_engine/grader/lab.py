@@ -1,0 +1,106 @@
+"""Plays the user's code in the lab, and asks the checker which step first breaks a rule."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
+
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.roles import UserAcceptor, UserProposer, user_message
+from paxos_engine.grader.steps import CRASH
+from paxos_engine.grader.story import Move, Story
+from paxos_engine.lab.choices import move_for
+from paxos_engine.lab.lab import Lab
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.config import Rules
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.scenarios.wrong_rules import USER_CODE, WRONG_RULES, WrongRule
+
+_MESSAGE_KINDS: Final = {
+    ev.Prepared: "prepare",
+    ev.Promised: "promise",
+    ev.Proposed: "accept",
+    ev.AcceptedValue: "accepted",
+    ev.Learned: "learn",
+}
+
+_ONE_INSTANCE: Final = (
+    (r"C1#\d '(\w)'", r"\1"),
+    (r"complete promise", "promise"),
+    (r"^instance 1: |,? (for|in) (instance 1|#1( and later)?)\b| instance 1\b| there\b", ""),
+    (r"\bno-op\b", "None"),
+)
+"""Rewrites the checker's words for a cluster that has neither instances nor clients."""
+
+
+class BrokenRule(NamedTuple):
+    """The first step of a story that breaks a rule of our Paxos, which need not be the bug.
+
+    Args:
+        step: its number, from 1.
+        rule: the name of the invariant.
+        text: how it was broken.
+        kind: the kind of message that broke it, or empty.
+    """
+
+    step: int
+    rule: str
+    text: str
+    kind: str
+
+
+@contextlib.contextmanager
+def as_rules(program: Program) -> Iterator[None]:
+    """Make the program the rules called `USER_CODE`, for labs and scenarios."""
+    acceptor = type("UserAcceptor", (UserAcceptor,), {"program": program})
+    leader = type("UserProposer", (UserProposer,), {"program": program})
+    rules = Rules(acceptor=acceptor, leader=leader)
+    text = f"your code in {program.path.name}"
+    WRONG_RULES[USER_CODE] = WrongRule(USER_CODE, text, "the built-in roles", "safety", rules)
+    try:
+        yield
+    finally:
+        del WRONG_RULES[USER_CODE]
+
+
+def play_story(story: Story, moves: Iterable[Move]) -> Lab:
+    """Return a lab in the story's cluster, with one move for each of `moves`. Needs `as_rules`."""
+    lab = Lab.single(USER_CODE, acceptors=story.acceptors, leaders=story.proposers)
+    for move in moves:
+        lab.do(*_actions(lab, move))
+    return lab
+
+
+def _actions(lab: Lab, move: Move) -> list[str]:
+    if move.message == CRASH:
+        return [f"power-cut {move.node}", f"restart {move.node}"]
+    if not move.sender:
+        return [f"claim {move.node}"]
+    wanted = move.message[:2] if move.message[0] == "accepted" else move.message
+    sent = [
+        Envelope(event.message, entry.node, event.to, event.body)
+        for entry in lab.entries
+        if isinstance(event := entry.event, ev.Sent)
+        and (entry.node, event.to, user_message(event.body)) == (move.sender, move.node, wanted)
+    ]
+    pending = {envelope.id for envelope in lab.pending()}
+    held = [envelope for envelope in sent if envelope.id in pending]
+    return [move_for("deliver", held[:1]) if held else move_for("redeliver", sent[:1])]
+
+
+def first_broken_rule(lab: Lab) -> BrokenRule | None:
+    """Check the lab's branch against every invariant, and return the first violation."""
+    header = lab.header.event
+    assert isinstance(header, ev.Header)
+    checker = SafetyChecker.of(header)
+    for entry in (*lab.history(), *lab.entries):
+        if violation := checker.observe(entry):
+            text = violation.text
+            for pattern, replacement in _ONE_INSTANCE:
+                text = re.sub(pattern, replacement, text)
+            kind = _MESSAGE_KINDS.get(type(entry.event), "")
+            return BrokenRule(lab.moves_before(entry.seq), violation.rule, text, kind)
+    return None

@@ -1,0 +1,226 @@
+"""Roles of the textbook case that turn the user's steps into the cluster's messages and events."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable
+from typing import ClassVar, Final, NamedTuple
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import (
+    ACCEPTOR,
+    CRASH,
+    NO_NUMBER,
+    TIMEOUT,
+    VALUES,
+    Input,
+    Message,
+    Step,
+    answer_input,
+)
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
+from paxos_engine.roles.effects import (
+    AcceptRecord,
+    Effects,
+    PromiseRecord,
+    Record,
+    RoleFailure,
+    RoundRecord,
+)
+from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber, Value
+from paxos_engine.scenarios.single import CLIENT, INSTANCE, SingleInstanceLeader
+
+_call_order: Final = itertools.count(1)
+
+
+class Call(NamedTuple):
+    """A call of the user's code. Of two calls in one branch, the later has the higher `order`."""
+
+    order: int
+    given: Input
+    before: int
+    step: Step
+
+
+class UserRole:
+    """What both roles share: a state id, which each change also writes to the disk.
+
+    The lab swaps classes without calling `__init__`, so the attributes have defaults here.
+    """
+
+    program: ClassVar[Program]
+    latest: Call | None = None
+    _mark: int
+
+    @property
+    def state_id(self) -> int:
+        """The state of the user's node."""
+        return self.latest.step.after if self.latest else self._first_step().after
+
+    def _first_step(self) -> Step:
+        raise NotImplementedError
+
+    def _call(self, state: int, given: Input) -> Step:
+        step = self.program.step(state, given)
+        if not self.program.is_known(state, given):
+            step = Step(state, error="your code has ended, so it cannot take a new step")
+        self.latest = Call(next(_call_order), given, state, step)
+        if step.error:
+            raise RoleFailure(step.error_text)
+        return step
+
+    def _run(self, given: Input) -> tuple[list[Message], Effects]:
+        before, effects = self.state_id, Effects(self._mark, self._mark)
+        step = self._call(before, given)
+        if step.after != before:
+            effects.record(RoundRecord(step.after))
+        return [message for message, _ in step.sent], effects
+
+    def _restart(self, records: Iterable[Record], mark: int) -> None:
+        self._mark = mark
+        states = [record.round for record in records if isinstance(record, RoundRecord)]
+        self._call(states[-1] if states else self._first_step().after, CRASH)
+
+
+class UserAcceptor(UserRole, PaxosAcceptor):
+    """The user's acceptor. Its promise and vote are the highest and the latest that it has sent."""
+
+    _latest_vote: tuple[ProposalNumber, Value] | None = None
+
+    def _first_step(self) -> Step:
+        return self.program.start(ACCEPTOR, 0)
+
+    @property
+    def votes(self) -> int:
+        """The number of instances with a vote."""
+        return int(self._latest_vote is not None)
+
+    def instance_state(self, instance: int) -> PaxosAcceptorProtocol:
+        """Return what it has told the proposers."""
+        return PaxosAcceptorProtocol(instance, self.highest, self._latest_vote)
+
+    def restore(self, records: Iterable[Record], mark: int) -> None:
+        """Call the user's `__init__` with what a crash has left."""
+        records = [*records]
+        for record in records:
+            self._remember(record)
+        self._restart(records, mark)
+
+    def receive(self, envelope: Envelope, now: float) -> Effects:
+        """Call the user's `on_prepare` or `on_accept`."""
+        sent, effects = self._run(user_message(envelope.message))
+        for message in sent:
+            answer = self._answer(message, effects)
+            effects.send(envelope.sender, answer)
+        self._mark = effects.mark
+        return effects
+
+    def _answer(self, message: Message, effects: Effects) -> msg.Message:
+        kind, number = message[0], ProposalNumber(*message[1])
+        if kind == "nack":
+            effects.emit(ev.Rejected(INSTANCE, number, ProposalNumber(*message[2])))
+            return msg.Nack(number, INSTANCE, ProposalNumber(*message[2]))
+        if kind == "accepted":
+            if self._latest_vote != (number, value := _value(message[2])):
+                effects.record(self._remember(AcceptRecord(number, INSTANCE, value)))
+                effects.emit(ev.AcceptedValue(INSTANCE, number, value, effects.mark))
+            return msg.Accepted(number, ((INSTANCE, INSTANCE),))
+        report = msg.AcceptedReport(INSTANCE, ProposalNumber(*message[2]), _value(message[3]))
+        reports = () if message[2:] == (NO_NUMBER, None) else (report,)
+        effects.record(self._remember(PromiseRecord(number, INSTANCE, None)))
+        effects.emit(ev.Promised(number, INSTANCE, None, reports, 0, effects.mark))
+        return msg.Promise(number, INSTANCE, None, INSTANCE, None, True, 0, reports)
+
+    def _remember(self, record: Record) -> Record:
+        if isinstance(record, PromiseRecord | AcceptRecord):
+            self.highest = max(self.highest, record.number)
+        if isinstance(record, AcceptRecord):
+            self._latest_vote = (record.number, record.value)
+        return record
+
+
+class UserProposer(UserRole, SingleInstanceLeader):
+    """The user's proposer. It cites every answer that it has got under a number."""
+
+    _heard: tuple[Envelope, ...] = ()
+    _told: frozenset[Message] = frozenset()
+
+    def _first_step(self) -> Step:
+        return self.program.start(self.election.rank, len(self.quorums.acceptors))
+
+    def restore(self, records: Iterable[Record], mark: int) -> None:
+        """Call the user's `__init__` with what a crash has left."""
+        self._restart(records, mark)
+
+    def start(self, now: float) -> Effects:
+        """Announce a value that the user's `__init__` has learned from its disk."""
+        is_restart = self.latest is not None and self.latest.given == CRASH
+        sent = self.latest.step.sent if self.latest and is_restart else ()
+        return self._send([message for message, _ in sent], Effects(self._mark, self._mark))
+
+    def claim(self, now: float) -> Effects:
+        """Call the user's `on_timeout`."""
+        return self._send(*self._run(TIMEOUT))
+
+    def receive(self, envelope: Envelope, now: float) -> Effects:
+        """Call the user's `on_promise`, `on_accepted` or `on_nack`."""
+        self._heard += (envelope,)
+        return self._send(*self._run(answer_input(envelope.sender, user_message(envelope.message))))
+
+    def _send(self, sent: list[Message], effects: Effects) -> Effects:
+        for message in sent:
+            event, request = self._translate(message, effects.mark)
+            if message not in self._told:
+                self._told |= {message}
+                effects.emit(event)
+            if request is not None:
+                effects.send_all(self.quorums.acceptors, request)
+        self._mark = effects.mark
+        return effects
+
+    def _translate(self, message: Message, mark: int) -> tuple[ev.Event, msg.Message | None]:
+        if message[0] == "learn":
+            voters = tuple(each.sender for each in self._answers(msg.Accepted))
+            return ev.Learned(INSTANCE, self.number, _value(message[1]), "votes", voters), None
+        self.number = number = ProposalNumber(*message[1])
+        self.election.rounds.raise_to(max(1, number.round))
+        if message[0] == "prepare":
+            self.state = LeaderState.PREPARING
+            prepare = msg.Prepare(number, INSTANCE, None, INSTANCE)
+            return ev.Prepared(number, INSTANCE, None, "takeover", mark), prepare
+        self.state, value = LeaderState.PRIMARY, _value(message[2])
+        cited = tuple(dict.fromkeys(each.id for each in self._answers(msg.Promise)))
+        return ev.Proposed(INSTANCE, number, value, cited), msg.Accept(number, INSTANCE, value, 0)
+
+    def _answers(self, kind: type[msg.Promise | msg.Accepted]) -> list[Envelope]:
+        heard = self._heard
+        return [e for e in heard if isinstance(e.message, kind) and e.message.number == self.number]
+
+
+def user_message(message: msg.Message) -> Message:
+    """Return a message of the cluster as the user's code sent it; a vote lacks its value."""
+    match message:
+        case msg.Prepare():
+            return ("prepare", tuple(message.number))
+        case msg.Accept():
+            return ("accept", tuple(message.number), _text(message.value))
+        case msg.Nack():
+            return ("nack", tuple(message.number), tuple(message.promised))
+        case msg.Accepted():
+            return ("accepted", tuple(message.number))
+    assert isinstance(message, msg.Promise), "the user's nodes send nothing else"
+    report = next(iter(message.reported), msg.AcceptedReport(INSTANCE, ZERO, NOOP))
+    return ("promise", tuple(message.number), tuple(report.number), _text(report.value))
+
+
+def _value(text: str | None) -> Value:
+    return NOOP if text is None else Command(CLIENT, VALUES.index(text) + 1, text)
+
+
+def _text(value: Value) -> str | bytes | None:
+    return value.value if isinstance(value, Command) else None

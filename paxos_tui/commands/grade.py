@@ -1,0 +1,62 @@
+"""`paxos-tui grade`: searches the user's own Paxos for bugs."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import sys
+from pathlib import Path
+
+import click
+
+from paxos_tui.commands.shared.errors import fail
+from paxos_tui.text import visible
+
+
+@click.command()
+@click.argument("file", type=click.Path(path_type=Path, readable=False))
+@click.option("--new", is_flag=True, help="Write a commented skeleton to FILE.")
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
+def grade(file: Path, new: bool, as_json: bool) -> None:
+    """Find the bugs in a Paxos that you have written.
+
+    FILE is a Python file with an Acceptor and a Proposer for one value. Begin with --new, and see
+    "paxos-tui help grade". The file runs with your permissions: this is no sandbox.
+
+    The exit code is 0 if it passes, 1 if it is unsafe, is stuck or fails, 2 if it cannot be loaded,
+    and 3 if nothing was found but the search is incomplete.
+    """
+    if new + as_json > 1:
+        fail("choose one of --new and --json")
+    if new:
+        _write_skeleton(file)
+        return
+    from paxos_engine.grader.lab import as_rules
+    from paxos_engine.grader.program import Program
+    from paxos_engine.grader.steps import CodeError
+    from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
+
+    try:
+        program = Program(file)
+    except CodeError as error:
+        if as_json:
+            click.echo(json.dumps({"file": str(file), "verdict": "invalid", "summary": str(error)}))
+        fail(visible(f"{file}: {error}", full=True))
+    with program, as_rules(program):
+        report = grade_with_progress(program)
+        for line in [json.dumps(report.as_data())] if as_json else report.lines():
+            click.echo(line)
+    sys.exit(EXIT_CODES[report.grade.verdict])
+
+
+def _write_skeleton(file: Path) -> None:
+    from paxos_engine.grader.source import write_skeleton
+
+    name = visible(shlex.quote(str(file)), full=True)
+    try:
+        write_skeleton(file)
+    except FileExistsError:
+        fail(f"{name} already exists, and --new replaces no file")
+    except OSError as error:
+        fail(f"cannot write {name}: {error.strerror or error}")
+    click.echo(f"Wrote {name}. Fill in its methods, and then run: paxos-tui grade {name}")
