@@ -37,6 +37,7 @@ from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.console.widgets.quoting import AsciiFilter
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.live_cluster import LiveCluster
+from paxos_tui.picture.heartbeats import heartbeat_step
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import LabTimeline
@@ -334,6 +335,7 @@ class PaxosApp(PaintingApp):
         cursor_seq = 0 if self.timeline.is_now else self.timeline.seq
         state = (
             view_fingerprint(self.timeline.view),
+            heartbeat_step(self.timeline.view),
             cursor_seq,
             notes,
             self.dialogs.status_message,

@@ -14,12 +14,13 @@ from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 DEFAULT_INTERVAL: Final = 0.2
 """Seconds between heartbeats, assumed until the trace has enough of them to measure it."""
 
-MIN_INTERVAL: Final = 0.001
+MIN_INTERVAL: Final = 0.02
+"""Beats that follow each other faster come from takeovers or duplicates, not from the timer."""
 
 MIN_SAMPLES, MAX_SAMPLES = 3, 9
 """How many of the latest intervals the median is taken of."""
 
-BEATS_PER_TICK: Final = 5
+BEATS_PER_TICK: Final = 4
 """About one beat in this many is drawn taller, so that a strip without misses visibly moves."""
 
 
@@ -46,9 +47,10 @@ def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
     sender = max(nodes, key=lambda node: (node.heartbeat_from == node.name, node.heartbeats[-1]))
     latest = islice(reversed(sender.heartbeats), MAX_SAMPLES + 1)
     gaps = [later - earlier for later, earlier in pairwise(latest)]
+    gaps = [gap for gap in gaps if gap >= MIN_INTERVAL]
     interval = statistics.median_low(gaps) if len(gaps) >= MIN_SAMPLES else DEFAULT_INTERVAL
     first = min(node.heartbeats[0] for node in nodes)
-    return HeartbeatClock(view.now, max(MIN_INTERVAL, interval), first)
+    return HeartbeatClock(view.now, interval, first)
 
 
 def heartbeat_step(view: ClusterView) -> object:
@@ -84,6 +86,8 @@ def _marks(node: NodeView, clock: HeartbeatClock, glyphs: Glyphs) -> Iterator[st
     later = clock.now
     beats = reversed(node.heartbeats)
     t = next(beats, None)
+    if t is not None and node.heartbeat_at is not None:
+        later -= node.heartbeat_at - t  # the next beat may take as long as the last one did
     while t is not None:
         yield from (glyphs.nothing for _ in range(_missed(later - t, clock.interval)))
         earlier = next(beats, None)

@@ -398,10 +398,13 @@ class ClusterView(HistoryView):
         self._gaps.close_all(entry.node, "left to the next primary")
 
     def _heartbeat(self, entry: ev.Entry, event: ev.HeartbeatHeard) -> None:
-        self.nodes[entry.node].beat(entry.t, event.from_)
-        sender = self.nodes.get(event.from_)
-        if sender is not None and not self.tells_messages and self._is_first_acceptor(entry.node):
-            sender.beat(entry.t, event.from_)  # this trace has no `Sent` events
+        node, sender = self.nodes[entry.node], self.nodes.get(event.from_)
+        if sender is not None and not self.tells_messages:
+            # This trace has no `Sent` events: the first node to hear a beat shows that it was sent.
+            last = sender.heartbeat_sent_at
+            if last is None or (node.heartbeat_at is not None and node.heartbeat_at >= last):
+                sender.beat(entry.t, event.from_)
+        node.beat(entry.t, event.from_, sender.heartbeat_sent_at if sender else None)
 
     def _failed(self, entry: ev.Entry, event: ev.Failed) -> None:
         node = self.nodes[entry.node]

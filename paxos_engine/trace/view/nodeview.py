@@ -79,10 +79,21 @@ class NodeView:
         )
         return replace(self, heartbeats=heartbeats, counters=counters, items=items)
 
-    def beat(self, t: float, sender: str) -> None:
-        """Record a heartbeat that the node received or sent."""
+    def beat(self, t: float, sender: str, sent_at: float | None = None) -> None:
+        """Record a heartbeat that the node received or sent.
+
+        `heartbeats` gets the time `sent_at` if it is known, so that a late beat leaves no hole.
+        """
         self.heartbeat_at, self.heartbeat_from = t, sender
-        self.heartbeats.append(t)
+        if sent_at is None or (self.heartbeats and sent_at <= self.heartbeats[-1]):
+            sent_at = t
+        self.heartbeats.append(sent_at)
+
+    @property
+    def heartbeat_sent_at(self) -> float | None:
+        """When the node sent its latest heartbeat; None if it has heard another's since."""
+        is_sender = self.heartbeats and self.heartbeat_from == self.name
+        return self.heartbeat_at if is_sender else None
 
     def take_changes(self, changed: Iterable[tuple[str, str | None]]) -> None:
         """Update `items` from (key, new value) pairs; a value of None deletes the key."""

@@ -28,6 +28,7 @@ _ROLE_CHANGES: Final = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
 def invalidate(node: NodeView) -> None:
     """Mark a node's status and role as unknown, because events are missing."""
     node.status_seen = False
+    node.heartbeats.clear()  # or those that were not seen would look missed
     node.counters["addressed"] -= node.backlog
     if node.role == "leader":
         node.is_primary, node.phase, node.role_seen = False, UNSEEN, False
