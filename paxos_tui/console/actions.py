@@ -201,6 +201,10 @@ _DISPLAY: Final = (
         "zoom",
         "Enlarge the message log, or the list in use, to the whole screen",
     ),
+    Action(
+        *("look.lists", "l,ctrl+l", "l", "lists"),
+        "Open any list with one more letter; in the lab, press ctrl+l",
+    ),
     Action("look.next_node", "n", "n", "next node", "Select the next node", (1,)),
     Action("look.next_node", "N", "N", "previous node", "Select the previous node", (-1,)),
     Action(

@@ -57,7 +57,7 @@ class Dialogs:
         """
         if background and self.status_message.paint == "fault":
             return
-        self._message = Part(text, "fault" if warning else "strong")
+        self._message = Part(text, "fault" if warning else "result" if background else "strong")
         self._expires_at = self._clock() + (WARNING_SECONDS if warning else MESSAGE_SECONDS)
         self._redraw()
 

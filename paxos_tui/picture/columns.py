@@ -17,6 +17,9 @@ LABEL_SHARE: Final = 0.4
 
 MIN_LABEL_WIDTH, DEFAULT_LABEL_WIDTH, MAX_LABEL_WIDTH = 30, 38, 72
 
+TIGHT_LABEL_WIDTH: Final = 25
+"""What nine acceptors, two leaders and a client leave of 80 columns."""
+
 GAP: Final = 5
 """Cells between the last column and the labels."""
 
@@ -95,3 +98,21 @@ def lay_out(
     positions = {name: first + at * step for at, name in enumerate(shown)}
     hidden = tuple(name for name in nodes if name not in positions)
     return Columns(positions, step, [*positions.values()][-1] + GAP, width, hidden)
+
+
+def lay_out_overview(nodes: Sequence[str], width: int) -> Columns:
+    """Return the layout outside the lab, where labels give way before a node loses its column."""
+    columns = lay_out(nodes, width)
+    first, names_step = columns.ends[0], max(NARROWEST, 1 + max(map(len, nodes)))
+
+    def spread(step: int, gap: int) -> Columns:
+        positions = {name: first + at * step for at, name in enumerate(nodes)}
+        return Columns(positions, step, positions[nodes[-1]] + gap, width)
+
+    if columns.hidden:
+        tight = spread(names_step, names_step - 1)
+        return tight if width - tight.label_x >= TIGHT_LABEL_WIDTH else columns
+    # From this spacing on, words are two cells apart, and cells have room for proposal numbers.
+    roomy = spread(max(columns.step, NARROW + 1), GAP + 1)
+    is_roomy = columns.step > NARROW or width - roomy.label_x >= DEFAULT_LABEL_WIDTH
+    return roomy if is_roomy else columns

@@ -93,14 +93,16 @@ def partition_sides(view: ClusterView) -> list[list[str]]:
 def _names(
     view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs, *, elections: bool
 ) -> Canvas:
-    line = Canvas(columns.width)
+    line, free = Canvas(columns.width), 0
     for name, x in columns.positions.items():
         node = view.nodes.get(name)
         star = glyphs.leads if elections and node is not None and node.leads else ""
         paint = "strong" if node is None or node.status == "up" else "down"
-        line.centre(x, f"{name}{star}", "primary" if star else paint)
+        start = max(x - (len(name + star) - 1) // 2, free + (name == focus))
+        free = start + len(name + star) + 1
+        line.write(start, f"{name}{star}", "primary" if star else paint)
         if name == focus:
-            line.put(x - (len(name + star) - 1) // 2 - 1, glyphs.focus, "primary")
+            line.put(start - 1, glyphs.focus, "primary")
     return line
 
 

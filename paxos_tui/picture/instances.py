@@ -8,7 +8,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, Command, NoOp, Value, words
-from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.text import Quoted, fit, visible
 
@@ -44,6 +44,10 @@ def instance_row(
         return [*canvas.parts(), Part(fit(GONE, width), "dim")]
     for x, glyph, paint in row_glyphs(view, instance, columns, glyphs, which):
         canvas.put(x, glyph, paint)
+    for name, number in _other_numbers(view, instance, which, columns):
+        x = columns.positions[name]
+        if len(number) + 2 <= min(columns.step, columns.label_x - x):
+            canvas.write(x + 1, number, "dim")
     return [*canvas.parts(), *_label(view, instance, which, width)]
 
 
@@ -57,6 +61,22 @@ def row_glyphs(
         if name in view.nodes and view.nodes[name].role != "client":
             glyph, paint = cell_glyph(view, name, instance, glyphs, shown)
             yield x, glyph, "fault" if is_disputed else paint
+
+
+def _other_numbers(
+    view: ClusterView, instance: int, which: int, columns: Columns
+) -> Iterator[tuple[str, str]]:
+    """Yield each node with another value than the row's or an older number, and its number."""
+    if columns.step <= NARROW:
+        return
+    chosen = view.chosen_values(instance)
+    shown = _row_value(view, instance, which)
+    for name in columns.positions:
+        cell = view.cell(name, instance)
+        if cell.number is not None and (cell.state in HOLDS or cell.state is CellState.PROPOSED):
+            is_older = bool(chosen) and cell.number < chosen[which][0]
+            if is_older or (shown is not None and cell.value != shown):
+                yield name, str(cell.number)
 
 
 def instance_legend(used: Container[str], glyphs: Glyphs, width: int, *, verbose: bool) -> str:

@@ -41,6 +41,25 @@ def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Pa
         yield Part(f"This screen has missed {events}.", "fault")
 
 
+def standing(view: ClusterView) -> Iterator[list[Part]]:
+    """Yield ever shorter ways to say who leads and who is down."""
+    leading, down, primaries = _leading(view), _down_names(view), view.primaries
+    yield [leading, *([Part(f"{names(down)} {_are(down)} down.")] if down else [])]
+    if len(primaries) == 1:
+        leading = leading._replace(text=f"{primaries[0]} leads.")
+    elif primaries:
+        leading = leading._replace(text=f"{names(primaries)} lead.")
+    elif not view.is_primary_unseen:
+        leading = leading._replace(text="No primary.")
+    listed = names(down).replace(" and", ",") if down else ""
+    yield [leading, *([Part(f"{listed} down.")] if down else [])]
+
+
+def is_routine(sentence: Part) -> bool:
+    """Return whether a sentence only says that no command is late."""
+    return sentence.paint == "plain" and sentence.text.endswith((" waiting.", " in progress."))
+
+
 def active_faults(view: ClusterView) -> Iterator[str]:
     """Yield a top line label for each active network or disk fault."""
     profile = view.faults.get("profile", "calm")
@@ -117,9 +136,13 @@ def _gaps(view: ClusterView) -> Iterator[Part]:
         yield Part(f"#{found[0].instance}{more} {are} open. Press g to fill gaps.", "gap")
 
 
-def _down(view: ClusterView) -> Iterator[Part]:
+def _down_names(view: ClusterView) -> list[str]:
     seen = [node for node in (*view.leaders, *view.acceptors) if node.status_seen]
-    down = [node.name for node in seen if node.status != "up"]
+    return [node.name for node in seen if node.status != "up"]
+
+
+def _down(view: ClusterView) -> Iterator[Part]:
+    down = _down_names(view)
     if down:
         yield Part(f"{names(down)} {_are(down)} down.", "plain")
     for node in view.nodes.values():

@@ -96,9 +96,9 @@ async def test_a_node_is_put_into_focus_and_told_about_in_its_list() -> None:
         for key, node in (("n", "L2"), ("n", "A1"), ("N", "L2"), ("N", "L1"), ("N", "A5")):
             await console.press(key)
             assert f"▸{node}" in console.screen()
-            assert str(console.pane("node").border_title).startswith(f"{node}  port ")
+            assert str(console.pane("node").border_title).startswith(f" {node}  port ")
         assert "accepted 14" in str(console.pane("node").border_subtitle)
-        assert "□ chosen   2.L1     left open 5" in console.rows("node")[0]
+        assert "□ chosen    2.L1      left open 5" in console.rows("node")[0]
 
 
 async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
@@ -192,12 +192,12 @@ async def test_one_message_is_shown_at_a_time_and_a_refusal_stays_longer(clock: 
             ("x -> ok", {"background": True}, "x -> ok"),
         ):
             talk.show_status(text, **how)
-            assert console.status().strip() == said
+            assert console.status().startswith(f" {said}  ")
         for wrong, seconds in ((False, MESSAGE_SECONDS), (True, WARNING_SECONDS)):
             talk.show_status("[/", warning=wrong)
             clock.now += seconds - 0.1
             console.app.frame()
-            assert console.status().strip() == "[/"
+            assert console.status().startswith(" [/  ")
             clock.now += 0.2
             console.app.frame()
             assert "L2 is primary. No command is waiting." in console.status()

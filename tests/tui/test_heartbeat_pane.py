@@ -24,4 +24,4 @@ def test_every_node_says_whom_it_hears_also_where_two_believe_that_they_lead() -
         **ours,
         **theirs,
     }
-    assert heartbeat_senders("gap")["L2"] == "FAILED"
+    assert heartbeat_senders("gap")["L2"] == "DOWN"

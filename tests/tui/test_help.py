@@ -74,4 +74,4 @@ def test_no_sign_and_no_colour_is_left_out() -> None:
         "they are parts of an arrow"
     )
     backgrounds = {"on", "cursor", "title", "badge", "doubt", "alarm"}
-    assert {*PAINTS} - {*COLOURS} == {"strong", "head", "key", *backgrounds}
+    assert {*PAINTS} - {*COLOURS} == {"strong", "result", "head", "key", *backgrounds}

@@ -82,7 +82,7 @@ async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown
     async with open_trace("gap") as console:
         everything = rows(console)
         for words, said in (
-            ("A1 promise", ["promise 5 of 5", "promise  had accepted #1", "a promise reported"]),
+            ("A1 promise", ["promise 5 of 5", " had accepted #1", "a promise reported"]),
             ("#4", [f"{said} to #7" for said in ABOUT_4]),
             ("Open Session request", ["request open session"]),
             ("fails", ["L2 fails"]),
@@ -144,7 +144,7 @@ async def test_of_a_large_cluster_those_who_take_part_have_columns_and_every_vot
     async with open_trace(NarratedScenario(perform(large)), size=(80, 24)) as console:
         names = console.screen().splitlines()[1].replace("▸", " ").split()
         assert names[:4] == ["C1", "L1★", "A1", "A2"], "the other leaders say nothing"
-        assert " ".join(names[-4:]) == "and 30 more nodes"
+        assert "30 nodes not shown" in console.top()
         assert any("◀───●───●" in row and "#2 to #6 30 [CHOSEN]" in row for row in rows(console)[0])
         await console.press("N")
         assert "▸A30" in console.screen()

@@ -38,7 +38,7 @@ def test_a_vote_for_another_value_has_its_own_glyph(signs: Glyphs) -> None:
     def votes(view: ClusterView, which: int = 0) -> str:
         columns = lay_out(["A1", "A2", "A3"], 80)
         _, *row = text_of(instance_row(view, 3, columns, signs, which)).split()
-        return "".join(row[:3])
+        return "".join(cell[0] for cell in row[:3])
 
     same, other = signs.accepted, signs.differs
     assert votes(view_after("S18")) == other + same + same, "Y is chosen, and A1 has accepted X"
@@ -183,7 +183,7 @@ async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenari
         await console.pilot.pause()
         seen = painted(console)
     assert "accept #4 Y" in seen
-    assert "accepted #4 3 of 3 [CHOSEN]" in seen
+    assert "accepted #4 3/3 [CHOSEN]" in seen
     assert "answer #4 ok" in seen
 
 

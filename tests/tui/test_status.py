@@ -45,7 +45,7 @@ def test_a_side_without_a_quorum_is_cut_off(groups: list[list[str]], away: int) 
     view = view_of((0.0, "cluster", HEADER), (0.0, "network", split))
     columns = lay_out(["L1", "L2", "A1", "A2", "A3"], 160)
     line = text_of(heads(view, columns)[1])
-    assert (line.count("cut off"), line.count("quorum")) == (away, 2 if away == 2 else 0)
+    assert (line.count("cut"), line.count("quorum")) == (away, 2 if away == 2 else 0)
 
 
 def test_missing_events_are_counted() -> None:

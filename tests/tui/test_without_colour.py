@@ -25,7 +25,7 @@ GLYPHS_BY_AREA = {
     ),
     "an instance": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "nothing"),
     "the name of a node": ("leads", "focus"),
-    "how a node hears": ("beat",),
+    "how a node hears": ("beat", "tall_beat", "nothing"),
 }
 """The glyphs that can appear in each area of the screen."""
 
@@ -48,7 +48,9 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
     """Yield a row's glyphs, each with the row's subject, and then its words."""
     signs, words, x = [], [], 0
     for text, paint in parts:
-        if x < columns.label_x:
+        if x < columns.label_x and ".L" in text:  # a proposal number beside a cell
+            yield (name, "number", text), paint
+        elif x < columns.label_x:
             signs += [(sign, paint) for sign in text if not sign.isspace()]
         elif text.strip():
             words.append((text.strip(), paint))

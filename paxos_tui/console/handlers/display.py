@@ -73,6 +73,16 @@ class DisplayHandler(Handler):
         self.main.close_explanation()
         self.main.activate(name)
 
+    def lists(self) -> None:
+        """Open the menu of lists, and then the list that is picked."""
+        from paxos_tui.console.screens.lists import ListsScreen  # noqa: PLC0415 - seldom needed
+
+        def picked(name: str | None) -> None:
+            if name is not None:
+                self.show_pane(name)
+
+        self.dialogs.open(ListsScreen(self.main.panes), picked)
+
     def back(self) -> None:
         """Return from a scenario to the initial timeline."""
         self.viewer.switch(self.viewer.home)

@@ -39,7 +39,7 @@ from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
-from paxos_tui.picture.columns import DEFAULT_LABEL_WIDTH, Columns, active_nodes, lay_out, ordered
+from paxos_tui.picture.columns import Columns, active_nodes, lay_out, lay_out_overview, ordered
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.timeline.lab import LabTimeline
@@ -195,6 +195,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
         return self._active
 
     @property
+    def panes(self) -> tuple[str, ...]:
+        """The names of all panes, in tab order."""
+        return LAB_PANES if self.has_class("-lab") else PANES
+
+    @property
     def is_ladder_active(self) -> bool:
         """Whether the arrow keys belong to the ladder, and in the lab to the choices below it."""
         return self._active == "ladder" and not self.why.has_focus
@@ -244,7 +249,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.has_class("-recorded"):
             self._progress.show(timeline)
             self._narration.show(timeline)
-        self._status.show(timeline, notes, self.status_message())
+        message = self.status_message()
+        self._status.show(timeline, notes, message)
+        self.set_class(timeline.story is not None and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline))
 
     def start_with(self, timeline: Timeline) -> None:
@@ -291,8 +298,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if timeline.is_single:
             nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
-        for_labels = LAB_LABEL_WIDTH if isinstance(timeline, LabTimeline) else DEFAULT_LABEL_WIDTH
-        columns = lay_out(nodes, width, for_labels=for_labels)
+        if isinstance(timeline, LabTimeline):
+            columns = lay_out(nodes, width, for_labels=LAB_LABEL_WIDTH)
+        else:
+            columns = lay_out_overview(nodes, width)
         if not columns.hidden:
             return columns
         rows = [*timeline.ladder().rungs]
@@ -366,7 +375,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def action_pane(self, step: int) -> None:
         """Activate the next or previous pane."""
-        panes = LAB_PANES if self.has_class("-lab") else PANES
+        panes = self.panes
         self.activate(panes[(panes.index(self._active) + step) % len(panes)])
 
     def activate(self, name: str) -> None:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
-from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
+from paxos_tui.console.widgets.line_table import LineTable, column
 from paxos_tui.picture.parts import Part
 
-NARROW = 46
+NARROW = 52
 """Pane width below which the disk type column is omitted."""
 
 
@@ -42,7 +42,7 @@ class DiskPane(LineTable):
         if width < NARROW:
             del parts[1]
         since = "never" if node.synced_at is None else f"{self.view.now - node.synced_at:.1f} s ago"
-        parts.append(Part(since[: remaining_width(parts, width)], "dim"))
+        parts.append(Part(since, "dim"))
         return parts
 
 

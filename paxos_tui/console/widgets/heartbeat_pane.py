@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
+from paxos_tui.picture.heads import STATUS_LABELS
 from paxos_tui.picture.heartbeats import heartbeat_clock, heartbeat_step, heartbeat_strip
 from paxos_tui.picture.parts import GLYPHS, Part
 
@@ -21,7 +22,7 @@ class HeartbeatPane(LineTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the names of the columns."""
-        return [column("node", 5), column("hears", 11), column("since", 7), Part("beats")]
+        return [column("node", 5), column("hears", 9), column("since", 7), Part("beats")]
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one node."""
@@ -35,7 +36,7 @@ class HeartbeatPane(LineTable):
             sender = "(primary)" if node.leads else "nobody"
         parts = [
             column(name, 5, "primary" if node.leads else "strong"),
-            column(node.standing.upper() if failed else sender, 11, "plain"),
+            column(STATUS_LABELS[node.standing][0] if failed else sender, 9, "plain"),
             column(since, 7, "down" if self._age(node) > 1.0 else "plain"),
         ]
         free = remaining_width(parts, width)

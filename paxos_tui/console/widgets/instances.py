@@ -68,6 +68,8 @@ class InstanceTable(LineTable):
 class Instances(InstanceTable):
     """A table of each instance's state, with one column per node."""
 
+    HEADING_MARGIN: ClassVar[int] = 0  # a rule runs to the edge
+
     columns: Columns = lay_out(["L1"], 80)
 
     def row_count(self) -> int:
@@ -112,7 +114,7 @@ class Instances(InstanceTable):
         """Return the row of one instance."""
         assert self.view is not None
         instance, which = self.instance_of_row(number)
-        columns = replace(self.columns, width=width - 1)  # nothing ends against the edge
+        columns = replace(self.columns, width=width)
         return instance_row(self.view, instance, columns, self.glyphs, which)
 
 
@@ -142,7 +144,7 @@ class NodeTable(InstanceTable):
         if instance > self.view.before_trace and not self.view.is_kept(instance):
             return [name, Part(GONE, "dim")]
         glyph, paint = cell_glyph(self.view, self.node, instance, self.glyphs)
-        free = max(1, width - 29)
+        free = max(1, width - 32)
         is_older = cell.state is CellState.UNSEEN and instance <= self.view.before_trace
         text = NOT_SEEN if is_older else value_text(cell.value, free)
         return [

@@ -268,7 +268,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         if pane.shows_elections or not pane.screen.has_class("-lesson"):
             if pane.screen.has_class("-single", "-low"):
                 panes.append("instance table")
-            panes += ["gap filling", "heartbeats"] if pane.in_lab else ["lists"]
+            panes += ["gap filling", "heartbeats"] if pane.in_lab else []
         for parts in (
             (legend, hint),
             (legend, "enter explains"),
@@ -277,7 +277,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
             ("enter explains",),
             (),
         ):
-            right = "  ".join((*parts, f"tab: {', '.join(panes)}"))
+            right = "  ".join((*parts, f"tab: {', '.join(panes)}" if panes else "l lists"))
             if cell_len(title + right) + 9 <= columns.width:
                 break
         return heading_rule(title, columns, right)

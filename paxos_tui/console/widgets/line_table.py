@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from rich.cells import cell_len
 from textual import events
@@ -14,11 +14,14 @@ from textual.scroll_view import ScrollView
 
 from paxos_engine import ClusterView
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
-from paxos_tui.picture.parts import Part
+from paxos_tui.picture.parts import Part, clipped
 from paxos_tui.text import fit
 
 if TYPE_CHECKING:
     from typing import Self
+
+MARGIN: Final = 1
+"""Cells that stay empty at the right edge."""
 
 
 class LineTable(ScrollView, Drawn, can_focus=True):
@@ -35,6 +38,8 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
     CHRONOLOGICAL: ClassVar = False
     """Whether row 0 is the newest. If so, it is shown at the bottom and the table follows it."""
+
+    HEADING_MARGIN: ClassVar[int] = MARGIN
 
     cursor: reactive[int] = reactive(0, repaint=False)
     follow: reactive[bool] = reactive(True, repaint=False)
@@ -88,9 +93,9 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     def set_titles(self, head: str, foot: str) -> None:
         """Set the border title and subtitle if they differ; neither is parsed as markup."""
         if head != self._titles[0]:
-            self.border_title = Content(head)
+            self.border_title = Content(f" {head} ")
         if foot != self._titles[1]:
-            self.border_subtitle = Content(foot) if foot else None
+            self.border_subtitle = Content(f" {foot} ") if foot else None
         self._titles = (head, foot)
 
     def drawable_size(self) -> Size:
@@ -104,14 +109,17 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         if y == 0:
             named = [
                 part if part.paint != "plain" else Part(part.text, "head")
-                for part in self.heading(width)
+                for part in self.heading(width - self.HEADING_MARGIN)
             ]
-            return DrawnLine(tuple(named))
+            return DrawnLine(tuple(clipped(named, width)))
         position = y - 1 + self.scroll_offset.y
         if position >= self._count:
             return DrawnLine()
         number = self._row_at(position)
-        return DrawnLine(tuple(self.row(number, width)), number == self.cursor and self.has_focus)
+        return DrawnLine(
+            tuple(clipped(self.row(number, width - MARGIN), width - MARGIN)),
+            number == self.cursor and self.has_focus,
+        )
 
     def rows_on_screen(self) -> list[int]:
         """Return the numbers of the rows that are scrolled into view."""
@@ -191,8 +199,8 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
 
 def column(text: str, width: int, paint: str = "plain") -> Part:
-    """Return `text` in exactly `width` cells and one space."""
-    return Part(type(text)(f"{fit(text, width)} "), paint)
+    """Return `text` in exactly `width` cells and two spaces."""
+    return Part(type(text)(f"{fit(text, width)}  "), paint)
 
 
 def remaining_width(parts: list[Part], width: int) -> int:

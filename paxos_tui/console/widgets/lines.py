@@ -10,11 +10,12 @@ from rich.text import Text
 
 from paxos_engine import Header, words
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
-from paxos_tui.picture.parts import Part, width_of
-from paxos_tui.picture.status import active_faults, names, status_sentences
+from paxos_tui.picture.parts import Part, clipped, width_of
+from paxos_tui.picture.status import active_faults, is_routine, names, standing, status_sentences
 from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
+from paxos_tui.timeline.verdict import SafetyVerdict
 
 MAX_MESSAGE_LINES: Final = 5
 
@@ -47,12 +48,7 @@ class TopLine(Line):
     def show(self, timeline: Timeline, hidden: Sequence[str] = ()) -> None:
         """Update the line, always keeping the verdict; the nodes in `hidden` have no column."""
         width = self.size.width
-        alarm = "alarm" if timeline.verdict.violation else "doubt"
-        verdict = Part(
-            Quoted(f" {visible(timeline.verdict.label, max(10, width - 30))} "),
-            "badge" if timeline.verdict.is_good else alarm,
-        )
-        title = Part(Quoted(f" {timeline.title} "), "title")
+        title, verdict = title_and_verdict(timeline.title, timeline.verdict, width)
         summary = Part(_cluster_summary(timeline.header), "plain")
         hints = [Part(f"{names(hidden)} not shown", "dim")] if hidden else []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
@@ -69,33 +65,51 @@ class TopLine(Line):
                 signals.append(Part(f" WRONG RULE: {timeline.wrong_rule} ", "alarm"))
         max_width = width - width_of([verdict])
         items = [summary, *signals, *hints]
-        for optional in (summary, *hints, *signals):
-            if width_of([title, *items]) + 2 * len(items) >= max_width:
+        more = Part("…", "doubt")
+        for optional in (summary, *hints, *signals, more):
+            if optional in items and width_of([title, *items]) + 2 * len(items) >= max_width:
                 items.remove(optional)
+                if optional in signals and more not in items:
+                    items.append(more)
         parts = [title, *(piece for part in items for piece in (Part("  "), part))]
-        self.set_parts([*parts, Part(" " * max(1, max_width - width_of(parts))), verdict])
+        self.set_parts([*parts, Part(" " * (max_width - width_of(parts))), verdict])
 
 
 class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
 
-    _wrapped: Sequence[Part] = ()  # the lines of a message that does not fit in one
+    _wrapped: Sequence[Sequence[Part]] = ()  # the lines of a message that does not fit in one
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return the status, or one line of a long message."""
-        if y < len(self._wrapped):
-            return DrawnLine(_fitted([Part(" "), self._wrapped[y]], width))
-        return super().line(y, width)
+        if not self._wrapped:
+            return super().line(y, width - 1)
+        return DrawnLine(_fitted(self._wrapped[y], width - 1) if y < len(self._wrapped) else ())
 
-    def _wrap(self, message: Part) -> None:
-        width, lines = self.size.width - 1, []
-        if 0 < width < cell_len(message.text):
-            lines = [line.plain for line in Text(message.text).wrap(self.app.console, width)]
-        if len(lines) > MAX_MESSAGE_LINES:
-            lines[MAX_MESSAGE_LINES - 1 :] = [" ".join(lines[MAX_MESSAGE_LINES - 1 :])]
+    def _set_wrapped(self, lines: Sequence[Sequence[Part]]) -> None:
         if len(lines) != len(self._wrapped):
             self.styles.height = len(lines) or 1
-        self._wrapped = [Part(Quoted(line), message.paint) for line in lines]
+        self._wrapped = lines
+
+    def _show_message(self, message: Part, timeline: Timeline, width: int) -> None:
+        """Show a message, and who leads and is down: always after a result, else if it fits."""
+        texts = [message.text]
+        if 0 < width < cell_len(message.text):
+            texts = [
+                line.plain.rstrip() for line in Text(message.text).wrap(self.app.console, width)
+            ]
+        if len(texts) > MAX_MESSAGE_LINES:
+            texts[MAX_MESSAGE_LINES - 1 :] = [" ".join(texts[MAX_MESSAGE_LINES - 1 :])]
+        lines = [[Part(" "), Part(Quoted(text), message.paint)] for text in texts]
+        if not isinstance(timeline, LabTimeline) and not timeline.is_single:
+            ways = [_spaced(sentences) for sentences in standing(timeline.view)]
+            room = width - cell_len(texts[-1]) - 1
+            if fitting := next((way for way in ways if width_of(way) <= room), None):
+                lines[-1] += [Part(" "), *fitting]
+            elif message.paint == "result":
+                lines.append(ways[0])
+        self._set_wrapped(lines if len(lines) > 1 else ())
+        self.set_parts(lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)])
 
     def show(self, timeline: Timeline, notes: Sequence[str], message: Part) -> None:
         """Update the line.
@@ -103,12 +117,13 @@ class StatusLine(Line):
         Args:
             timeline: the displayed run.
             notes: background activity, such as a workload or a failed recording.
-            message: a transient message that replaces everything else, unless it is empty.
+            message: a transient message that replaces the notes, unless it is empty.
         """
-        self._wrap(message)
+        width = self.screen.size.width - 2  # its own is 0 while the progress line covers it
         if message.text:
-            self.set_parts([Part(" "), _quoted(message)])
+            self._show_message(message, timeline, width)
             return
+        self._set_wrapped(())
         is_over = not (timeline.is_live or isinstance(timeline, LabTimeline)) and timeline.is_now
         leading, *others = status_sentences(timeline.view, is_over=is_over)
         redundant = [leading]
@@ -120,10 +135,31 @@ class StatusLine(Line):
             first += _lab_advice(timeline)
         if timeline.is_single:
             redundant, others = [], [_single_status(timeline)]
-        fitting = fit_sentences(first, redundant, others, self.size.width - 1)
-        self.set_parts(
-            [Part(" "), *(piece for part in fitting for piece in (_quoted(part), Part(" ")))]
-        )
+        if _width([*first, *redundant, *others]) > width:
+            others = [sentence for sentence in others if not is_routine(sentence)]
+        self.set_parts(_spaced(fit_sentences(first, redundant, others, width)))
+
+
+def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[Part, Part]:
+    """Fit both ends of the top line. A violation loses its details, then displaces the title."""
+    labels = [verdict.label]
+    if verdict.violation is not None:
+        labels.append(f"NOT SAFE: breaks '{verdict.violation.rule}'")
+    labels = [visible(label) for label in labels]
+    title = f" {title} "
+    label = next((text for text in labels if cell_len(title + text) + 3 <= width), "")
+    if not label and verdict.violation is not None:
+        title = ""
+        label = next((text for text in labels if cell_len(text) + 2 <= width), labels[-1])
+    label = visible(label or labels[0], width - 2 if label else max(10, width - 30))
+    paint = "badge" if verdict.is_good else "alarm" if verdict.violation else "doubt"
+    badge = Part(Quoted(f" {label} "), paint)
+    room = width - width_of([badge]) - 1
+    return Part(Quoted(title if cell_len(title) <= room else fit(title, room)), "title"), badge
+
+
+def _spaced(sentences: Iterable[Part]) -> list[Part]:
+    return [piece for sentence in sentences for piece in (Part(" "), _quoted(sentence))]
 
 
 def _lab_position(lab: LabTimeline) -> Part:
@@ -186,11 +222,4 @@ def _cluster_summary(header: Header) -> str:
 
 
 def _fitted(parts: Sequence[Part], width: int) -> tuple[Part, ...]:
-    fitted = []
-    for part in parts:
-        if width <= 0:
-            break
-        text = part.text if cell_len(part.text) <= width else fit(part.text, width)
-        fitted.append(Part(text, part.paint))
-        width -= cell_len(text)
-    return tuple(fitted)
+    return tuple(clipped(parts, width))

@@ -59,15 +59,15 @@ class MessageLogPane(LineTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the names of the columns."""
-        return [
+        parts = [
             column("time", 7),
             column("from  to", 8),
             column("kind", 9),
             column("instance", _slot_width(width)),
             column("number", 6),
             column("value", _value_width(width)),
-            Part("fate"),
         ]
+        return [*_shown_columns(parts, width), Part("fate")]
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one message."""
@@ -82,6 +82,7 @@ class MessageLogPane(LineTable):
             column(line.number, 6),
             column(visible(line.value, size), size, "chosen"),
         ]
+        parts = _shown_columns(parts, width)
         free = remaining_width(parts, width)
         fate = fate_text(line.fate, free - 2)
         parts.append(Part(fit(f"{glyph} {fate}", free), paint))
@@ -96,18 +97,26 @@ SHORT_KINDS = {
 }
 """Abbreviations for message kinds that are wider than their column."""
 
+NARROW = 72
+
 FATE_CELLS = 17
 """Minimum width of the fate column."""
 
 
+def _shown_columns(columns: list[Part], width: int) -> list[Part]:
+    """Return the columns before the fate; a narrow list omits the time and the number."""
+    _, nodes, kind, instance, _, value = columns
+    return columns if width >= NARROW else [nodes, kind, instance, value]
+
+
 def _slot_width(width: int) -> int:
     """Return the width of the instance column; wide panes fit a range of large numbers."""
-    return 12 if width >= 84 else 8
+    return 12 if width >= 90 else 8
 
 
 def _value_width(width: int) -> int:
     """Return the width of the value column: half the free cells, leaving `FATE_CELLS`."""
-    free = width - 37 - _slot_width(width)
+    free = width - (43 if width >= NARROW else 26) - _slot_width(width)
     return max(4, min(free // 2, free - FATE_CELLS))
 
 

@@ -68,7 +68,11 @@ class NarrationPane(Drawn):
             (Part("┃ ", "primary"), Part(Quoted(title), "primary"), Part(count, "dim")),
             *((Part("┃ ", "primary"), Part(Quoted(text), paint)) for text, paint in body),
         ]
-        self.styles.height = max(DEFAULT_LINES, len(self._lines))
+        usual = DEFAULT_LINES
+        if STANDARD_SCREEN <= self.screen.size.height < TALL_SCREEN and not is_over:
+            usual -= 1  # the message log keeps ten rows; a long text displaces the title
+            self._lines = self._lines[-usual:]
+        self.styles.height = max(usual, len(self._lines))
         self.refresh_changed()
 
     @property

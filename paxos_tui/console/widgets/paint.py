@@ -32,7 +32,7 @@ COLOURS: Final = {
 
 PAINTS: Final = (
     *COLOURS,
-    *("strong", "head", "key", "on", "cursor", "title", "badge", "doubt", "alarm"),
+    *("strong", "result", "head", "key", "on", "cursor", "title", "badge", "doubt", "alarm"),
 )
 
 

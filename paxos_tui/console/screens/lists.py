@@ -1,0 +1,80 @@
+"""The menu of lists, in which one letter opens each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from rich.text import Text
+from textual import events, on
+from textual.app import ComposeResult
+from textual.widgets import OptionList
+from textual.widgets.option_list import Option
+
+from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.widgets.options import FilterableOptionList
+
+ENTRIES: Final = {
+    "instances": ("i", "instance table", "what each node has of each instance"),
+    "hearts": ("h", "heartbeats", "whom each node hears, and when"),
+    "gaps": ("g", "gap filling", "every gap, and what filled it"),
+    "ladder": ("l", "message log", "one row for each round of messages"),
+    "log": ("m", "single messages", "each message, and what became of it"),
+    "node": ("n", "node", "the instances of the selected node"),
+    "disks": ("d", "disks", "what is written, and what is synced"),
+    "clients": ("c", "clients", "commands, retries and latency"),
+    "state": ("s", "state", "the keys and values of the store"),
+    "branches": ("b", "branches", "the runs that you have tried"),
+}
+"""Pane -> its letter, title and description."""
+
+
+class ListsScreen(DialogScreen[str | None]):
+    """Offers `panes`. The result is the name of one, or None after escape."""
+
+    def __init__(self, panes: Iterable[str]) -> None:
+        super().__init__()
+        self.is_busy = True
+        offered = {*panes}
+        self._entries = {name: entry for name, entry in ENTRIES.items() if name in offered}
+        self._by_letter = {entry[0]: name for name, entry in self._entries.items()}
+        self._list = FilterableOptionList(id="lists", markup=False)
+        self._list.border_title = "lists"
+        self._list.border_subtitle = "a letter opens its list   escape: back"
+        self._list.can_focus = False  # the screen handles all keys, so that they stay in order
+
+    def compose(self) -> ComposeResult:
+        """Show the menu."""
+        yield self._list
+
+    def on_mount(self) -> None:
+        """Fill the menu, then accept the keys that were pressed meanwhile."""
+        self._list.replace_options(
+            Option(Text.assemble((f"{letter}  {title:<17}", "bold"), text), id=name)
+            for name, (letter, title, text) in self._entries.items()
+        )
+        self._list.highlighted = 0
+        self.resume_input()
+
+    def expect(self, event: events.Event) -> None:
+        """Mark the menu busy if `event` closes it, as a letter does."""
+        super().expect(event)
+        self.is_busy |= isinstance(event, events.Key) and event.key in self._by_letter
+
+    def on_key(self, event: events.Key) -> None:
+        """Open a list, move, or cancel."""
+        event.stop()
+        if event.key in self._by_letter:
+            self.dismiss(self._by_letter[event.key])
+        elif event.key in ("up", "k"):
+            self._list.action_cursor_up()
+        elif event.key in ("down", "j"):
+            self._list.action_cursor_down()
+        elif event.key == "enter":
+            self.dismiss([*self._entries][self._list.highlighted or 0])
+        elif event.key == "escape":
+            self.dismiss(None)
+
+    @on(OptionList.OptionSelected)
+    def _pick(self, event: OptionList.OptionSelected) -> None:
+        self.dismiss(event.option.id)
