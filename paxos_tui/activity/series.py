@@ -64,6 +64,7 @@ class ActivitySeries:
         self._pending: OrderedDict[_CommandKey, float] = OrderedDict()  # oldest first
         self._outages: list[Outage] = []
         self._stall: Outage | None = None  # since the last answer, while commands wait
+        self._last_fault_at = 0.0
         self._hole_at: float | None = None  # up to when the last hole is marked
         self._unseen_commands: set[_CommandKey] = set()  # pending, but submitted at an unknown time
         self._unseen_clients: set[str] = set()  # their events do not reach the trace
@@ -194,8 +195,9 @@ class ActivitySeries:
 
     def _on_fault(self, entry: ev.Entry, event: ev.Event) -> None:
         interval, stall = self._current(), self._stall
-        if stall is not None and self.end > stall.start:
-            stall.causes = self._causes(stall)
+        if stall is not None and self.end > max(stall.start, self._last_fault_at):
+            stall.causes = self._causes(stall)  # of the state that ends here, if it lasted
+        self._last_fault_at = self.end
         if (mark := self._faults.apply(entry, self.end)) is not None:
             interval.add_mark(mark)
             if stall is not None:

@@ -55,7 +55,7 @@ class ActivityStrip(Drawn):
     def _window_for(self, timeline: Timeline, cells: int) -> ActivityWindow:
         series, end = timeline.activity, min(timeline.latest.now, MAX_SECONDS)
         is_recent = timeline.is_live and timeline.view.now >= int(end) - cells
-        is_final = not timeline.is_growing and timeline.is_indexed
+        is_final = not (timeline.is_live or timeline.is_growing) and timeline.is_indexed
         key = (series, int(end), is_final, cells, is_recent)
         if self._window is None or key != self._window_key:
             choose = ActivityWindow.recent if is_recent else ActivityWindow.whole_run
