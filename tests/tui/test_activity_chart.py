@@ -1,0 +1,207 @@
+"""The activity strip, the enlarged chart and `replay --chart`."""
+
+from __future__ import annotations
+
+import json
+import math
+import random
+from collections.abc import Sequence
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+from textual.geometry import Size
+
+from paxos_engine import Entry
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.values import Command, ProposalNumber
+from paxos_engine.trace.recording.json_codec import to_line
+from paxos_tui.activity.window import ActivityWindow
+from paxos_tui.console.screens.chart import ActivityChart, ChartScreen
+from paxos_tui.console.widgets.activity_strip import ActivityStrip
+from paxos_tui.picture.activity_chart import ActivityChartPicture, plot_cells
+from paxos_tui.picture.activity_strip import ActivityStripPicture, strip_cells
+from paxos_tui.picture.activity_text import explain_interval, interval_summary
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of, width_of
+from tests.tui.activity_runs import HEADER, RunBuilder, failover, series_of
+from tests.tui.command import call
+from tests.tui.driving import TRACES, lines_of, open_trace, timeline_of
+
+
+def saved(tmp_path: Path, entries: Sequence[Entry]) -> str:
+    path = tmp_path / "run.jsonl"
+    path.write_bytes(b"".join(map(to_line, entries)))
+    return str(path)
+
+
+def strip(run: RunBuilder, glyphs: Glyphs = GLYPHS, cursor: int | None = None) -> list[str]:
+    window = ActivityWindow.recent(series_of(run.entries), 12, strip_cells(26))
+    return [*map(text_of, ActivityStripPicture(window, 26, cursor, glyphs).lines(3, "T"))]
+
+
+def test_the_strip_shows_a_failover_without_colour() -> None:
+    assert strip(failover()) == [
+        "··▃▃▃▃__▇▃▃▃ 10 answers/s",
+        "··▁▁▁▁▆▇█▁▁▁ 2 ms wait",
+        "★     ▼ ★    T chart",
+    ]
+    assert strip(failover(), ASCII, cursor=7) == [
+        "..----__#--- 0 answers/s",
+        "..----=##--- 2 s wait",
+        "*     v^*    T chart",
+    ]
+
+
+def test_the_strip_shows_missing_events_as_neither_quiet_nor_an_outage() -> None:
+    run = RunBuilder().command(1.5, 0.002).command(3.5, 2).add(9.5, "A1", ev.TimerRanOut(()))
+    answers, waits, _ = strip(run.add(9.5, "trace", ev.Skipped(5)))
+    assert (answers, waits) == ("·▇·__▇···??? ? answers/s", "·▁·▆▇█···??? ? wait")
+
+
+def test_marks_of_one_interval_stand_side_by_side() -> None:
+    run = RunBuilder().add(2.1, "L2", ev.Failed()).leads(2.6, "L1")
+    run.plan(11.1, profile="lossy").add(11.2, "L2", ev.Recovered())
+    assert strip(run)[2] == "  ▼★      ~+ T chart"
+
+
+def test_answers_have_the_colour_of_their_primary() -> None:
+    window = ActivityWindow.recent(series_of(failover().entries), 12, 12)
+    answers, *_ = ActivityStripPicture(window, 26, None, GLYPHS).lines(3, "T")
+    assert [part.paint for part in answers[1:4]] == ["primary", "down", "other-primary"]
+
+
+def hostile_entries(rng: random.Random) -> list[Entry]:
+    """Return events in any order, with absurd times and control characters."""
+    names = ("C1", "L1", "A1", "\x1b[2J")
+
+    def seconds() -> float:
+        absurd = rng.choice((-1.0, 0.0, 1e-300, 1e7, 1e300, math.inf, math.nan))
+        return absurd if rng.random() < 0.05 else 10 ** rng.uniform(-4, 2)
+
+    def event() -> ev.Event:
+        name, n = rng.choice(names), rng.randrange(3)
+        return rng.choice(
+            (
+                ev.Submitted("C1", n, Command("C1", n, "x")),
+                ev.Retried("C1", n, name, ""),
+                ev.Answered("C1", n, 1, "", rng.choice(("chosen", "unknown")), seconds()),
+                rng.choice((ev.Failed(name), ev.Crashed.by_exit(name), ev.Recovered())),
+                rng.choice((ev.BecamePrimary(ProposalNumber(1, 1), ""), ev.Skipped(n, name))),
+                ev.FaultsChanged({"profile": name, "cuts": [[name, "A1"]] * n}, name),
+            )
+        )
+
+    events = [(seconds(), rng.choice(names), event()) for _ in range(rng.randrange(20))]
+    return [Entry(seq, *each) for seq, each in enumerate([(0.0, "cluster", HEADER), *events])]
+
+
+@pytest.mark.parametrize("count", [40, pytest.param(1_000, marks=pytest.mark.soak)])
+def test_any_events_give_a_chart_that_fits(count: int) -> None:
+    for seed in range(count):
+        assert_chart_fits(random.Random(seed))
+
+
+def assert_chart_fits(rng: random.Random) -> None:
+    entries, width, height = hostile_entries(rng), rng.randint(40, 200), rng.randint(9, 50)
+    series = series_of(entries)
+    window = ActivityWindow.whole_run(series, 0, plot_cells(width))
+    chart = ActivityChartPicture(window, width, GLYPHS, cursor=0)
+    lines = chart.lines(height)
+    assert len(lines) == height
+    small = ActivityWindow.whole_run(series, 0, strip_cells(width))
+    lines += [*chart.legend(), *ActivityStripPicture(small, width, 0, GLYPHS).lines(4, "T")]
+    assert all(width_of(line) <= width for line in lines)
+    texts = [*map(text_of, lines)]
+    for at in range(len(window.intervals)):
+        texts += [*interval_summary(window, at), *explain_interval(window, at)]
+    assert all(text.isprintable() for text in texts)
+
+
+async def test_the_chart_moves_the_cursor_and_explains_an_outage() -> None:
+    async with open_trace("adversarial", (80, 24)) as console:
+        app = console.app
+        widget = app.main.query_one(ActivityStrip)
+        outage = app.timeline.activity.outages(0)[0]
+        x = lines_of(widget)[2].index("~")
+        await console.pilot.click(widget, (x, 0))
+        await console.until(lambda: isinstance(app.timeline.entry.event, ev.FaultsChanged))
+        await console.pilot.click(widget, (x - 2, 1))
+        await console.until(lambda: "↑" in lines_of(widget)[2][:x])
+        assert app.timeline.view.now < outage.start
+
+        await console.press("T")
+        await console.until(lambda: isinstance(app.screen, ChartScreen))
+        chart = app.screen.query_one(ActivityChart)
+        await console.press("down", "right", "right", "enter")
+        text = " ".join(" ".join(lines_of(chart)).split())
+        assert f"No answer for {outage.seconds * 1000:.0f} ms, from {outage.start:.3f} to" in text
+        assert "A fault was on: network is hostile." in text
+        await console.close()
+        await console.until(lambda: outage.start < app.timeline.view.now < outage.end)
+
+
+def test_the_strip_of_a_live_cluster_changes_once_a_second(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ActivityStrip, "size", Size(32, 3))
+    repaints = Mock()
+    monkeypatch.setattr(ActivityStrip, "refresh_changed", repaints)
+    timeline, widget = timeline_of(failover().entries), ActivityStrip(GLYPHS)
+    timeline.is_live = timeline.cursor.follows = True
+    while not timeline.is_indexed:
+        timeline.cursor.index.advance(1)
+        widget.show(timeline)
+    assert repaints.call_count == 11  # the seconds with events: 0, and 2 to 11
+
+
+def test_replay_prints_the_chart_with_axes_and_outages(tmp_path: Path) -> None:
+    done = call("replay", saved(tmp_path, failover().entries), "--chart", "--width=60", "--ascii")
+    assert (done.returncode, done.stderr) == (0, "")
+    assert done.stdout.isascii()
+    assert max(map(len, done.stdout.splitlines())) <= 60
+    for words in ("100 answers in 12 s, 1 outage", "20/s +", "100 ms +", "vL2", "10 s", "% p99"):
+        assert words in done.stdout
+    assert "No answer for 2.5 s" in done.stdout
+
+
+def test_the_json_series_agrees_with_the_lines_of_the_file() -> None:
+    path = TRACES / "adversarial.jsonl"
+    lines = [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()]
+    answered = [line for line in lines if line["event"] == "answered"]
+    found = json.loads(call("replay", str(path), "--chart", "--json").stdout)
+    assert found["complete"]
+    assert found["total"]["answers"] == len(answered) > 0
+    assert found["total"]["p99"] == pytest.approx(max(line["seconds"] for line in answered), 1e-5)
+    for each in found["intervals"]:
+        assert each["answers"] == sum(each["start"] <= line["t"] < each["end"] for line in answered)
+
+
+@pytest.mark.parametrize(
+    "kind", ["empty", "foreign", "header only", "cut", "hole", "late", "unknown event", "absent"]
+)
+def test_bad_recordings_are_treated_as_by_ladder(tmp_path: Path, kind: str) -> None:
+    lines = (TRACES / "load.jsonl").read_bytes().splitlines(keepends=True)
+    contents = {
+        "empty": [],
+        "foreign": [b'{"a": 1}\n'],
+        "header only": lines[:1],
+        "cut": [*lines[:90], lines[90][:20]],
+        "hole": lines[:50] + lines[90:],
+        "late": lines[:1] + lines[90:],
+        "unknown event": [*lines[:9], b'{"seq": 9, "t": 1, "node": "L1", "event": "new"}\n'],
+    }
+    path = tmp_path / "bad.jsonl"
+    if kind in contents:
+        path.write_bytes(b"".join(contents[kind]))
+    expected = call("replay", str(path), "--ladder")
+    for flags in ((), ("--json",)):
+        done = call("replay", str(path), "--chart", *flags)
+        assert (done.returncode, done.stderr) == (expected.returncode, expected.stderr)
+    if done.stdout:
+        assert json.loads(done.stdout)["complete"] == (done.returncode == 0)
+
+
+@pytest.mark.parametrize(
+    "flags", ["--json", "--chart --ladder", "--chart --instance 1", "--chart --json --width 80"]
+)
+def test_options_that_would_have_no_effect_are_refused(flags: str) -> None:
+    done = call("replay", str(TRACES / "load.jsonl"), *flags.split())
+    assert (done.returncode, done.stdout, done.stderr.count("\n")) == (2, "", 1)
