@@ -2,7 +2,8 @@
 
 from paxos_engine.journal.checkpoints import Checkpoints
 from paxos_engine.journal.throttle import Throttle
-from paxos_engine.ladder.labels import LabelPart, message_label, row_label
+from paxos_engine.ladder.label_parts import LabelPart
+from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rows import Row, RowMessage
 
 Letter = RowMessage

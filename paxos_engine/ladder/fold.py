@@ -126,6 +126,7 @@ class Ladder:
             **dict.fromkeys((ev.Answered, ev.SessionOpened), (clients.on_answered,)),
             ev.HeartbeatHeard: (leaders.on_heartbeat,),
             ev.Suspected: (leaders.on_suspected,),
+            ev.Prepared: (leaders.on_prepared,),
             ev.BecamePrimary: (leaders.on_primary,),
             ev.Yielded: (leaders.on_yielded,),
             ev.FellSilent: (leaders.on_fell_silent,),

@@ -5,36 +5,32 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from operator import attrgetter
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final
 
-from paxos_engine.ladder.rounds import requested_keys
+from paxos_engine.ladder.label_parts import (
+    MAX_LISTED,
+    Brevity,
+    LabelPart,
+    chosen_part,
+    format_instances,
+    format_nodes,
+    format_range,
+    instance_count,
+    instances_part,
+    text_of,
+)
+from paxos_engine.ladder.reply_labels import (
+    Receipts,
+    accepted_label,
+    missing_parts,
+    promise_label,
+    report_parts,
+)
+from paxos_engine.ladder.rounds import RESPONSE_KINDS, requested_keys
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
-from paxos_engine.roles.messages import AcceptedReport, Prepare, PreVoteReply, Promise, Redirect
+from paxos_engine.roles.messages import Prepare, PreVoteReply, Redirect
 from paxos_engine.trace.event_text import LOSSES
-from paxos_engine.trace.value_text import words
 from paxos_engine.trace.wording import counted
-
-Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
-"""The semantic category of a label part, which selects its style."""
-
-
-class LabelPart(NamedTuple):
-    """One part of a row's label, without a trailing space.
-
-    Args:
-        text: the full text.
-        tone: the category, for styling.
-        short: the text for narrow layouts; empty to omit the part, None if it has no short form.
-    """
-
-    text: str
-    tone: Tone
-    short: str | None = None
-
-
-MAX_LISTED: Final = 4
-"""The maximum number of values that a label lists individually."""
 
 DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
 
@@ -46,43 +42,62 @@ NOT_REPORTED: Final = "no promise reported a value"
 """Why a leader proposes a value that no client has just asked for."""
 
 
-def row_label(rung: Row, acceptors: int = 0, at: int = NOW) -> list[LabelPart]:
+def row_label(
+    rung: Row, acceptors: int = 0, at: int = NOW, brevity: Brevity = Brevity.FULL
+) -> list[LabelPart]:
     """Return the label of a row as of entry `at`.
 
     Args:
         rung: the row.
         acceptors: the number of acceptors, for counts such as "3 of 5".
         at: the sequence number of the entry.
+        brevity: how tersely replies and violations are worded.
     """
     if not rung.is_round:
-        return [*_event(rung)]
+        return [*(_violation(rung, brevity) if rung.what == "violation" else _event(rung))]
     messages = [*rung.until(at)]
     match rung.what:
         case "request":
             return [*_request(rung, messages, at), *_in_flight(rung, rung.links(at), at)]
         case "arrival":
-            return [*_arrival(rung, messages)]
-        case "prepare":
-            parts = _prepare(rung)
-        case "accept":
-            parts = _accept(rung, messages)
+            return [*_arrival(rung, messages, brevity)]
         case "accepted":
-            parts = _accepted(rung, messages, acceptors, at)
+            return [*accepted_label(rung, acceptors, at, brevity)]
         case "promise":
-            parts = _promise(rung, messages, acceptors, at)
+            return [*promise_label(rung, acceptors, at, brevity)]
+    return _with_fates(rung, _content(rung, messages), at, brevity)
+
+
+def _content(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
+    match row.what:
+        case "prepare":
+            return _prepare(row)
+        case "accept":
+            return _accept(row, messages)
         case "reply":
-            parts = _reply(rung)
+            return _reply(row)
         case "pre-vote-reply":
-            parts = _pre_vote_reply(rung, messages)
+            return _pre_vote_reply(row, messages)
         case "redirect":
-            parts = _redirect(rung, messages)
-        case _:
-            parts = _other(rung)
-    links = rung.links(at)
-    if messages and not links and rung.what != "accepted":
-        down = {message.to for message in messages}
-        return [*parts, LabelPart(f"{_names(down)} {'are' if len(down) > 1 else 'is'} down", "why")]
-    return [*parts, *_in_flight(rung, links, at), *_lost(links, at)]
+            return _redirect(row, messages)
+    return _other(row)
+
+
+def _with_fates(row: Row, parts: Iterable[LabelPart], at: int, brevity: Brevity) -> list[LabelPart]:
+    """Add to a label which of the row's messages have not arrived."""
+    if row.what in RESPONSE_KINDS:
+        missing = [*missing_parts(row, Receipts.of(row, at), brevity)]
+        # What a reply says matters less than that it has not arrived.
+        return [*(_optional(it) if missing and brevity else it for it in parts), *missing]
+    links = row.links(at)
+    if not links and (down := {message.to for message in row.until(at)}):
+        verb = "are" if len(down) > 1 else "is"
+        return [*parts, LabelPart(f"{format_nodes(down)} {verb} down", "why")]
+    return [*parts, *_in_flight(row, links, at), *_lost(links, at)]
+
+
+def _optional(part: LabelPart) -> LabelPart:
+    return part._replace(short="") if part.tone == "why" else part
 
 
 def message_label(letter: RowMessage, at: int = NOW, now: float | None = None) -> list[LabelPart]:
@@ -107,16 +122,10 @@ def message_label(letter: RowMessage, at: int = NOW, now: float | None = None) -
         why = f"{letter.to} is down" if down else LOSSES.get(letter.why, letter.why)
         parts.append(LabelPart(f"lost: {why}", "wrong"))
     else:
-        parts.append(LabelPart(f"refused: {letter.why}", "wrong"))
+        parts.append(LabelPart(f"dropped as invalid: {letter.why}", "wrong"))
     if letter.twice:
         parts.append(LabelPart("and a second time", "why"))
     return parts
-
-
-def _names(nodes: Iterable[str]) -> str:
-    """Return nodes in the order of their columns, or their count if they are many."""
-    names = sorted({*nodes}, key=lambda name: (name.startswith("A"), len(name), name))
-    return ", ".join(names) if len(names) <= MAX_LISTED + 1 else f"{len(names)} nodes"
 
 
 def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart]:
@@ -130,17 +139,18 @@ def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart
     if len(in_flight) == len(links):
         yield LabelPart("in flight", "why")
     elif len(in_flight) == sum(message.to in receivers for message in links):
-        yield LabelPart(f"in flight to {_names(message.to for message in in_flight)}", "why", "")
+        yield LabelPart(
+            f"in flight to {format_nodes(message.to for message in in_flight)}", "why", ""
+        )
     else:
         yield LabelPart(
-            f"in flight from {_names(message.sender for message in in_flight)}", "why", ""
+            f"in flight from {format_nodes(message.sender for message in in_flight)}", "why", ""
         )
 
 
 _NOUNS: Final = {
     "reply": "answer",
-    "nack": "refusal",
-    "compacted": "refusal",
+    "compacted": "snapshot notice",
     "pre-vote-reply": "pre-vote answer",
     "catch-up-request": "request for",
     "catch-up-reply": "catch-up",
@@ -148,12 +158,12 @@ _NOUNS: Final = {
 """Message kind -> its noun in an arrival row, where the two differ."""
 
 
-def _arrival(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
+def _arrival(row: Row, messages: list[RowMessage], brevity: Brevity) -> Iterator[LabelPart]:
     yield LabelPart(_NOUNS.get(row.kind, row.kind), "what")
     if row.kind in ("prepare", "promise"):
-        yield LabelPart(str(row.number), "number")
+        yield LabelPart(str(row.number), "number", "" if row.kind == "promise" else None)
     elif row.instances:
-        yield _instances(row)
+        yield instances_part(row)
     if row.kind in ("request", "accept"):
         yield _values(row)
     if row.kind in ("accept", "accepted", "nack"):
@@ -162,6 +172,12 @@ def _arrival(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
         yield LabelPart("arrives again", "count")
     else:
         yield LabelPart("arrives late", "count", "arrives")
+    if row.kind in ("promise", "accepted"):
+        senders = f"from {format_nodes(message.sender for message in messages)}"
+        is_optional = row.kind == "accepted" or brevity >= Brevity.COUNTS
+        yield LabelPart(senders, "count", "" if is_optional else None)
+        for part in report_parts(messages, single=row.single):
+            yield _optional(part) if brevity >= Brevity.COUNTS else part
     if times := sorted({round(message.t, 3) for message in messages}):
         yield LabelPart(f"{'first ' if len(times) > 1 else ''}sent at {times[0]:.3f}", "why", "")
 
@@ -169,48 +185,21 @@ def _arrival(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
 def _prepare(row: Row) -> Iterator[LabelPart]:
     yield LabelPart("prepare", "what")
     yield LabelPart(str(row.number), "number")
-    if isinstance(body := row.letters[0].body, Prepare):
-        asked = _range(body.cursor, body.last)
+    if row.single:
+        yield LabelPart("asks what was accepted", "why", "")
+    elif isinstance(body := row.letters[0].body, Prepare):
+        asked = format_range(body.cursor, body.last)
         yield LabelPart(f"asks what was accepted {asked}", "why", asked.replace("in ", "for "))
 
 
-def _range(first: int, last: int | None) -> str:
-    if last is None:
-        return f"from #{first} on"
-    return f"in #{first}" if first == last else f"in #{first} to #{last}"
-
-
 def _lost(links: list[RowMessage], at: int) -> Iterator[LabelPart]:
-    """Label the lost message, or the number lost, unless all were lost."""
+    """Label the lost message, or the number lost."""
     lost = [message for message in links if message.fate_at(at) == "lost"]
-    if 0 < len(lost) < len(links):
+    if lost and len(lost) == len(links):
+        yield LabelPart("all lost" if len(lost) > 1 else "lost", "wrong")
+    elif lost:
         one = f"{lost[0].sender} to {lost[0].to} lost"
         yield LabelPart(one if len(lost) == 1 else f"{len(lost)} messages lost", "why", "")
-
-
-def format_instances(row: Row) -> str:
-    """Format a row's instances as `#4` or `#4 to #9`; empty if it has none."""
-    spans = [f"#{low}" if low == high else f"#{low} to #{high}" for low, high in row.instances]
-    if len(spans) > MAX_LISTED:
-        first, last = row.instances[0][0], row.instances[-1][1]
-        return f"{_count(row):,} instances between #{first} and #{last}"
-    return ", ".join(spans)
-
-
-def _count(row: Row) -> int:
-    return sum(high - low + 1 for low, high in row.instances)
-
-
-def _instances(row: Row) -> LabelPart:
-    every = format_instances(row)
-    short = f"{_count(row):,} instances"
-    is_shorter = len(row.instances) > 1 and len(short) < len(every)
-    return LabelPart(every, "number", short if is_shorter else None)
-
-
-def text_of(value: str | bytes) -> str:
-    """Return a submitted value as text, escaping bytes that are not UTF-8."""
-    return value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
 
 
 def _seconds(seconds: float) -> str:
@@ -270,13 +259,13 @@ def _values(row: Row) -> LabelPart:
     if row.count == 1 or (named and row.count <= MAX_LISTED):
         return LabelPart(named, "value")
     if row.instances:
-        return LabelPart(f"({_count(row):,} values)", "value", "")
+        return LabelPart(f"({instance_count(row):,} values)", "value", "")
     return LabelPart(f"{row.count:,} commands", "value")
 
 
 def _accept(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
     yield LabelPart("accept again" if row.again else "accept", "what")
-    yield _instances(row)
+    yield instances_part(row)
     yield _values(row)
     yield LabelPart(str(row.number), "number", "")
     if row.again and row.count == 1 and (tries := _tries(messages)) > 1:
@@ -288,110 +277,12 @@ def _accept(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
         yield LabelPart(row.why, "wrong" if row.wrong else "why", short)
 
 
-def _accepted(row: Row, messages: list[RowMessage], acceptors: int, at: int) -> Iterator[LabelPart]:
-    yield LabelPart("accepted", "what")
-    yield _instances(row)
-    until = min(at, row.told)
-    counts = {tally.until(until) for tally in row.tallies}
-    chosen = row.chosen_until(until)
-    all_lost = bool(messages) and all(message.fate_at(at) == "lost" for message in messages)
-    if counts == {0}:
-        yield LabelPart("not on disk yet", "why")
-    elif len(counts) == 1:  # else some of its instances have more votes than others
-        count = max(counts)
-        text = f"{count} of {acceptors}" if acceptors else counted(count, "vote")
-        # In a narrow row the count gives way, so that CHOSEN is never cut.
-        crowded = chosen and (
-            all_lost or row.second or len(format_instances(row)) > len("#2 to #6")
-        )
-        short = f"{count}/{acceptors}" if 0 < acceptors < 10 else str(count)
-        yield LabelPart(text, "count", "" if crowded else short)
-    if chosen:
-        yield _chosen(row, chosen)
-    elif 0 < row.quorum <= min(counts, default=0):
-        yield LabelPart("already chosen", "why", "")
-    if all_lost:
-        yield LabelPart("no leader receives it", "wrong", "all lost")
-
-
-def _chosen(row: Row, count: int) -> LabelPart:
-    """Return the CHOSEN badge, with a count if only some of the row's instances are chosen."""
-    if row.second:
-        return LabelPart("[A SECOND VALUE IS CHOSEN]", "wrong", "[SECOND VALUE]")
-    return LabelPart("[CHOSEN]" if count >= _count(row) else f"[{count:,} CHOSEN]", "chosen")
-
-
-def _promise(row: Row, messages: list[RowMessage], acceptors: int, at: int) -> Iterator[LabelPart]:
-    yield LabelPart("promise", "what")
-    for tally in row.tallies if acceptors else ():
-        yield LabelPart(f"{tally.until(min(at, row.told))} of {acceptors}", "count", "")
-    promises = [message.body for message in messages if isinstance(message.body, Promise)]
-    asked = promises[0].first if promises else 1
-    dropped = max((promise.compacted for promise in promises), default=0)
-    reported = _reported(messages, promises, max(asked, dropped + 1))
-    if dropped < asked:
-        yield from reported
-        return
-    # This matters most: the leader needs a snapshot before it may propose anything.
-    yield LabelPart(f"has dropped up to #{dropped}", "why")
-    yield LabelPart(" ".join(part.text for part in reported), "why", "")
-
-
-def _reported(
-    messages: list[RowMessage], promises: list[Promise], start: int
-) -> Iterator[LabelPart]:
-    """Label the reported votes from `start` on, preferring an instance with two values."""
-    reports: dict[int, dict[str, AcceptedReport]] = {}
-    for message in messages:
-        for report in message.body.reported if isinstance(message.body, Promise) else ():
-            reports.setdefault(report.instance, {})[message.sender] = report
-    if not reports:
-        last = promises[0].last if promises else None
-        if last is None or start <= last:
-            yield LabelPart(f"nothing accepted {_range(start, last)}", "why", "nothing accepted")
-        return
-    disputed = [at for at, by in reports.items() if len({it.value for it in by.values()}) > 1]
-    votes = reports[min(disputed or reports)]
-    best = max(votes.values(), key=attrgetter("number"))
-    reporters = {name for name, report in votes.items() if report == best}
-    if not disputed:
-        who = (
-            "" if reporters == {message.sender for message in messages} else f"{_names(reporters)} "
-        )
-        yield LabelPart(f"{who}had accepted", "why", "reports")
-    yield LabelPart(f"#{best.instance}", "number")
-    yield LabelPart(text_of(words(best.value)), "value")
-    yield LabelPart(str(best.number), "number", "")
-    if disputed:
-        yield LabelPart(f"from {_names(reporters)}", "number", "")
-        yield from _outranked({name: it for name, it in votes.items() if it.value != best.value})
-    if len(reports) > 1:
-        yield LabelPart(f"and {len(reports) - 1:,} more", "why")
-
-
-def _outranked(votes: dict[str, AcceptedReport]) -> Iterator[LabelPart]:
-    """Label the highest-numbered outranked vote, with the acceptors that reported its value."""
-    best = max(votes.values(), key=attrgetter("number"))
-    reporters = [name for name, report in votes.items() if report.value == best.value]
-    yield LabelPart("outranks", "count", "beats")
-    yield LabelPart(text_of(words(best.value)), "value")
-    if all(votes[name] == best for name in reporters):
-        yield LabelPart(str(best.number), "number", "")
-    yield LabelPart(
-        f"from {_names(reporters)}",
-        "number",
-        f"({len(reporters)} votes)" if len(reporters) > 1 else "",
-    )
-    if len(reporters) < len(votes):
-        yield LabelPart("and others", "why")
-
-
 def _reply(row: Row) -> Iterator[LabelPart]:
     what = "answers" if row.count > 1 else "answer"
     yield LabelPart(f"{what} again" if row.again else what, "what", what)
     if len(row.instances) > 1:
         yield LabelPart("for", "what")
-    yield _instances(row)
+    yield instances_part(row)
     if row.count == 1:
         yield LabelPart(text_of(row.subject), "value")
     if row.seconds:
@@ -412,7 +303,7 @@ def _pre_vote_reply(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]
 
 _PHRASES: Final = {
     "pre-vote": ("asks who is primary", "heartbeats are missing"),
-    "nack": ("refuses", ""),
+    "nack": ("nack", ""),
     "decision": ("says that", ""),
     "catch-up-request": ("asks what was chosen in", ""),
     "catch-up-reply": ("sends what was chosen in", ""),
@@ -445,17 +336,46 @@ def _other(row: Row) -> Iterator[LabelPart]:
     if row.what == "nack":
         yield LabelPart(f"for {format_instances(row)}", "number", "")
     elif row.instances:
-        yield _instances(row)
+        yield instances_part(row)
     if row.what == "decision":
-        yield LabelPart("is chosen" if _count(row) == 1 else "are chosen", "what")
+        yield LabelPart("is chosen" if instance_count(row) == 1 else "are chosen", "what")
     elif why := row.why or suffix:
         yield LabelPart(why, "why")
 
 
-_DETAILS: Final = re.compile(
-    r"C\d+#\d+ (?=')| in its promise of \d+\.L\d+| under \d+\.L\d+| a proposal numbered"
+_ABBREVIATIONS: Final = (
+    (r" in its promise of \d+\.L\d+| under \d+\.L\d+(?!:)| a proposal numbered| \(message .*", ""),
+    (r"(?:complete|distinct) (?=promise|acceptor)", ""),
+    (r"instance (?=\d)", "#"),
+    (r", although(?: it\b)?", " but"),
+    (r"another value (?=was|is)", "another "),
 )
-"""The parts of a violation that a narrow row omits, so that the contradiction still fits."""
+"""The details of a violation that a narrow row omits, so that the contradiction still fits."""
+
+_QUOTED: Final = re.compile(r"""(?<= )('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
+
+
+def _violation(row: Row, brevity: Brevity) -> Iterator[LabelPart]:
+    """Label a violation: in full, then without details, and at last by the name of its rule."""
+    text = text_of(row.subject)
+    if brevity is Brevity.FULL:
+        yield LabelPart(f"RULE BROKEN: {text}", "wrong")
+        return
+    yield LabelPart("RULE BROKEN:", "wrong")
+    if brevity is Brevity.SIGNS and row.violation is not None:
+        yield LabelPart(row.violation.rule, "what")
+        return
+    pieces = _QUOTED.split(text)
+    values = pieces[1::2]
+    for position, piece in enumerate(pieces):
+        if position % 2:
+            yield LabelPart(piece, "value")
+            continue
+        # Equal values differ only in the ids of their commands.
+        short = re.sub(r"C\d+#\d+ $", "", piece) if len({*values}) == len(values) else piece
+        for pattern, replacement in _ABBREVIATIONS:
+            short = re.sub(pattern, replacement, short)
+        yield LabelPart(short.strip(), "what")
 
 
 def _event(row: Row) -> Iterator[LabelPart]:
@@ -463,12 +383,9 @@ def _event(row: Row) -> Iterator[LabelPart]:
         case "network":
             text = text_of(row.subject)
             yield LabelPart(text, "what", text.replace("network splits  ", "split: "))
-        case "violation":
-            text = f"RULE BROKEN: {text_of(row.subject)}"
-            yield LabelPart(text, "wrong", _DETAILS.sub("", text).replace(", although it", " but"))
         case "chosen":
-            yield _instances(row)
-            yield _chosen(row, 1)
+            yield instances_part(row)
+            yield chosen_part(row, 1)
             yield LabelPart(f"{row.node} goes down before it can tell anybody", "wrong")
         case "missing":
             events = counted(row.count, "event is", plural="events are")
@@ -478,7 +395,7 @@ def _event(row: Row) -> Iterator[LabelPart]:
             yield LabelPart(row.why, "why")
         case "misses":
             yield LabelPart(f"{row.node} is missing", "what")
-            yield _instances(row)
+            yield instances_part(row)
             yield LabelPart("later ones are known", "why", "")
         case what:
             short = what.partition(" to leaders")[0]

@@ -26,6 +26,7 @@ class LeaderRows:
 
     def on_suspected(self, entry: ev.Entry, event: ev.Suspected) -> None:
         """Add a row for a leader that tries to lead, with the reason."""
+        self._table.is_single = False
         heard = self._last_heartbeat.get(entry.node)
         why = "it hears no other leader" if entry.node in self._led else "there was no primary yet"
         if heard is not None:
@@ -34,6 +35,11 @@ class LeaderRows:
             if silent < Timing().election_timeout:  # probably forced; the event does not say
                 why = f"it wants to replace {heard[1]}"
         self._table.add_event_row(entry, "tries to lead", why=why)
+
+    def on_prepared(self, entry: ev.Entry, event: ev.Prepared) -> None:
+        """Recognise the textbook case: only there does a takeover begin without an election."""
+        if self._table.is_single is None:
+            self._table.is_single = event.reason == "takeover" and event.from_instance == 1
 
     def on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
         """Add a row for a new primary."""
@@ -81,4 +87,5 @@ class LeaderRows:
     def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         """Assume that heartbeats and takeovers are among the missing events."""
         self._last_heartbeat.clear()
+        self._table.is_single = bool(self._table.is_single)
         self._led.update(self._table.header.leaders if self._table.header else ())

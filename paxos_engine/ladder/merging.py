@@ -6,7 +6,7 @@ from collections import deque
 from itertools import islice
 from typing import Final
 
-from paxos_engine.ladder.labels import MAX_LISTED, text_of
+from paxos_engine.ladder.label_parts import MAX_LISTED, text_of
 from paxos_engine.ladder.rounds import (
     RESPONSE_KINDS,
 )

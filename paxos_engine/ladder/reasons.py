@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
-from paxos_engine.ladder.labels import NOT_REPORTED, REPORTED, text_of
+from paxos_engine.ladder.label_parts import text_of
+from paxos_engine.ladder.labels import NOT_REPORTED, REPORTED
 from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (

@@ -130,6 +130,7 @@ class Row:
         kind: the kind of its messages, which differs from `what` in an arrival.
         sent: for an arrival, the entry by which its first message left.
         quorum: for votes, how many choose a value; 0 if unknown.
+        single: whether it belongs to the textbook case, which has no ranges of instances.
     """
 
     seq: int
@@ -155,6 +156,7 @@ class Row:
     kind: str = ""
     sent: int = 0
     quorum: int = 0
+    single: bool = False
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""

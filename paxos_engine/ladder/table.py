@@ -33,6 +33,7 @@ class RowTable:
         self.header: ev.Header | None = None
         self.fault_state = FaultState()
         self.merges_rows = True
+        self.is_single: bool | None = None  # the textbook case; None before the first phase 1
 
     def copy_from(
         self, source: RowTable, max_rows: int, messages: Mapping[int, RowMessage], waiting: Set[int]
@@ -54,6 +55,7 @@ class RowTable:
         self.dropped = source.dropped + len(source.rows) - len(self.rows)
         self.version, self.header = source.version, source.header
         self.fault_state, self.merges_rows = source.fault_state, source.merges_rows
+        self.is_single = source.is_single
 
     @property
     def last(self) -> Row | None:
@@ -68,6 +70,7 @@ class RowTable:
 
     def add(self, row: Row) -> Row:
         """Append a row, evict the oldest if there are too many, and return the new one."""
+        row.single = bool(self.is_single)
         self.rows.append(row)
         self.open.add(row)
         self.version += 1

@@ -19,7 +19,6 @@ MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
     msg.Accept: "an accept",
     msg.Accepts: "accepts",
     msg.Accepted: "a vote",
-    msg.Nack: "a refusal",
     msg.Compacted: "a notice of dropped instances",
     msg.HeartbeatReply: "a heartbeat reply",
     msg.PreVoteReply: "a pre-vote reply",
@@ -37,7 +36,7 @@ CRASH_CAUSES: Final = {"crash": "a crash", "power cut": "a power cut", "wipe": "
 SENTENCES: Final = {
     "delivered": "receives {message} from {from_}",
     "lost": "never receives {message} from {from_}: {reason}",
-    "refused": "refuses {message} from {from_} ({reason})",
+    "refused": "drops {message} from {from_} as invalid ({reason})",
     "duplicated": "will receive {message} from {from_} twice",
     "delayed": "has not received {message} from {from_} yet: {delay}",
     "overflow": "loses {count} of its datagrams: its receive buffer is full",
@@ -120,7 +119,7 @@ def decision_text(event: ev.Event) -> str:
         case ev.AcceptedValue():
             text = f"accepts {value_text(event.value)} under {event.number}"
         case ev.Rejected():
-            text = f"refuses {event.number}, because it has promised {event.promised}"
+            text = f"answers {event.number} with a nack, because it has promised {event.promised}"
         case ev.Learned():
             text = f"concludes that {value_text(event.value)} is chosen in #{event.instance}"
         case ev.Applied(duplicate_of=None):
@@ -193,7 +192,8 @@ def _protocol_text(event: ev.Event, about: int | None) -> str:
         case ev.AcceptedValue(instance, number, value):
             return f"accepts {brief(value)} for instance {instance} under {number}"
         case ev.Rejected(instance, number, promised):
-            return f"refuses {number} for instance {instance}, because it has promised {promised}"
+            what = f"{number} for instance {instance}"
+            return f"answers {what} with a nack, because it has promised {promised}"
         case ev.BecamePrimary(number, reason):
             return f"leads under {number} ({reason})"
         case ev.Yielded(number, reason):

@@ -38,7 +38,7 @@ LEGEND: Final = {
 NOTATION: Final = {
     "#4": "the fourth instance of the history",
     "1.L2": "a proposal number: round 1 of leader L2. The higher one wins",
-    "3 of 5": "how many acceptors had accepted or promised it by then",
+    "3 of 5": "how many of the acceptors' promises or votes in this row have reached the leader",
     "[CHOSEN]": "a quorum has accepted it under one number: no other value can be chosen any more",
     "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",
     "nack": "an acceptor's no to a prepare or an accept: it has promised a higher number",

@@ -7,7 +7,8 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine import Header
-from paxos_engine.ladder.labels import LabelPart, row_label
+from paxos_engine.ladder.label_parts import LabelPart
+from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.plain import nodes_of
@@ -50,7 +51,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
         yield from _narration(notes.get(previous, ()), nodes)
         previous = row.seq
         pieces = row_label(row, len(header.acceptors))
-        # Each arrow says for itself whether it is in flight.
+        # Each arrow says for itself whether it is in flight; a note on replies names their senders.
         pieces = [it for it in pieces if not (it.tone == "why" and it.text.startswith("in flight"))]
         text = _escaped(_sentence(pieces))
         messages, kind = _one_per_link(row, header), _escaped(pieces[0].text)

@@ -7,9 +7,11 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Final
 
-from rich.cells import cell_len
+from rich.cells import cell_len, set_cell_size
 
-from paxos_engine.ladder.labels import LabelPart, message_label, row_label
+from paxos_engine.ladder.label_parts import Brevity, LabelPart
+from paxos_engine.ladder.labels import message_label, row_label
+from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
@@ -40,6 +42,9 @@ TONES: Final = {
     "wrong": "fault",
 }
 
+MARGIN: Final = 1
+"""Cells that stay empty at the right edge."""
+
 MIN_VALUE_WIDTH: Final = 6
 """A value is truncated to no fewer cells than this before other label parts are cut."""
 
@@ -64,8 +69,26 @@ def draw(
         styled_glyph = (glyphs.fails, "down") if row.goes_down else (mark, "primary")
         canvas.put(columns.positions[row.node], *styled_glyph)
     _time(canvas, row.t, columns)
-    label = row_label(row, acceptors, at)
-    return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x, paint)]
+    width = columns.width - columns.label_x - MARGIN
+    label, _ = _wording(row, acceptors, at, width)
+    return [*canvas.parts(), *fit_label(label, width, paint)]
+
+
+def _wording(row: Row, acceptors: int, at: int, width: int) -> tuple[list[LabelPart], Brevity]:
+    """Return the least terse label of a row that fits `width`, or else the tersest."""
+    has_levels = row.kind in RESPONSE_KINDS or row.what == "violation"
+    for brevity in Brevity if has_levels else (Brevity.FULL,):
+        label = row_label(row, acceptors, at, brevity)
+        shown = _shortened(label, width)
+        is_cut = row.what == "violation" and brevity > Brevity.FULL
+        if is_cut or not all(piece.text for piece in shown):
+            shown = _shortened(label, width - 1)
+            shown = _with_values_cut(shown, width - 1) if brevity else shown
+            if _cells(shown) < width:
+                break
+        elif _cells(_with_values_cut(shown, width) if brevity else shown) <= width:
+            break
+    return label, brevity
 
 
 def _paint(row: Row) -> str:
@@ -77,7 +100,9 @@ def _draw_full_width(row: Row, columns: Columns) -> list[Part]:
     start = columns.ends[0]
     canvas = Canvas(start)
     _time(canvas, row.t, columns)
-    return [*canvas.parts(), *fit_label(row_label(row), columns.width - start, "fault")]
+    width = columns.width - start - MARGIN
+    label, brevity = _wording(row, 0, NOW, width)
+    return [*canvas.parts(), *fit_label(label, width, "fault", is_cut=brevity > Brevity.FULL)]
 
 
 def draw_message(
@@ -90,36 +115,60 @@ def draw_message(
     if message.fate_at(at):
         _time(canvas, message.ended, columns)
     label = message_label(message, at)
-    return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x, "dim")]
+    return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x - MARGIN, "dim")]
 
 
-def fit_label(pieces: Sequence[LabelPart], width: int, paint: str) -> list[Part]:
-    """Fit a label into `width` cells, dropping or shortening the least important parts."""
+def fit_label(
+    pieces: Sequence[LabelPart], width: int, paint: str, *, is_cut: bool = False
+) -> list[Part]:
+    """Fit a label into `width` cells, dropping or shortening the least important parts.
+
+    An ellipsis shows that something is left out, here or (`is_cut`) by the caller.
+    """
+    pieces = [piece for piece in pieces if piece.text]
     shown = _shortened(pieces, width)
-    over = _cells(shown) - width
+    is_cut = is_cut or not all(piece.text for piece in shown)
+    room = width - is_cut
+    shown = _with_values_cut(_shortened(pieces, room) if is_cut else shown, room)
+    last = next((at for at in reversed(range(len(shown))) if shown[at].text), 0)
+    if last and _cells(shown) > room and shown[last].tone == "why":
+        return fit_label(pieces[:last], width, paint, is_cut=True)  # rather than truncate a reason
+    parts: list[Part] = []
+    spare = room - _cells(shown)
+    previous_tone = ""
+    for piece in (piece for piece in shown if piece.text):
+        if parts:
+            is_wide = previous_tone == piece.tone == "why"  # `_cells` has reserved this gap
+            if not is_wide and piece.tone in ("why", "wrong") and spare > 0:
+                is_wide, spare = True, spare - 1
+            parts.append(Part("  " if is_wide else " "))
+        parts.append(Part(piece.text, TONES.get(piece.tone, paint)))
+        previous_tone = piece.tone
+    if spare < 0:
+        return _truncated(parts, width)
+    if is_cut and not parts[-1].text.endswith("…"):
+        parts.append(Part(" …" if spare else "…", "dim"))
+    return parts
+
+
+def _with_values_cut(pieces: Sequence[LabelPart], width: int) -> list[LabelPart]:
+    shown, over = [*pieces], _cells(pieces) - width
     for at, piece in enumerate(shown):
         if over > 0 and piece.tone == "value":
             wide = cell_len(piece.text)
             shown[at] = piece._replace(text=_cut(piece.text, max(MIN_VALUE_WIDTH, wide - over)))
             over -= wide - cell_len(shown[at].text)
-    if over > 0 and shown[-1].tone == "why":  # drop a reason rather than truncate it
-        return fit_label(pieces[:-1], width, paint)
-    parts: list[Part] = []
-    spare = width - _cells(shown)
-    previous_tone = ""
-    for piece in shown:
-        if piece.text and width > 0:
-            if previous_tone == piece.tone == "why":
-                spare += 1  # `_cells` has reserved this gap
-            if parts and piece.tone in ("why", "wrong") and spare > 0:  # gap before a reason
-                parts.append(Part(" "))
-                spare, width = spare - 1, width - 1
-            previous_tone = piece.tone
-            text = _cut(piece.text, width)
-            parts.append(Part(text, TONES.get(piece.tone, paint)))
-            parts.append(Part(" "))
-            width -= cell_len(text) + 1
-    return parts
+    return shown
+
+
+def _truncated(parts: Iterable[Part], width: int) -> list[Part]:
+    """Return the beginning of a label that is too long, with an ellipsis."""
+    kept, room = [], width - 1
+    for text, paint in parts:
+        if room > 0:
+            kept.append(Part(type(text)(set_cell_size(text, min(room, cell_len(text)))), paint))
+        room -= cell_len(text)
+    return [*kept, Part("…", "dim")] if width > 0 else []
 
 
 def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:

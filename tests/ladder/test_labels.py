@@ -21,7 +21,7 @@ ACCEPT = Accept(ProposalNumber(1, 1), 1, NOOP, 0)
         ("delivered", "", True, "arrived after 250.0 ms, and a second time"),
         ("lost", "crashed", False, "lost: A1 is down"),
         ("lost", "loss", False, "lost: the network dropped it"),
-        ("refused", "no acceptor", False, "refused: no acceptor"),
+        ("refused", "no acceptor", False, "dropped as invalid: no acceptor"),
     ],
 )
 def test_a_message_label_shows_its_fate(fate: str, why: str, twice: bool, said: str) -> None:

@@ -143,11 +143,11 @@ def test_columns_are_in_order_when_held_messages_are_delivered_and_lost_in_any_o
         assert_truthful(trace(*events))
 
 
-def test_an_overtaken_accept_is_in_flight_and_arrives_just_above_its_refusal():
+def test_an_overtaken_accept_is_in_flight_and_arrives_just_above_its_nack():
     rows = text(played("S21").entries, 80).splitlines()
     assert any("●───▷│───▷│───▷│───▷│    accept #3 A 1.L1  in flight" in row for row in rows)
     assert "│○───▶────▶────▶────▶    accept #3 A 1.L1 arrives late" in rows[-2]
-    assert "refuses 1.L1" in rows[-1]
+    assert "nack 1.L1" in rows[-1]
 
 
 def test_a_diagram_shows_the_arrival_where_it_happened():
@@ -157,7 +157,7 @@ def test_a_diagram_shows_the_arrival_where_it_happened():
         drawn.index("L1--)A1: accept #35;3 A 1.L1, in flight")
         < drawn.index("A1->>L2: promise")
         < drawn.index("Note over A1: accept #35;3 A 1.L1 arrives late, sent at 0.009 by L1")
-        < drawn.index("A1->>L1: refuses")
+        < drawn.index("A1->>L1: nack")
     )
 
 
@@ -170,6 +170,7 @@ def test_a_classic_prepare_and_its_promise_name_one_instance():
     entries = trace(
         ("L1", ev.Sent("m1", "A1", msg.Prepare(FIRST, 2, 2, 2), 0)),
         ("A1", ev.Sent("m2", "L1", msg.Promise(FIRST, 2, 2, 2, None, True, 0, ()), 0)),
+        ("L1", ev.Delivered("m2", "A1")),
     )
     assert [*map(label_text, ladder_of(entries).rungs)] == [
         "prepare 1.L1 asks what was accepted in #2",
@@ -190,12 +191,12 @@ def test_a_leader_is_not_blamed_for_a_report_that_it_never_received():
 @pytest.mark.parametrize(
     ("name", "wrong", "expected"),
     [
-        ("S05", False, "promise #3 Y beats X (2 votes)"),
+        ("S05", False, "promise Y beats X from A1, A3"),
         ("S05", False, "╎   │✗──│✗──│───●"),  # no cross at the leader that is down
         ("S05", True, "WRONG: must be Y"),
         ("S02", False, "forwards c\n"),
         ("S03", False, "accept #2 X 1.L1  3 messages lost"),
-        ("S10b", False, "X    │    A2 goes down: power cut"),
+        ("S10b", False, "▼    │    A2 goes down: power cut"),
         ("S11", True, "accepted #3  not on disk yet"),
         ("S18", True, "accepted #3 1.L1 arrives again"),
         ("M01", True, "A2 reports nothing for #3 but had accepted 1.L1"),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import cache
 from itertools import pairwise
 from operator import attrgetter
@@ -37,6 +37,14 @@ def label_text(row: Row, at: int = 1 << 62) -> str:
     return " ".join(part.text for part in row_label(row, 3, at))
 
 
+def delivered(entries: Iterable[Entry]) -> Iterator[Entry]:
+    """Deliver each message as soon as it is sent."""
+    for entry in entries:
+        yield Entry(2 * entry.seq, entry.t, entry.node, entry.event)
+        if isinstance(sent := entry.event, ev.Sent):
+            yield Entry(2 * entry.seq + 1, entry.t, sent.to, ev.Delivered(sent.message, entry.node))
+
+
 @cache
 def storm(seed: int) -> tuple[Entry, ...]:
     """Return a simulated run with faults of every kind."""
@@ -51,7 +59,7 @@ def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
     assert rows[begins : begins + 11] == [
         "request X",
         "accept #3 X 1.L1 in flight to L2, A2",
-        "accepted #3 2 of 3 [CHOSEN] no leader receives it",
+        "accepted #3 [CHOSEN] no leader receives it",
         "L1 fails",
         "L2 tries to lead it wants to replace L1",
         "prepare 2.L2 asks what was accepted from #3 on in flight to A3",
@@ -75,7 +83,7 @@ def test_a_promise_names_who_had_accepted_in_the_order_of_the_columns() -> None:
         reported = (report,) if name != "A1" else ()
         promise = Promise(number, 1, None, 1, None, True, 0, reported)
         entries.append(Entry(seq, 0.0, name, ev.Sent(f"{name}.1", "L1", promise, 0)))
-    (row,) = ladder_of(entries).rungs
+    (row,) = ladder_of(delivered(entries)).rungs
     assert "A9, A10 had accepted #3" in label_text(row)
 
 
@@ -146,8 +154,9 @@ def test_a_row_knows_nothing_of_what_came_after_the_moment_it_is_told_of() -> No
     rows = ladder_of(played("S04").entries).rungs
     promise = next(row for row in rows if label_text(row).startswith("promise 2 of 3 A1 had"))
     first, second = promise.letters
-    assert label_text(promise, first.seq).startswith("promise 1 of 3")
-    assert label_text(promise, second.seq).startswith("promise 2 of 3")
+    assert label_text(promise, first.seq) == "promise A1 in flight"
+    assert label_text(promise, first.end).startswith("promise 1 of 3 had accepted #3 X")
+    assert label_text(promise, second.end).startswith("promise 2 of 3")
     assert "in flight" in message_label(first, first.seq)[1].text
     assert "arrived after" in message_label(first)[1].text
 
@@ -243,7 +252,7 @@ def test_no_row_tells_of_a_vote_before_the_row_of_its_proposal() -> None:
 
 def test_votes_for_two_values_under_one_number_choose_nothing() -> None:
     rows = [label_text(rung) for rung in ladder_of(played("S12", wrong=True).entries).rungs]
-    assert any("accepted #1 2 of 3 [CHOSEN]" in row for row in rows)
+    assert any(row.startswith("accepted #1") and "[CHOSEN]" in row for row in rows)
     assert not any("SECOND" in row for row in rows)
     view = ClusterView()
     view.apply_all(played("S12", wrong=True).entries)
@@ -270,7 +279,7 @@ def test_a_row_whose_state_is_the_same_says_the_same(seeds: range) -> None:
 )
 def test_a_promise_does_not_call_dropped_instances_empty(dropped, told):
     promise = Promise(ProposalNumber(2, 1), 3, None, 3, None, True, dropped, ())
-    (row,) = ladder_of([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))]).rungs
+    (row,) = ladder_of(delivered([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))])).rungs
     assert label_text(row) == f"promise 1 of 3 {told}"
 
 
@@ -289,9 +298,9 @@ def test_a_full_count_never_stands_above_the_row_that_says_chosen():
         events += [(name, ev.AcceptedValue(at, number, NOOP, at)) for at in range(1, last + 1)]
         events.append((name, ev.Synced(last, last, 0)))
         events.append((name, ev.Sent(name, "L1", Accepted(number, ((1, last),)), last)))
-    ladder = ladder_of(Entry(seq, seq / 1000, *each) for seq, each in enumerate(events))
+    ladder = ladder_of(delivered(Entry(seq, seq / 1000, *each) for seq, each in enumerate(events)))
     assert [*map(label_text, ladder.rungs)] == [
         "accepted #1 1 of 3",
-        "accepted #1 to #2 [1 CHOSEN]",
-        "accepted #1 3 of 3 already chosen",
+        "accepted #1 to #2 [1 CHOSEN] L1 heard A2",
+        "accepted #1 already chosen L1 heard A3",
     ]

@@ -37,4 +37,4 @@ def test_an_acceptor_that_refuses_says_what_it_has_promised() -> None:
     asked, refuses = Deliver("L1", Prepare(ONE, 1, None, 1)), Packet("L1", Nack(ONE, 1, TWO))
     turn = PathTurn("A1", (asked,), (refuses,))
     formatted = tell_path(Counterexample(Bounds(), (turn,), (), 1))
-    assert formatted == ["A1 refuses 1.L1 of L1, having promised 1.L2"]
+    assert formatted == ["A1 answers 1.L1 of L1 with a nack, having promised 1.L2"]

@@ -31,9 +31,7 @@ def test_the_row_in_which_a_value_is_chosen_can_be_pointed_at(found: Path) -> No
     for width in ("80", "120", "200"):
         output = call("replay", str(found), "--ladder", "--width", width)
         assert output.returncode == 0
-        (row,) = [
-            line for line in output.stdout.splitlines() if "accepted #3 2 of 3 [CHOSEN]" in line
-        ]
+        (row,) = [line for line in output.stdout.splitlines() if "accepted #3 [CHOSEN]" in line]
         assert "│✗" in row
         assert max(map(len, output.stdout.splitlines())) <= int(width)
 
@@ -45,7 +43,7 @@ def test_a_diagram_has_every_node_and_says_each_thing_once(found: Path) -> None:
     assert nodes == ["C1", "C2", "L1", "L2", "A1", "A2", "A3"]
     assert sum("[CHOSEN]" in line for line in lines) == 4
     votes = ["    A1-xL1: accepted", "    A3-xL1: accepted"]
-    chosen = "    Note over L1: accepted #35;3 2 of 3 [CHOSEN], no leader receives it"
+    chosen = "    Note over L1: accepted #35;3 [CHOSEN], no leader receives it"
     at = lines.index(chosen)
     assert lines[at - 2 : at] == votes, "what votes say together, none of them says alone"
     assert "    Note over L1: L1 fails" in lines

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 from textual import events
@@ -50,7 +51,7 @@ async def test_the_cursor_moves_back_row_by_row_and_later_rows_are_dim() -> None
 
 async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_closes() -> None:
     async with open_trace(takeover()) as console:
-        await console.go_up_to("accepted #3 2 of 3 [CHOSEN]")
+        await console.go_up_to("accepted #3 [CHOSEN]")
         closed = rows(console)
         await console.press("m")
         sent = [row.rpartition("    ")[2] for row in rows(console)[0][-4:]]
@@ -60,7 +61,7 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
         while "promise 2 of 3" not in console.cursor_row():
             await console.press("down")
         assert "A1 to L1  lost: the scenario dropped it" in console.screen()
-        await console.go_up_to("accepted #3 2 of 3 [CHOSEN]")
+        await console.go_up_to("accepted #3 [CHOSEN]")
         await console.press("m")
         assert rows(console) == closed
         await console.go_up_to("L1 leads")
@@ -119,7 +120,7 @@ async def test_a_click_goes_to_a_row_a_second_one_explains_it_and_the_wheel_goes
             await console.until(lambda words=words: words in console.cursor_row())
         await console.until(lambda: "L2 asks for promises under 2.L2" in console.app.main.why.text)
         for turn, words in (
-            (events.MouseScrollUp, "accepted #3 2 of 3"),
+            (events.MouseScrollUp, "accepted #3 [CHOSEN]"),
             (events.MouseScrollDown, "prepare 2.L2"),
         ):
             x, y = map(int, ladder.region.center)
@@ -145,6 +146,9 @@ async def test_of_a_large_cluster_those_who_take_part_have_columns_and_every_vot
         names = console.screen().splitlines()[1].replace("▸", " ").split()
         assert names[:4] == ["C1", "L1★", "A1", "A2"], "the other leaders say nothing"
         assert "30 nodes not shown" in console.top()
-        assert any("◀───●───●" in row and "#2 to #6 30 [CHOSEN]" in row for row in rows(console)[0])
+        assert any(
+            "◀───●───●" in row and re.search(r"#2\D.* 30\b.* \[CHOSEN]", row)
+            for row in rows(console)[0]
+        )
         await console.press("N")
         assert "▸A30" in console.screen()

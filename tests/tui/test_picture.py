@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import ClusterView, Entry, read_trace, write_trace
-from paxos_engine.ladder.labels import LabelPart
+from paxos_engine.ladder.label_parts import LabelPart
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
 from paxos_tui.console.screens.main import MIN_SIZE
@@ -154,10 +154,10 @@ def test_where_there_is_little_room_rows_say_less_and_do_not_end_in_the_middle()
         return "\n".join(lines(header, rows_of(trace), 80))
 
     broken = rows(played("S04", wrong=True).recording)
-    assert "╎    ●────▶────▶───▷│    accept #3 no-op 2.L2 WRONG: must be X" in broken
-    assert "L1 gives way to 2.L2\n" in rows(played("S21").recording)
+    assert "╎    ●────▶────▶───▷│    accept #3 no-op  WRONG: must be X …" in broken
+    assert "L1 gives way to 2.L2 …\n" in rows(played("S21").recording)
     lossy = rows(recorded("adversarial"))
-    assert "accepted 5 instances [1 CHOSEN]" in lossy
+    assert "accepted #7… [1 CHOSEN]  ✗1  ◁2" in lossy
     assert "L1 is missing 6 instances" in lossy
     assert "asks for #1 to #12" in lossy
 
@@ -201,7 +201,8 @@ def test_two_reasons_never_run_together() -> None:
         LabelPart("2 lost", "why"),
     ]
     assert {text_of(fit_label(label, width, "plain")) for width in range(20, 30)} == {
-        "prepare  from #3 on",
+        "prepare  from #3 on…",
+        "prepare  from #3 on …",
         "prepare from #3 on  2 lost",
         "prepare  from #3 on  2 lost",
     }

@@ -70,7 +70,7 @@ async def test_a_line_about_a_vote_stands_where_the_vote_is_seen_and_counts() ->
     async with open_run(story("S10b", wrong=True)) as console:
         await console.press(*["greater_than_sign"] * 4)
         assert "both accept X. It is chosen" in " ".join(console.narration().split())
-        assert "accepted #3 2 of 3 [CHOSEN]" in console.screen()
+        assert "accepted #3 [CHOSEN]" in console.screen()
         assert console.view.chosen_count == 3
 
 

@@ -17,7 +17,7 @@ NUMBER = ProposalNumber(3, 2)
 
 EVENTS = (
     (ev.Lost("L1.4", "L1", "cut"), "never receives a message from L1: the link is cut"),
-    (ev.Refused("L1.4", "L1", "no role"), "refuses a message from L1 (no role)"),
+    (ev.Refused("L1.4", "L1", "no role"), "drops a message from L1 as invalid (no role)"),
     (ev.Duplicated("L1.4", "L1", "lossy"), "will receive a message from L1 twice"),
     (
         ev.Delayed("L1.4", "L1", "jitter", 0.02),

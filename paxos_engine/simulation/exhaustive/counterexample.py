@@ -251,7 +251,7 @@ def _format_output(message: Message, turn: PathTurn) -> str:
         case Promise(number=number) as promise:
             return f"promises {number} to {number.leader}{_format_report(promise)}"
         case Nack(number=number, promised=promised):
-            return f"refuses {number} of {number.leader}, having promised {promised}"
+            return f"answers {number} of {number.leader} with a nack, having promised {promised}"
         case Heartbeat(number=number):
             return f"leads under {number}"
         case Accept(number=number, value=value):

@@ -1,0 +1,88 @@
+"""The parts that labels consist of, and the formats for nodes, instances and values."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from enum import IntEnum
+from typing import Final, Literal, NamedTuple, TypeAlias
+
+from paxos_engine.ladder.rows import Row
+
+Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
+"""The semantic category of a label part, which selects its style."""
+
+
+class LabelPart(NamedTuple):
+    """One part of a row's label, without a trailing space.
+
+    Args:
+        text: the full text.
+        tone: the category, for styling.
+        short: the text for narrow layouts; empty to omit the part, None if it has no short form.
+    """
+
+    text: str
+    tone: Tone
+    short: str | None = None
+
+
+MAX_LISTED: Final = 4
+"""The maximum number of values that a label lists individually."""
+
+
+class Brevity(IntEnum):
+    """How tersely a label is worded. A narrow row takes the first level that fits."""
+
+    FULL = 0
+    SHORT = 1
+    COUNTS = 2
+    SIGNS = 3
+
+
+def format_nodes(nodes: Iterable[str]) -> str:
+    """Return nodes in the order of their columns, or their count if they are many."""
+    names = sorted({*nodes}, key=lambda name: (name.startswith("A"), len(name), name))
+    return ", ".join(names) if len(names) <= MAX_LISTED + 1 else f"{len(names)} nodes"
+
+
+def format_range(first: int, last: int | None) -> str:
+    """Format the instances that phase 1 covers."""
+    if last is None:
+        return f"from #{first} on"
+    return f"in #{first}" if first == last else f"in #{first} to #{last}"
+
+
+def format_instances(row: Row) -> str:
+    """Format a row's instances as `#4` or `#4 to #9`; empty if it has none."""
+    spans = [f"#{low}" if low == high else f"#{low} to #{high}" for low, high in row.instances]
+    if len(spans) > MAX_LISTED:
+        first, last = row.instances[0][0], row.instances[-1][1]
+        return f"{instance_count(row):,} instances between #{first} and #{last}"
+    return ", ".join(spans)
+
+
+def instance_count(row: Row) -> int:
+    """Return the number of instances that a row is about."""
+    return sum(high - low + 1 for low, high in row.instances)
+
+
+def instances_part(row: Row) -> LabelPart:
+    """Return a row's instances, or their number where there is little room."""
+    every = format_instances(row)
+    short = f"{instance_count(row):,} instances"
+    is_shorter = len(row.instances) > 1 and len(short) < len(every)
+    return LabelPart(every, "number", short if is_shorter else None)
+
+
+def text_of(value: str | bytes) -> str:
+    """Return a submitted value as text, escaping bytes that are not UTF-8."""
+    return value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
+
+
+def chosen_part(row: Row, count: int) -> LabelPart:
+    """Return the CHOSEN badge, with a count if only some of the row's instances are chosen."""
+    if row.second:
+        return LabelPart("[A SECOND VALUE IS CHOSEN]", "wrong", "[SECOND VALUE]")
+    return LabelPart(
+        "[CHOSEN]" if count >= instance_count(row) else f"[{count:,} CHOSEN]", "chosen"
+    )

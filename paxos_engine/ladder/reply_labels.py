@@ -1,0 +1,284 @@
+"""The labels of promises and votes, which count what the leader has heard and not what was sent."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from operator import attrgetter
+from typing import Final, NamedTuple
+
+from paxos_engine.ladder.label_parts import (
+    Brevity,
+    LabelPart,
+    chosen_part,
+    format_nodes,
+    format_range,
+    instance_count,
+    instances_part,
+    text_of,
+)
+from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, instances_of
+from paxos_engine.ladder.rows import Row, RowMessage, merged
+from paxos_engine.roles.messages import AcceptedReport, Promise
+from paxos_engine.trace.value_text import words
+
+NO_VOTES: Final = "no votes"
+"""The short form of "nothing accepted"."""
+
+
+class Receipts(NamedTuple):
+    """The messages of a row that go to one leader, by the fate that the row shows."""
+
+    leader: str
+    arrived: list[RowMessage]
+    lost: list[RowMessage]
+    in_flight: list[RowMessage]
+
+    @classmethod
+    def of(cls, row: Row, at: int, leader: str = "") -> Receipts:
+        """Return the replies to `leader` as of entry `at`; by default to the one that asked."""
+        messages = [*row.until(at)]
+        if not leader:
+            asker = row.number.leader if row.number is not None else ""
+            leader = asker if row.kind == "accepted" else row.letters[0].to
+        replies = cls(leader, [], [], [])
+        by_fate = {"delivered": replies.arrived, "": replies.in_flight}
+        for message in messages:
+            if message.to == leader:
+                by_fate.get(message.fate_in_row(at), replies.lost).append(message)
+        return replies
+
+    @property
+    def messages(self) -> list[RowMessage]:
+        """All of them."""
+        return [*self.arrived, *self.lost, *self.in_flight]
+
+
+def _senders(messages: Iterable[RowMessage]) -> set[str]:
+    return {message.sender for message in messages}
+
+
+def _held_back(messages: Iterable[RowMessage], at: int) -> list[RowMessage]:
+    """Return those of the messages in flight that are known to be delayed or overtaken."""
+    return [each for each in messages if 0 < each.delayed <= at or each.fate_at(at)]
+
+
+def _heard(row: Row, replies: Receipts) -> set[str]:
+    """Return the acceptors whose reply has arrived, for every instance of the row."""
+    if row.kind != "accepted":
+        return _senders(replies.arrived)
+    spans: dict[str, list[tuple[int, int]]] = {}
+    for message in replies.arrived:
+        spans.setdefault(message.sender, []).extend(instances_of(message.body))
+    return {sender for sender, each in spans.items() if merged(each) == row.instances}
+
+
+def _is_plain_count(row: Row, replies: Receipts, acceptors: int, at: int) -> bool:
+    """Return whether "3 of 5" tells all: no reply is lost, held back or in an earlier row.
+
+    The textbook case always names the acceptors, because it turns on who has been heard.
+    """
+    if len(_heard(row, replies)) == acceptors:
+        return True
+    sent = {tally.until(min(at, row.told)) for tally in row.tallies}
+    is_disturbed = (
+        row.single or replies.lost or any(0 < each.delayed <= at for each in replies.messages)
+    )
+    return bool(acceptors) and not is_disturbed and sent == {len(_senders(replies.messages))}
+
+
+def _count_part(count: int, acceptors: int, brevity: Brevity) -> LabelPart:
+    short = (None, f"{count}/{acceptors}", str(count), "")[brevity]
+    return LabelPart(f"{count} of {acceptors}", "count", short)
+
+
+def _heard_part(
+    row: Row, replies: Receipts, acceptors: int, brevity: Brevity
+) -> Iterator[LabelPart]:
+    """Label the acceptors that the leader has heard in this row: "L2 heard A2, A3"."""
+    if not (heard := _heard(row, replies)):
+        return
+    names = format_nodes(heard)
+    if brevity is Brevity.FULL:
+        yield LabelPart(f"{replies.leader} heard {names}", "count")
+    elif brevity is Brevity.SHORT:
+        yield LabelPart(f"heard {names.replace(',', '')}", "count")
+    else:
+        count = f"{len(heard)}/{acceptors}" if acceptors else f"heard {len(heard)}"
+        is_optional = brevity is Brevity.SIGNS and len(replies.messages) > len(heard)
+        yield LabelPart(count, "count", "" if is_optional else None)
+
+
+def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[LabelPart]:
+    """Label the replies that are lost or in flight. They are never left out of a narrow row."""
+    if replies.leader in row.setting.down and not replies.arrived:
+        verb = "down" if brevity is Brevity.SIGNS else "is down"
+        yield LabelPart(f"{replies.leader} {verb}", "why")
+        return
+    everyone = _senders(replies.messages)
+    arrived = {(message.sender, message.body) for message in replies.arrived}
+    for fate, sign, messages in (
+        ("lost", "✗", replies.lost),
+        ("in flight", "◁", replies.in_flight),
+    ):
+        senders = _senders(it for it in messages if (it.sender, it.body) not in arrived)
+        if not senders:
+            continue
+        if brevity is Brevity.SIGNS:
+            text = f"{sign}{len(senders)}"
+        elif not senders.isdisjoint(_senders(replies.arrived)):  # each has sent several
+            text = f"some {fate}"
+        elif brevity is Brevity.FULL:
+            text = f"{format_nodes(senders)} {fate}"
+        elif senders == everyone:
+            text = f"all {fate}" if len(senders) > 1 else fate
+        else:
+            is_named = brevity is Brevity.SHORT and len(senders) == 1
+            text = f"{min(senders) if is_named else len(senders)} {fate}"
+        yield LabelPart(text, "wrong" if fate == "lost" else "why")
+
+
+def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterator[LabelPart]:
+    """Label a row of votes. Whether a value is chosen depends on the acceptors alone."""
+    yield LabelPart("accepted", "what")
+    instances = instances_part(row)
+    if brevity is Brevity.SIGNS and instance_count(row) > 1:
+        instances = instances._replace(short=f"#{row.instances[0][0]}…")
+    yield instances
+    until, replies = min(at, row.told), Receipts.of(row, at)
+    votes = {tally.until(until) for tally in row.tallies}
+    heard = _heard(row, replies)
+    # Under load a row has many votes of each acceptor, and one count does not describe them.
+    is_even = heard == _senders(replies.arrived) and len(row.letters) < MAX_MESSAGES_PER_ROW
+    is_plain = is_even and _is_plain_count(row, replies, acceptors, at)
+    if votes == {0}:
+        yield LabelPart("not on disk yet", "why")
+    if is_plain and heard:
+        yield _count_part(len(heard), acceptors, brevity)
+    if chosen := row.chosen_until(until):
+        badge = chosen_part(row, chosen)
+        yield (
+            badge._replace(short="[2 VALUES]") if row.second and brevity is Brevity.SIGNS else badge
+        )
+    elif 0 < row.quorum <= min(votes, default=0):
+        yield LabelPart("already chosen", "why", "")
+    others = dict.fromkeys(each.to for each in row.until(at) if each.to != replies.leader)
+    copies = [Receipts.of(row, at, leader) for leader in others]
+    if replies.lost and not any(each.arrived or each.in_flight for each in (replies, *copies)):
+        short = "all lost" if brevity < Brevity.SIGNS else f"✗{len(_senders(replies.lost))}"
+        yield LabelPart("no leader receives it", "wrong", short)
+        return
+    if is_even and not is_plain:
+        yield from _heard_part(row, replies, acceptors, brevity)
+    if not is_even:  # the newest votes of a busy cluster are always in flight
+        replies = replies._replace(in_flight=_held_back(replies.in_flight, at))
+    yield from missing_parts(
+        row, replies, max(brevity, Brevity.SHORT) if is_plain and heard else brevity
+    )
+    yield from _copies(row, replies, copies, at)
+
+
+def _copies(row: Row, own: Receipts, copies: Sequence[Receipts], at: int) -> Iterator[LabelPart]:
+    """Label the copies of the votes for other leaders, where they fare unlike the proposer's."""
+    running = [each for each in copies if each.leader not in row.setting.down]
+    for each in () if own.arrived else running:
+        if heard := _heard(row, each):
+            yield LabelPart(f"{each.leader} heard {format_nodes(heard)}", "why", "")
+    if not own.lost and (lost := [it for each in running for it in each.lost]):
+        receivers = format_nodes(each.to for each in lost)
+        noun = "copy" if len(lost) == 1 else "copies"
+        yield LabelPart(f"{noun} to {receivers} lost", "why", "")
+    waiting = [it for each in running for it in _held_back(each.in_flight, at)]
+    if waiting and not own.in_flight:
+        yield LabelPart(f"in flight to {format_nodes(each.to for each in waiting)}", "why", "")
+
+
+def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterator[LabelPart]:
+    """Label a row of promises, with the reports of those that have arrived."""
+    yield LabelPart("promise", "what")
+    replies = Receipts.of(row, at)
+    missing = [*missing_parts(row, replies, brevity)]
+    is_tersest = bool(missing) and brevity is Brevity.SIGNS
+    is_plain = bool(replies.arrived) and _is_plain_count(row, replies, acceptors, at)
+    if is_plain:
+        yield _count_part(len(_heard(row, replies)), acceptors, brevity)
+    else:
+        yield from _heard_part(row, replies, acceptors, brevity)
+    reports = [*report_parts(replies.arrived, single=row.single)]
+    if brevity is Brevity.SIGNS and sum(part.tone == "value" for part in reports) > 1:
+        reports = [
+            it._replace(short="") if it.text.startswith("#") and it.tone == "number" else it
+            for it in reports
+        ]
+    for part in reports:
+        if part.short == NO_VOTES and is_plain and not (missing or brevity):
+            yield part._replace(short="nothing accepted")
+        elif (part.short == NO_VOTES and missing) or (part.tone == "why" and is_tersest):
+            yield part._replace(short="")
+        else:
+            yield part
+    yield from missing
+
+
+def report_parts(messages: Sequence[RowMessage], *, single: bool) -> Iterator[LabelPart]:
+    """Label what the promises among `messages` report."""
+    promises = [message.body for message in messages if isinstance(message.body, Promise)]
+    if not promises:
+        return
+    asked, dropped = promises[0].cursor, max(promise.compacted for promise in promises)
+    reported = _reported(messages, max(asked, dropped + 1), promises[0].last, single=single)
+    if dropped < asked:
+        yield from reported
+    else:  # this matters most: the leader needs a snapshot before it may propose anything
+        yield LabelPart(f"has dropped up to #{dropped}", "why", f"dropped #{dropped}")
+        if text := " ".join(part.text for part in reported):
+            yield LabelPart(text, "why", "")
+    if not all(promise.final for promise in promises):
+        yield LabelPart("more follows", "why", "")
+
+
+def _reported(
+    messages: Sequence[RowMessage], start: int, last: int | None, *, single: bool
+) -> Iterator[LabelPart]:
+    """Label the reported votes from `start` on, preferring an instance with two values."""
+    reports: dict[int, dict[str, AcceptedReport]] = {}
+    for message in messages:
+        for report in message.body.reported if isinstance(message.body, Promise) else ():
+            reports.setdefault(report.instance, {})[message.sender] = report
+    if not reports:
+        if last is None or start <= last:
+            where = "" if single else f" {format_range(start, last)}"
+            yield LabelPart(f"nothing accepted{where}", "why", NO_VOTES)
+        return
+    disputed = [at for at, by in reports.items() if len({it.value for it in by.values()}) > 1]
+    votes = reports[min(disputed or reports)]
+    best = max(votes.values(), key=attrgetter("number"))
+    reporters = {name for name, report in votes.items() if report == best}
+    if not disputed:
+        who = "" if reporters == _senders(messages) else f"{format_nodes(reporters)} "
+        yield LabelPart(f"{who}had accepted", "why", "reports")
+    if not single:
+        yield LabelPart(f"#{best.instance}", "number")
+    yield LabelPart(text_of(words(best.value)), "value")
+    yield LabelPart(str(best.number), "number", "")
+    if disputed:
+        yield LabelPart(f"from {format_nodes(reporters)}", "number", "")
+        yield from _outranked({name: it for name, it in votes.items() if it.value != best.value})
+    if len(reports) > 1:
+        yield LabelPart(f"and {len(reports) - 1:,} more", "why", f"+{len(reports) - 1:,}")
+
+
+def _outranked(votes: dict[str, AcceptedReport]) -> Iterator[LabelPart]:
+    """Label the highest-numbered outranked vote, with the acceptors that reported its value."""
+    best = max(votes.values(), key=attrgetter("number"))
+    reporters = [name for name, report in votes.items() if report.value == best.value]
+    yield LabelPart("outranks", "count", "beats")
+    yield LabelPart(text_of(words(best.value)), "value")
+    if all(votes[name] == best for name in reporters):
+        yield LabelPart(str(best.number), "number", "")
+    yield LabelPart(
+        f"from {format_nodes(reporters)}",
+        "number",
+        f"({len(reporters)} votes)" if len(reporters) > 1 else "",
+    )
+    if len(reporters) < len(votes):
+        yield LabelPart("and others", "why", "")

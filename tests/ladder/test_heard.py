@@ -1,0 +1,149 @@
+"""A row of replies counts what has arrived, and narrow rows keep their point."""
+
+from __future__ import annotations
+
+import re
+
+from rich.cells import cell_len
+
+from paxos_engine import Lab, words
+from paxos_engine.ladder.label_parts import LabelPart
+from paxos_engine.ladder.labels import row_label
+from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
+from paxos_engine.ladder.rows import NOW
+from paxos_engine.roles import events as ev
+from paxos_tui.picture.mermaid import diagram
+from paxos_tui.picture.parts import ASCII, text_of
+from paxos_tui.picture.plain import lines, rows_of
+from paxos_tui.picture.rows import fit_label
+from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.ladder.test_rows import storm
+from tests.work_budget import seeds
+
+LOST_REPORT = (
+    *("claim L1", "deliver prepare L1->*", "deliver promise *->L1", "deliver accept L1->A1"),
+    *("lose accept L1->*", "lose accepted *->*", "claim L2", "deliver prepare L2->*"),
+    *("lose promise A1->L2", "deliver promise *->L2"),
+)
+
+
+def scenario_runs():
+    for name, scenario in BUNDLED_SCENARIOS.items():
+        for wrong in {False, bool(scenario.wrong_rule)}:
+            yield played(name, wrong).entries
+
+
+def trace_of(lab, *moves):
+    for move in moves:
+        lab.do(move)
+    return [*lab.history(), *lab.entries]
+
+
+def narrow(entries, **options):
+    return [*lines(entries[0].event, rows_of(entries), 80, **options)]
+
+
+def assert_counts_what_arrived(entries):
+    """Compare each label with the `Delivered` and `Lost` events, at the end and in between."""
+    acceptors, ends = len(entries[0].event.acceptors), {}
+    for entry in entries:
+        if isinstance(entry.event, ev.Delivered | ev.Lost):
+            ends.setdefault(entry.event.message, entry)
+    rows = [*rows_of(entries)]
+    for row, line in zip(rows, narrow(entries)[1:], strict=True):
+        if row.what not in ("promise", "accepted") or len(row.letters) >= MAX_MESSAGES_PER_ROW:
+            continue
+        leader = row.number.leader
+        for at in (row.told, (row.told + row.end) // 2, NOW):
+            replies = [each for each in row.letters if each.to == leader]
+            fates = {
+                each.ident: end.event.name
+                for each in replies
+                if (end := ends.get(each.ident)) and end.seq <= at and not each.late
+            }
+            arrived = [each for each in replies if fates.get(each.ident) == "delivered"]
+            heard = {each.sender for each in arrived}
+            label = row_label(row, acceptors, at)
+            text = " ".join(part.text for part in label)
+            said = re.search(rf"(\d+) of {acceptors}|{leader} heard ((?:A\d+(?:, )?)+|\d+)", text)
+            is_simple = len({each.body for each in replies}) == 1 or row.what == "promise"
+            assert said or not (heard and is_simple), text
+            if said:
+                count = said[1] or said[2]
+                assert count in (str(len(heard)), ", ".join(sorted(heard))), text
+            if row.what == "promise":
+                known = {words(it.value) for each in arrived for it in each.body.reported}
+                shown = [part.text for part in label if part.tone == "value"]
+                assert {*shown} <= known, text
+                assert arrived or "nothing accepted" not in text
+            assert ("CHOSEN]" in text) == any(vote <= at for vote, _ in row.choices), text
+            missing = [each for each in replies if each.sender not in heard]
+            if leader in row.setting.down or not is_simple:
+                continue
+            for fate, pattern in (("lost", "lost|no leader rec|✗\\d"), (None, "in flight|◁\\d")):
+                if any(fates.get(each.ident) == fate for each in missing):
+                    assert re.search(pattern, text), text
+                    assert at != NOW or re.search(pattern, line), line
+
+
+def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
+    for entries in scenario_runs():
+        assert_counts_what_arrived(entries)
+
+
+@seeds(2, 100)
+def test_replies_count_what_arrived_in_simulated_runs(seeds):
+    for seed in seeds:
+        assert_counts_what_arrived(storm(seed)[:4_000])
+
+
+def test_a_lost_report_is_not_shown_as_known():
+    entries = trace_of(Lab.single(), *LOST_REPORT)
+    assert re.search(r"promise L2 heard A2, A3 +A1 lost", narrow(entries)[-3])
+    assert "L2 heard A2, A3  A1 lost" in narrow(entries, glyphs=ASCII)[-3]
+    notes = [
+        line for line in diagram(entries[0].event, [*rows_of(entries)]) if "promise L2" in line
+    ]
+    assert notes == ["    Note over L2: promise L2 heard A2, A3, nothing accepted, A1 lost"]
+
+
+def test_a_report_that_arrives_late_is_shown_where_it_arrives():
+    moves = (*LOST_REPORT[:-2], "deliver promise A2,A3->L2", "deliver promise A1->L2")
+    first, *_, last = narrow(trace_of(Lab.single(), *moves))[-4:]
+    assert "A1 in flight" in first
+    assert " X" not in first
+    assert re.search("promise arrives.*from A1.* X", last)
+
+
+def test_only_the_textbook_case_names_no_range_of_instances():
+    entries = trace_of(Lab.single(), *LOST_REPORT)
+    assert "from #" not in "".join(lines(entries[0].event, rows_of(entries), 200))
+    assert not any(row.single for entries in scenario_runs() for row in rows_of(entries))
+
+
+def test_narrow_rows_keep_a_margin_and_broken_rules_keep_their_point():
+    for entries in scenario_runs():
+        for row, line in zip(rows_of(entries), narrow(entries)[1:], strict=True):
+            assert cell_len(line) < 80, line
+            assert not re.search("refus", line)
+            if row.violation is not None:
+                point = row.violation.text.split(" (")[0].split(" in its promise")[0]
+                ending = re.findall(r"[\w.]+", row.violation.text.split(" (")[0])[-1]
+                endings = (ending, point.split()[-1], "'open")
+                assert any(each in line[-16:] for each in endings), line
+                assert row.violation.rule not in line, "the last resort is not needed"
+
+
+def test_a_label_loses_its_least_important_part_first_and_shows_it():
+    label = [
+        LabelPart("accept", "what"),
+        LabelPart("a long value", "value"),
+        LabelPart("1.L1", "number", ""),
+    ]
+    assert [text_of(fit_label(label, width, "plain")) for width in (24, 23, 20, 15, 5)] == [
+        "accept a long value 1.L1",
+        "accept a long value …",
+        "accept a long value…",
+        "accept a long…",
+        "acce…",
+    ]
