@@ -6,10 +6,12 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import Final
 
+from rich.cells import cell_len
+
 from paxos_engine import ClusterView, GapLine, words
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part, clipped, width_of
-from paxos_tui.text import Quoted, visible
+from paxos_tui.text import Quoted, fit, visible
 
 TITLE: Final = "gap filling"
 
@@ -75,12 +77,14 @@ def _latest(view: ClusterView, room: int) -> list[Part]:
 
 def _rows(gaps: Sequence[GapLine], width: int) -> list[list[Part]]:
     digits = max(len(str(gap.instance)) for gap in gaps)
+    actions = [_action(gap, is_short=False) for gap in gaps]
+    longest = max(map(cell_len, actions))
     rows = []
-    for gap in gaps:
+    for gap, action in zip(gaps, actions, strict=True):
         row = [
             Part(f"{gap.t:9.3f}  ", "dim"),
             Part(f"#{gap.instance:<{digits}}  ", "strong"),
-            Part(Quoted(_action(gap, is_short=False)), _paint(gap)),
+            Part(Quoted(fit(action, longest)), _paint(gap)),
         ]
         reason = _reason(gap)
         if width_of(row) + 2 + len(reason) > width:

@@ -174,7 +174,7 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "node": "The node that receives heartbeats. ★ marks the primary.",
         "hears": "Whose heartbeats it hears. The primary sends them.",
         "since": "How long ago the last one came.",
-        "beats": "┃ a heartbeat   · a quarter of a second without one. The newest is at the right.",
+        "beats": "╻ or ┃ a heartbeat   · a missed one. The newest is at the right.",
     },
 }
 """Pane -> heading -> meaning. The key `heads` is for the node column headers."""

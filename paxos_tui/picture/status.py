@@ -56,8 +56,9 @@ def standing(view: ClusterView) -> Iterator[list[Part]]:
 
 
 def is_routine(sentence: Part) -> bool:
-    """Return whether a sentence only says that no command is late."""
-    return sentence.paint == "plain" and sentence.text.endswith((" waiting.", " in progress."))
+    """Return whether a sentence only reassures: no command is late, or more nodes may fail."""
+    endings = (" waiting.", " in progress.", " may fail.")
+    return sentence.paint != "fault" and sentence.text.endswith(endings)
 
 
 def active_faults(view: ClusterView) -> Iterator[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_tui.console.screens.main import SIDE
+from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.heads import CUT_OFF, MAJORITY_LABELS, PHASES, STATUS_LABELS, heads
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, meanings
@@ -43,6 +44,7 @@ def test_every_heading_is_explained_by_its_word() -> None:
 @pytest.mark.parametrize("trace", one_in(3, ["two_primaries", "gap", "adversarial"]))
 async def test_every_sign_has_a_meaning(trace: str) -> None:
     everywhere = {getattr(GLYPHS, name) for name in LEGEND} | {GLYPHS.line, GLYPHS.left, *IN_TEXT}
+    everywhere |= {mark.text for mark in mark_signs(GLYPHS).values()}  # the help explains the chart
     everywhere.add(GLYPHS.flying_left)  # the legend has its mirror image
     async with open_trace(trace, size=(160, 48)) as console:
         explained = everywhere | {*HEADINGS["hearts"]["beats"]}  # that pane is open at this size

@@ -272,7 +272,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         for parts in (
             (legend, hint),
             (legend, "enter explains"),
-            (legend,),
+            (legend,) if pane.in_lab else (hint,),
             (hint,),
             ("enter explains",),
             (),

@@ -135,8 +135,9 @@ class StatusLine(Line):
             first += _lab_advice(timeline)
         if timeline.is_single:
             redundant, others = [], [_single_status(timeline)]
-        if _width([*first, *redundant, *others]) > width:
-            others = [sentence for sentence in others if not is_routine(sentence)]
+        for sentence in [*filter(is_routine, others)]:
+            if _width([*first, *redundant, *others]) > width:
+                others.remove(sentence)
         self.set_parts(_spaced(fit_sentences(first, redundant, others, width)))
 
 
