@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from pathlib import Path
 
 from textual.pilot import Pilot
@@ -15,29 +16,44 @@ SIZE = (120, 36)
 SCREENSHOT = Path(__file__).parent / "console.svg"
 
 
-async def run_demo(pilot: Pilot[None], app: PaxosApp, cluster: Cluster) -> None:
-    """Get a value chosen without any leader learning it, then fail the leader that proposed it."""
+async def until(holds: Callable[[], object]) -> None:
+    """Wait until `holds()` is true."""
+    while not holds():
+        await asyncio.sleep(0.002)
 
-    async def ask(value: str) -> None:
-        await asyncio.wrap_future(cluster.submit(value))
-        await pilot.pause(0.3)
 
-    while not app.timeline.view.primaries:
-        await pilot.pause(0.1)
+async def run_load(pilot: Pilot[None], cluster: Cluster, app: PaxosApp) -> None:
+    """Fill the chart: a steady load, during which an acceptor and then the primary fail."""
+    await pilot.press("w")
+    await pilot.pause(7)
+    await pilot.press("2")
+    await pilot.pause(7)
     (leader,) = app.timeline.view.primaries
-    await ask("set x 1")
-    cluster.fail("A2")
-    await ask("incr x")
+    cluster.fail(leader)
+    await pilot.pause(6)
+    cluster.recover(leader)
+    await pilot.pause(7)
+    await pilot.press("w")
+    await until(lambda: not cluster.unanswered)
+
+
+async def leave_gaps(cluster: Cluster, app: PaxosApp) -> None:
+    """Fail the primary after one accept is lost, and the next is chosen but not learned."""
+    (leader,) = app.timeline.view.primaries
+    others = [node for node in (*cluster.leaders, *cluster.acceptors) if node != leader]
+    for other in others:
+        cluster.faults.cut(leader, other)
+    lost = cluster.submit("incr x")
+    await asyncio.sleep(0.02)
+    cluster.faults.heal()
     for acceptor in cluster.acceptors:
         for other in cluster.leaders:
             cluster.faults.cut(acceptor, other)
-    pending = cluster.submit("pay Ann")
-    while app.timeline.view.chosen_count < 4:
-        await pilot.pause(0.01)
+    chosen = cluster.submit("pay Ann")
+    await asyncio.sleep(0.02)
     cluster.fail(leader)
     cluster.faults.heal()
-    await asyncio.wrap_future(pending)
-    await ask("set y 7")
+    await asyncio.gather(*map(asyncio.wrap_future, (lost, chosen)))
 
 
 async def main() -> None:
@@ -45,8 +61,12 @@ async def main() -> None:
     cluster = Cluster(ClusterConfig(seed=9))
     app = PaxosApp(cluster)
     async with app.run_test(size=SIZE) as pilot:
-        await run_demo(pilot, app, cluster)
-        await pilot.pause(1.0)
+        await until(lambda: app.timeline.view.primaries)
+        await run_load(pilot, cluster, app)
+        await pilot.pause(0.5)
+        await leave_gaps(cluster, app)
+        app.dialogs.clear_status()
+        await pilot.pause(0.65)  # the chart has the last takeover, and the heartbeats still do
         SCREENSHOT.write_text(screenshot(app), encoding="utf-8")
 
 
