@@ -17,6 +17,7 @@ from textual.widgets import Input
 
 from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
+from paxos_tui.console.compositor import use_occlusion
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
@@ -103,6 +104,7 @@ class PaxosApp(PaintingApp):
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch)
         self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
+        use_occlusion(self.main)
         self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
         self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw)

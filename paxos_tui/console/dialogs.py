@@ -9,6 +9,7 @@ from typing import Final, TypeVar
 from textual.app import App
 from textual.screen import Screen
 
+from paxos_tui.console.compositor import use_occlusion
 from paxos_tui.console.keyboard import Keyboard
 from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
 from paxos_tui.picture.parts import Part
@@ -85,6 +86,7 @@ class Dialogs:
                 callback(result)
             self._app.call_later(self._keyboard.drain)
 
+        use_occlusion(screen)
         self._app.push_screen(screen, closed)
 
     def ask(

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any, Final, NamedTuple
 
+from rich.cells import cell_len
 from rich.segment import Segment
 from rich.style import Style
+from textual.color import Color
+from textual.filter import LineFilter
 from textual.geometry import Region, Size
 from textual.strip import Strip
 
@@ -23,15 +27,84 @@ class DrawnLine(NamedTuple):
     under_cursor: bool = False
 
 
+class _Look(NamedTuple):
+    """What a widget's styles add to its lines.
+
+    Args:
+        base: the style of plain text.
+        cursor: the style of plain text under the cursor.
+        background: the colour behind the text.
+        filters: the line filters, such as that for `NO_COLOR`. None if the widget has a border,
+            padding or an effect: then Textual adds those to each line, and filters it.
+    """
+
+    base: Style
+    cursor: Style
+    background: Color
+    filters: tuple[LineFilter, ...] | None
+
+
+class _StripRenderer:
+    """Renders lines for one look and size, and caches them.
+
+    Args:
+        look: the widget's styles.
+        width: the cells that a line may fill.
+        full_width: the same with the scroll bar.
+        paint: returns the style for a name.
+    """
+
+    def __init__(
+        self, look: _Look, width: int, full_width: int, paint: Callable[[str], Style]
+    ) -> None:
+        self.look, self.width, self.full_width = look, width, full_width
+        self._paint = paint
+        self._strips: dict[DrawnLine, Strip] = {}
+        self._styles: dict[tuple[str, bool], Style] = {}
+
+    def strip(self, line: DrawnLine) -> Strip:
+        """Return `line` in `full_width` cells."""
+        strip = self._strips.get(line)
+        if strip is None:
+            if len(self._strips) >= MAX_CACHED_STRIPS:
+                self._strips.clear()
+            strip = self._strips[line] = self._render(line)
+        return strip
+
+    def _render(self, line: DrawnLine) -> Strip:
+        look, (parts, under_cursor) = self.look, line
+        base = look.cursor if under_cursor else look.base
+        segments = []
+        for text, name in parts:
+            style = self._styles.get((name, under_cursor))
+            if style is None:
+                style = self._styles[name, under_cursor] = base + self._paint(name)
+            segments.append(Segment(text, style))
+        free = self.width - sum([cell_len(part.text) for part in parts])
+        if free < 0:
+            segments = Segment.adjust_line_length(segments, self.width, base)
+        elif free:
+            segments.append(Segment(" " * free, base))
+        if behind_bar := self.full_width - self.width:
+            segments.append(Segment(" " * behind_bar, look.base))
+        for line_filter in look.filters or ():
+            segments = line_filter.apply(segments, look.background)
+        return Strip(segments, self.full_width)
+
+
 class Drawn(Painter):
-    """The base of frequently updated widgets: comparing a line is cheaper than painting it."""
+    """The base of frequently updated widgets: comparing a line is cheaper than painting it.
+
+    A line is rendered once, and reused when it scrolls. That saves most in a widget without
+    border and padding, whose lines go to the compositor as they are.
+    """
 
     def __init__(self, *args: Any, **options: Any) -> None:
+        self._drawn: dict[int, DrawnLine] = {}  # on the screen, or there after the next paint
+        self._drawn_width = 0
+        self._strip_renderer: _StripRenderer | None = None
+        self._is_look_stale = True
         super().__init__(*args, **options)
-        self._drawn: dict[int, DrawnLine] = {}
-        self._strips: dict[DrawnLine, Strip] = {}
-        self._strips_key: tuple[Style, int] | None = None
-        self._base_style: Style | None = None
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return the content of line `y`, for a width of `width` cells."""
@@ -44,44 +117,69 @@ class Drawn(Painter):
     def refresh_changed(self) -> None:
         """Refresh the lines whose content differs from the last paint."""
         width, height = self.drawable_size()
-        lines = [
-            Region(0, y, width, 1)
-            for y in range(height)
-            if self.line(y, width) != self._drawn.get(y)
-        ]
-        if lines:
-            self.refresh(*lines)
+        self._set_drawn_width(width)
+        lines = ((y, self.line(y, width)) for y in range(height))
+        if changed := {y: line for y, line in lines if line != self._drawn.get(y)}:
+            self.refresh(*(Region(0, y, width, 1) for y in changed))
+            self._drawn.update(changed)
 
     def render_lines(self, crop: Region) -> list[Strip]:
-        """Render the region `crop`, looking up the background style only once."""
-        self._base_style = None
-        return super().render_lines(crop)
+        """Render the region `crop`."""
+        renderer = self._update_renderer()
+        if renderer.look.filters is None:
+            return super().render_lines(crop)
+        strips = [self.render_line(y) for y in crop.line_range]
+        if crop.column_span == (0, renderer.full_width):
+            return strips
+        return [strip.crop(*crop.column_span) for strip in strips]
 
     def render_line(self, y: int) -> Strip:
         """Return line `y` from the top."""
-        width = self.drawable_size().width
-        line = self._drawn[y] = self.line(y, width)
-        if self._base_style is None:
-            self._base_style = self.rich_style
-        if self._strips_key != (self._base_style, width) or len(self._strips) > MAX_CACHED_STRIPS:
-            self._strips.clear()
-            self._strips_key = (self._base_style, width)
-        if line not in self._strips:
-            self._strips[line] = self._strip(line, width, self._base_style)
-        return self._strips[line]
+        renderer = self._strip_renderer
+        if renderer is None or self._is_look_stale:
+            renderer = self._update_renderer()
+        if y not in self._drawn:
+            self._drawn[y] = self.line(y, self._drawn_width)
+        return renderer.strip(self._drawn[y])
 
     def notify_style_update(self) -> None:
         """Clear the cache of rendered lines, because the theme or the styles have changed."""
-        self._strips.clear()
+        self._strip_renderer = None
         super().notify_style_update()
 
-    def _strip(self, line: DrawnLine, width: int, background: Style) -> Strip:
-        base = background + self._cursor_style() if line.under_cursor else background
-        segments = [Segment(part.text, base + self.paint(part.paint)) for part in line.parts]
-        return Strip(segments).adjust_cell_length(width, base)
+    def _set_dirty(self, *regions: Region) -> None:
+        """Forget the content of `regions`, or without any, all content and the styles."""
+        for region in regions:
+            for y in region.line_range:
+                self._drawn.pop(y, None)
+        if not regions:
+            self._drawn.clear()
+            self._is_look_stale = True
+        super()._set_dirty(*regions)
 
-    def _cursor_style(self) -> Style:
-        """Return the cursor style, with its tint blended over the widget's background."""
-        tint = self.painting.style_of("cursor").background
+    def _set_drawn_width(self, width: int) -> None:
+        if width != self._drawn_width:
+            self._drawn.clear()
+            self._drawn_width = width
+
+    def _update_renderer(self) -> _StripRenderer:
+        """Return the renderer; it is a new one if the styles or the width have changed."""
+        self._set_drawn_width(self.drawable_size().width)
+        renderer = self._strip_renderer
+        look = self._read_look() if renderer is None or self._is_look_stale else renderer.look
+        key = (look, self._drawn_width, self.size.width)
+        if renderer is None or key != (renderer.look, renderer.width, renderer.full_width):
+            renderer = self._strip_renderer = _StripRenderer(*key, self.painting.paint)
+        self._is_look_stale = False
+        return renderer
+
+    def _read_look(self) -> _Look:
+        styles, base = self.styles, self.rich_style
         _, background = self.background_colors
-        return self.paint("cursor") + Style(bgcolor=(background + tint).rich_color)
+        tinted = background + self.painting.style_of("cursor").background
+        cursor = base + self.paint("cursor") + Style(bgcolor=tinted.rich_color)
+        has_frame = any(styles.gutter) or bool(styles.outline)
+        is_translucent = min(self.opacity, styles.text_opacity) < 1
+        if has_frame or is_translucent or styles.tint.a or styles.has_rule("hatch"):
+            return _Look(base, cursor, background, None)
+        return _Look(base, cursor, background, tuple(self.get_line_filters()))
