@@ -30,6 +30,7 @@ from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
+from paxos_tui.console.stylesheet import IncrementalStylesheet
 from paxos_tui.console.terminal import HangupSafeDriver
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
 from paxos_tui.console.viewer import Viewer
@@ -91,6 +92,7 @@ class PaxosApp(PaintingApp):
         super().__init__(
             driver_class=None if os.environ.get("TEXTUAL_DRIVER") else HangupSafeDriver
         )
+        self.stylesheet = IncrementalStylesheet(variables=self.get_css_variables())
         themes = (*load_shipped(), *extra_themes)
         for each in themes:
             self.register_theme(each)
