@@ -7,7 +7,7 @@ ARGS ?=
 # One more worker than cores, because tests of real clusters spend time waiting.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
-.PHONY: run test lint format soak bench model picture clean
+.PHONY: run test pytest lint format soak bench model picture clean
 .DEFAULT_GOAL := run
 
 $(STAMP): pyproject.toml constraints.txt
@@ -19,7 +19,11 @@ $(STAMP): pyproject.toml constraints.txt
 run: $(STAMP)
 	$(BIN)/paxos-tui $(ARGS)
 
-test: lint
+# The linters run beside the tests, because they use only one core.
+test: $(STAMP)
+	$(MAKE) --no-print-directory --jobs 2 --keep-going lint pytest
+
+pytest: $(STAMP)
 	$(BIN)/pytest -n $(JOBS) --dist worksteal -m 'not soak' $(ARGS)
 
 lint: $(STAMP)

@@ -25,6 +25,11 @@ settings.register_profile("many", settings.get_profile("few"), max_examples=100)
 settings.load_profile("few")
 
 
+def pytest_collection() -> None:
+    """Collect no garbage while the tests are imported: nearly all of those objects stay."""
+    gc.disable()
+
+
 def pytest_collection_finish() -> None:
     """Exclude the objects that all tests share from garbage collection."""
 
@@ -36,6 +41,7 @@ def pytest_collection_finish() -> None:
     first_property()
     relax_collector()
     gc.freeze()
+    gc.enable()
 
 
 @pytest.fixture(autouse=True, scope="session")

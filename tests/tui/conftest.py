@@ -13,7 +13,9 @@ from unittest.mock import patch
 import pytest
 import textual.app
 import textual.pilot
+from textual.app import App
 from textual.css.stylesheet import Stylesheet
+from textual.message_pump import MessagePump
 from textual.pilot import Pilot
 from textual.widgets import Input
 
@@ -79,6 +81,40 @@ def a_still_and_private_console(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     monkeypatch.setattr(Input, "_toggle_cursor", lambda self: None)
 
 
+async def messages_are_processed(app: App[None], timeout: float) -> bool:
+    """Wait for the messages that are queued now; return False if the app fails or has closed.
+
+    Unlike Textual's pilot, this wakes no idle widget, which was a fifth of the tests' work.
+    """
+    if not app.screen_stack:
+        return False
+    widgets = app.screen.walk_children(with_self=True)
+    waiting: set[MessagePump] = set()
+    done = asyncio.Event()
+
+    def arrive(pump: MessagePump) -> None:
+        waiting.remove(pump)
+        if not waiting:
+            done.set()
+
+    for pump in (app, *(widget for widget in widgets if not is_idle(widget))):
+        if pump.call_later(arrive, pump):
+            waiting.add(pump)
+    if waiting:
+        ends = [asyncio.create_task(event.wait()) for event in (done, app._exception_event)]
+        ended, _ = await asyncio.wait(ends, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+        for task in ends:
+            task.cancel()
+        assert ended, f"still busy: {waiting}"
+    return not waiting
+
+
+def is_idle(pump: MessagePump) -> bool:
+    """Return whether a widget has no message, and is not handling one."""
+    queue = pump._message_queue
+    return queue.empty() and bool(queue.ready_event._waiters)
+
+
 @pytest.fixture(autouse=True)
 def a_key_waits_for_its_effect_alone(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make the pilot wait only until every widget has processed its pending messages.
@@ -86,11 +122,10 @@ def a_key_waits_for_its_effect_alone(monkeypatch: pytest.MonkeyPatch) -> None:
     Textual waits for an idle process too. Where a cluster runs there is none, and each key would
     take a second or two. The layout, which follows a moment later, is made at once.
     """
-    once = Pilot._wait_for_screen
 
     async def thrice(self: Pilot[None], timeout: float = 30.0) -> bool:
         for _ in range(3):
-            if not await once(self, timeout):
+            if not await messages_are_processed(self.app, timeout):
                 return False
             self.app.screen._on_timer_update()
         return True
