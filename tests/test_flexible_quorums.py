@@ -18,6 +18,7 @@ from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.parts import text_of
 from tests.tui.command import call
+from tests.work_budget import one_in
 
 FLEXIBLE = ("--acceptors", "4", "--phase1", "3", "--phase2", "2")
 
@@ -100,7 +101,7 @@ def test_a_simulated_run_has_the_sizes_and_its_command_repeats_it(tmp_path: Path
     assert again.read_bytes() == first.read_bytes()
 
 
-@pytest.mark.parametrize(("rule", "seed"), [("no-duplicates", "0"), ("own-value", "5")])
+@pytest.mark.parametrize(("rule", "seed"), one_in(2, [("no-duplicates", "0"), ("own-value", "5")]))
 def test_shrinking_keeps_the_quorums_intersecting(tmp_path: Path, rule: str, seed: str) -> None:
     file = str(tmp_path / "small.jsonl")
     run = ("--runs", "1", "--seed", seed, "--rule", rule, "--shrunk", "--record", file)

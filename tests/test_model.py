@@ -229,6 +229,7 @@ def test_a_wrong_rule_is_caught_by_a_path_as_long_as_the_document_says(case: Any
         assert row.endswith(f"| {verdict.steps} |")
 
 
+@pytest.mark.soak
 @needs_spin
 @pytest.mark.parametrize(
     "case", one_in(3, [c for c in model.WRONG if c.numbers == 3]), ids=lambda c: c.rule
@@ -254,6 +255,7 @@ def test_a_search_that_runs_out_of_memory_is_not_called_safe(
     assert "unfinished" in capsys.readouterr().out
 
 
+@pytest.mark.soak
 @needs_spin
 @pytest.mark.usefixtures("unoptimized")
 def test_the_table_says_what_was_expected_found_and_visited(

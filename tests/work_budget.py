@@ -27,13 +27,13 @@ def seeds(few: int, many: int) -> pytest.MarkDecorator:
 
 def one_in(every: int, parameters: Iterable[Any]) -> list[Any]:
     """Mark all parameters as `soak`, except one in `every`."""
-    return [
-        pytest.param(
-            *(each if isinstance(each, tuple) else (each,)),
-            marks=[pytest.mark.soak] if index % every else [],
-        )
-        for index, each in enumerate(parameters)
-    ]
+    marked = []
+    for index, each in enumerate(parameters):
+        values = each if isinstance(each, tuple) else (each,)
+        given = each if hasattr(each, "marks") else pytest.param(*values)
+        marks = [*given.marks, pytest.mark.soak] if index % every else given.marks
+        marked.append(pytest.param(*given.values, id=given.id, marks=marks))
+    return marked
 
 
 @contextmanager

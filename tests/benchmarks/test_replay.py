@@ -11,6 +11,7 @@ from benchmarks.scale import QUICK
 from benchmarks.trace import PARSE
 
 
+@pytest.mark.soak
 @pytest.mark.usefixtures("_in_this_process")
 def test_the_pass_and_every_wait_stand_beside_parsing_the_same_file() -> None:
     a_pass, waits = measure(replace(QUICK, events=600, rounds=2), lambda step: None)

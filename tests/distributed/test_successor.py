@@ -61,6 +61,7 @@ def refusal(new: Path, old: Path, *options: str) -> str:
     return error
 
 
+@pytest.mark.soak
 def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -90,7 +91,7 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
 
 
 @pytest.mark.parametrize("archive", RELEASES, ids=lambda path: path.parent.name)
-@pytest.mark.parametrize("ending", ["stopped", "killed"])
+@pytest.mark.parametrize("ending", one_in(2, ["stopped", "killed"]))
 def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:
     with tarfile.open(archive) as files:
         files.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4

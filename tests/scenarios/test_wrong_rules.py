@@ -119,7 +119,7 @@ def test_a_wrong_rule_shows_itself_in_its_run_and_the_right_one_bears_the_same(
     assert is_good(seed_of(rule))
 
 
-@pytest.mark.parametrize("name", QUICK_TO_SHRINK)
+@pytest.mark.parametrize("name", one_in(2, QUICK_TO_SHRINK))
 def test_the_run_is_made_as_small_as_the_tables_say(name: str) -> None:
     rule = WRONG_RULES[name]
     assert cells(line(rule, begin=seed_of(rule))) == DOCUMENTED_RUNS[name], __doc__
@@ -154,6 +154,7 @@ def trace_of(small: Shrunk) -> list[str]:
     return [json.dumps(to_json(entry)) for entry in entries]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", one_in(2, ["half-is-enough", "local-read"]))
 def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers(name: str) -> None:
     rule = WRONG_RULES[name]

@@ -110,6 +110,7 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
     assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
 
 
+@pytest.mark.soak
 async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
     tmp_path: Path,
 ) -> None:

@@ -169,6 +169,7 @@ def test_dask_that_is_not_installed_is_said_in_one_line(monkeypatch: pytest.Monk
 # --- what it saves ---------------------------------------------------------------------------
 
 
+@pytest.mark.soak
 def test_the_printed_command_writes_the_saved_failure_again_to_the_byte(tmp_path: Path) -> None:
     asked = ("--runs", "2", "--seed", "5", "--rule", "no-op-at-once")
     done = call("explore", *asked, "--jobs", "1", "--save", str(tmp_path), "--json")

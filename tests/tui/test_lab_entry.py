@@ -18,6 +18,7 @@ from tests.tui.lab_driving import LabDriver, open_lab
 from tests.work_budget import one_in
 
 
+@pytest.mark.soak
 async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_gap(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

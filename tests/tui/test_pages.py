@@ -13,6 +13,7 @@ from click.testing import CliRunner
 from paxos_tui.cli import cli
 from paxos_tui.commands.help import render_markdown
 from tests.tui.terminals import Terminal
+from tests.work_budget import one_in
 
 DOCS = Path(__file__).parents[2] / "docs"
 PAGES = sorted(file.stem for file in DOCS.glob("*.md"))
@@ -55,7 +56,7 @@ def test_a_terminal_gets_a_page_laid_out_in_a_pager() -> None:
     assert "|---" not in text
 
 
-@pytest.mark.parametrize("page", PAGES)
+@pytest.mark.parametrize("page", one_in(4, PAGES))
 def test_no_word_of_a_page_is_cut_off_on_a_narrow_terminal(
     page: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

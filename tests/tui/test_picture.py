@@ -79,6 +79,7 @@ def painted(console: ConsoleDriver) -> str:
     return "\n".join(strip.text for strip in strips)
 
 
+@pytest.mark.soak
 async def test_a_plain_console_is_ascii_on_every_screen_and_in_every_list(zoe: Path) -> None:
     async with open_trace([*read_trace(zoe)], size=(80, 24), glyphs=ASCII) as console:
         main, seen = console.app.main, painted(console)

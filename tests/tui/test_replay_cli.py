@@ -81,6 +81,7 @@ def test_a_recording_opens_on_a_terminal_at_its_violation_and_q_leaves(tmp_path:
         assert terminal.read_until_exit() == 0
 
 
+@pytest.mark.soak
 def test_a_scenario_opens_on_a_terminal_and_is_told() -> None:
     with Terminal([*PROGRAM, "play", "s07", "--wrong", "--theme", "paxos-light"]) as terminal:
         terminal.expect("no-op-at-once")

@@ -14,6 +14,7 @@ from paxos_tui.timeline import player
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, open_run
+from tests.work_budget import one_in
 
 
 def story(name: str = "S07", *, wrong: bool = False) -> NarratedScenario:
@@ -192,7 +193,7 @@ async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_small
             assert len([row for row in console.ladder() if row.strip()]) >= 3
 
 
-@pytest.mark.parametrize(("name", "instance"), [("S08", 4), ("S01", 4)])
+@pytest.mark.parametrize(("name", "instance"), one_in(2, [("S08", 4), ("S01", 4)]))
 async def test_going_to_an_instance_selects_and_explains_it(name: str, instance: int) -> None:
     """In S01 the instance is in the middle of a row that covers five."""
     async with open_run(story(name)) as console:

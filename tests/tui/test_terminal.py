@@ -231,6 +231,7 @@ main()
 """
 
 
+@pytest.mark.soak
 def test_a_console_whose_terminal_reads_nothing_ends_by_its_last_resort() -> None:
     with Terminal([sys.executable, "-c", SHORT_TIMEOUT_SCRIPT]) as terminal:
         terminal.expect(" is primary.")

@@ -30,6 +30,7 @@ CACHE_SIZE = 256
 EVERYTHING = 1 << 30
 
 
+@pytest.mark.soak
 async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> None:
     async with open_run("gap") as console:
         rows = [*console.app.timeline.cursor.rows().rungs]
@@ -112,6 +113,7 @@ async def test_a_far_moment_is_reached_though_textual_loses_timers_on_a_busy_mac
         assert console.app.timeline.cursor.is_at_end
 
 
+@pytest.mark.soak
 async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_there_was() -> None:
     second = next(each for each in shipped_scenarios() if each.id == "S04")
     async with open_run("gap") as console:
@@ -200,6 +202,7 @@ def run_until_the_past_is_full() -> tuple[LiveTimeline, list[Entry], int]:
     return timeline, reader.drain(), cluster.past.oldest
 
 
+@pytest.mark.soak
 def test_looking_back_shows_what_was_there_then_as_far_as_the_past_reaches(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

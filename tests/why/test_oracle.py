@@ -167,7 +167,7 @@ def test_what_is_said_is_true_where_a_rule_is_broken(seeds: range, rule: WrongRu
         assert false_sentences(entries, when, foresee=False, ask=everything_else) == [], seed
 
 
-@pytest.mark.parametrize(("scenario", "wrong"), PLAYS)
+@pytest.mark.parametrize(("scenario", "wrong"), one_in(3, PLAYS))
 def test_what_is_said_of_a_scenario_is_true_and_names_what_was_wrong(
     scenario: Scenario, wrong: bool
 ) -> None:
