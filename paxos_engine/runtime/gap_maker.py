@@ -31,6 +31,9 @@ LATER_VALUE: Final = "Y"
 MAX_ATTEMPTS: Final = 8
 """An election or a delayed message from earlier faults can spoil an attempt."""
 
+DRAIN_SECONDS: Final = 2.0
+"""The longest wait for the last unanswered commands, which would become gaps as well."""
+
 POLL_INTERVAL: Final = 0.02
 
 
@@ -133,6 +136,9 @@ class _Attempt:
         while fewest >= capacity:
             self._wait(has_fallen, "too many commands are waiting")
             fewest = min(fewest - 1, cluster.unanswered)
+        deadline = time.monotonic() + DRAIN_SECONDS
+        while cluster.unanswered and time.monotonic() < deadline and not self._cancelled():
+            time.sleep(POLL_INTERVAL)
 
     def _wait(self, condition: Callable[[], bool], failure: str) -> None:
         seconds = 10 + 10 * self._cluster.config.election_timeout

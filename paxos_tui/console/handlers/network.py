@@ -154,7 +154,9 @@ class NetworkHandler(ClusterHandler):
 def gap_guide(timeline: Timeline, filled: GapFilled, opened_seq: int) -> str:
     """Return the state of a gap at the cursor, and the keys that go on from there."""
     gap = f"Gap #{filled.instance}"
-    if timeline.is_seeking or timeline.seq < opened_seq:
+    if timeline.is_seeking:
+        return f"{gap}: moving the cursor."
+    if timeline.seq < opened_seq:
         return f"{gap} is found later. Press down to step on."
     view = timeline.view
     is_open = any(line.instance == filled.instance for line in view.open_gaps)
