@@ -33,12 +33,12 @@ MESSAGES_KEPT: Final = 100_000
 
 @dataclass(slots=True)
 class _PromisePage:
-    """One sent promise message, and whether it has been delivered."""
+    """One sent promise message, and the `seq` of its first delivery (0 before that)."""
 
     acceptor: str
     body: Promise
     seq: int
-    arrived: bool = False
+    arrived: int = 0
 
 
 @dataclass(slots=True)
@@ -122,7 +122,7 @@ class ProposalValueCheck(InvariantCheck):
         if type(event) is Delivered:
             page = self._in_flight.pop(event.message, None)
             if page is not None:
-                page.arrived = True
+                page.arrived = entry.seq
         elif type(event) is Proposed:
             return self._check_proposal(entry, event)
         elif type(event) is Sent and type(event.body) is Promise:
@@ -182,6 +182,8 @@ class ProposalValueCheck(InvariantCheck):
         justification = stored.justification
         if justification is None or justification.promises != event.promises:
             justification = stored.justification = self._justify(stored, event)
+        if len(justification.complete) < self._quorums.phase1 and not justification.defect:
+            justification = self._with_uncited(stored, event, justification)
         found = self._check_quorum(entry, event, justification, stored) or _check_value(
             entry, event, justification
         )
@@ -212,6 +214,31 @@ class ProposalValueCheck(InvariantCheck):
         justification.evidence = tuple(page.seq for cited in pages.values() for page in cited)
         return justification
 
+    def _with_uncited(
+        self, stored: _PromiseSet, event: Proposed, cited: _Justification
+    ) -> _Justification:
+        """Fill up a short quorum with the earliest promises that arrived but are not cited.
+
+        The leader has heard them, so they count, and their reports bind it.
+        """
+        found = _Justification(event.promises, "", {**cited.complete}, cited.evidence)
+        if report := cited.highest_votes.get(event.instance):
+            found.highest_votes[event.instance] = report
+        arrived: dict[tuple[str, int, int | None], list[_PromisePage]] = defaultdict(list)
+        for page in sorted(stored.pages.values(), key=lambda page: page.arrived):
+            if len(found.complete) >= self._quorums.phase1:
+                break
+            if not page.arrived or page.acceptor in found.complete:
+                continue
+            pages = arrived[page.acceptor, page.body.first, page.body.last]
+            pages.append(page)
+            promise = _assemble(pages) if page.acceptor in self._quorums.acceptors else None
+            if promise is not None and promise.covers(event.instance):
+                found.complete[page.acceptor] = promise
+                found.evidence += tuple(each.seq for each in pages)
+                _merge_highest_votes(found.highest_votes, pages)
+        return found
+
     def _check_quorum(
         self, entry: Entry, event: Proposed, justification: _Justification, stored: _PromiseSet
     ) -> Violation | None:
@@ -223,7 +250,7 @@ class ProposalValueCheck(InvariantCheck):
         why = f": {justification.defect}" if justification.defect else ""
         text = (
             f"{entry.node} proposes {brief(event.value)} for #{event.instance} under"
-            f" {event.number} after only {counted(len(covering), 'complete promise')},"
+            f" {event.number} after only {counted(len(covering), 'promise')},"
             f" {self._quorums.phase1} needed{why}"
         )
         return Violation(QUORUM_PROMISED, (*sorted(justification.evidence), entry.seq), text)

@@ -29,7 +29,6 @@ _MESSAGE_KINDS: Final = {
 
 _ONE_INSTANCE: Final = (
     (r"C1#\d '(\w)'", r"\1"),
-    (r"complete promise", "promise"),
     (r"^instance 1: |,? (for|in) (instance 1|#1( and later)?)\b| instance 1\b| there\b", ""),
     (r"\bno-op\b", "None"),
 )
