@@ -104,17 +104,22 @@ def activity_legend(glyphs: Glyphs) -> list[tuple[Part, str]]:
     ]
 
 
-def glyphs_in(text: str, glyphs: Glyphs) -> Iterator[tuple[str, str]]:
-    """Yield (glyph, meaning) for each glyph in `text`, except the common ones."""
-    text = text.replace(glyphs.flying_left, glyphs.flying_right)
-    for name, (_, label) in LEGEND.items():
-        glyph = getattr(glyphs, name)
-        if glyph in text and name not in COMMON_GLYPHS:
-            yield glyph, label
+def glyphs_in(text: str, glyphs: Glyphs, area: str) -> Iterator[tuple[str, str]]:
+    """Yield (glyph, meaning) for each glyph in `text`, which was drawn in an area of `AREAS`."""
+    for name in AREAS[area]:
+        if (glyph := getattr(glyphs, name)) in text:
+            yield glyph, LEGEND[name.replace("left", "right")][1]
 
 
-COMMON_GLYPHS: Final = frozenset({"alive", "nothing"})
-"""Glyphs that appear in nearly every line, and are omitted from an explanation's legend."""
+AREAS: Final = {
+    "ladder": (
+        *("sender", "right", "left", "flying_right", "flying_left", "sent_earlier", "lost"),
+        *("down", "cut_off", "fails", "other", "leads", "across"),
+    ),
+    "instances": ("knows", "accepted", "differs", "unsynced", "proposed", "gap"),
+    "heads": ("leads", "focus"),
+}
+"""The glyphs that an explanation defines, by area: in ASCII, one character has several uses."""
 
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     "heads": {

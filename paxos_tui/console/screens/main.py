@@ -434,7 +434,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             headings: the key in `HEADINGS` of the pane whose columns to explain.
         """
         drawn = self._heads.text if headings == "heads" else self._drawn_at_cursor()
-        glyphs = [*glyphs_in(drawn, self.glyphs), *HEADINGS.get(headings, {}).items()]
+        area = "heads" if headings == "heads" else "ladder" if self.table() is None else "instances"
+        glyphs = [*glyphs_in(drawn, self.glyphs, area), *HEADINGS.get(headings, {}).items()]
         self.set_class(True, "-why")
         self.call_later(self.why.show_explanation, explanation, more, glyphs, remedy)
         self.why.focus()
@@ -454,8 +455,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
             drawn = self.ladder.line_at_cursor().parts
         elif self.table() is self._instances and self._instances.row_count():
             drawn = self._instances.row(self._instances.cursor, self.size.width)
-        label_x = self._columns.label_x if self._columns is not None else 0
-        return "".join(part.text for part in drawn)[:label_x]
+        if self._columns is None:
+            return ""
+        first, last = self._columns.ends
+        return "".join(part.text for part in drawn)[first - 1 : last + 2]
 
     # --- the filter ----------------------------------------------------------------------
 
