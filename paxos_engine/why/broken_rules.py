@@ -29,7 +29,7 @@ def broken_rules(evidence: Evidence, instance: int) -> list[Reason]:
     steps = [
         *_proposals(evidence, instance),
         *_late_votes(evidence, instance),
-        *_refusals(evidence, instance),
+        *_wrong_nacks(evidence, instance),
         *_hidden_votes(evidence, instance),
         *false_decisions(evidence, instance),
     ]
@@ -120,9 +120,11 @@ def _late_votes(evidence: Evidence, instance: int) -> Iterator[Breach]:
     for number, value in chosen:
         if worst and number >= promised and value != vote.value:
             proposal = evidence.proposal(instance, number, value)
-            entries = [proposal[0], entry] if proposal else [entry]
+            heard = evidence.promises_behind(proposal) if proposal else []
+            if proposal is None or all(each.acceptor != entry.node for each in heard):
+                continue  # that promise never reached the leader
             step.append(because(
-                *("relied on", entries),
+                *("relied on", [proposal[0], entry]),
                 leader=number.leader, value=value, number=number, instance=instance,
                 acceptor=entry.node, promised=promised, other=vote.value,
             ))  # fmt: skip
@@ -146,7 +148,7 @@ def _late_vote(
     return because("broke promise", [earlier, entry], **fields)
 
 
-def _refusals(evidence: Evidence, instance: int) -> Iterator[Breach]:
+def _wrong_nacks(evidence: Evidence, instance: int) -> Iterator[Breach]:
     """Find a number that was refused though nothing higher had been promised."""
     for entry, refusal in evidence.about(instance, ev.Rejected):
         if refusal.number >= refusal.promised:

@@ -14,13 +14,13 @@ from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.false_decisions import learned_wrongly
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.unseen import noting_missing_events
+from paxos_engine.why.unseen import qualified
 
 MEMORY_LOST: Final = ("crashed", "broken")
 """Statuses in which a node has lost its memory; only a restart reveals its disk's contents."""
 
 
-@noting_missing_events
+@qualified
 def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
     """Explain a node's state in `instance`, and how it arose.
 

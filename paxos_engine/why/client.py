@@ -39,7 +39,7 @@ def explain_client(evidence: Evidence, name: str) -> Explanation:
     client = client_id(evidence, name)
     reasons = [because("client id", client=client)] if client != name else []
     waiting = tuple(each.seq for each in evidence.view.pending.values() if each.client == client)
-    if waiting:
+    if waiting and not evidence.wording.is_textbook:
         waits = because("client waits", client=client, commands=counted(len(waiting), "command"))
         reasons.append(waits._replace(events=waiting))
     return Explanation(because("client", node=name), tuple(reasons))

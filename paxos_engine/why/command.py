@@ -14,11 +14,11 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.false_decisions import answered_wrongly, applied_wrongly
 from paxos_engine.why.proposed import why_found
 from paxos_engine.why.reason import Explanation, Reason, UserText, because
-from paxos_engine.why.unseen import noting_missing_events
+from paxos_engine.why.unseen import qualified
 from paxos_engine.why.waits import command_label, first_cause
 
 
-@noting_missing_events
+@qualified
 def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanation:
     """Explain the outcome of a command, and its meaning for the client.
 
@@ -33,6 +33,9 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
     value = _value(evidence, client, sequence)
     if value is None:
         return Explanation(_find_in_history(evidence, client, sequence))
+    if evidence.wording.is_textbook:
+        leader = evidence.view.leaders[sequence - 1].name
+        return Explanation(because("wants", submitted, leader=leader, value=value))
     fields = {"client": client, "sequence": sequence, "value": value}
     reasons = [*_lifecycle(evidence, client, sequence)]
     if sequence == 0:

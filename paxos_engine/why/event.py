@@ -16,14 +16,15 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node, missed_heartbeats
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.takeover import explain_refusal, explain_takeover, was_primary_at
-from paxos_engine.why.unseen import noting_missing_events
+from paxos_engine.why.sentences import textbook
+from paxos_engine.why.takeover import explain_nack, explain_takeover, was_primary_at
+from paxos_engine.why.unseen import qualified
 
 MAX_INSTANCES_SCANNED: Final = 1_000
 """Instances of one interval that are searched for a second value."""
 
 
-@noting_missing_events
+@qualified
 def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
     """Explain what an event means, and why it happened.
 
@@ -45,7 +46,7 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
         case ev.Sent(_, to, body):
             return _of_message(evidence, entry, to, body)
         case ev.Rejected(instance, number, promised):
-            return explain_refusal(evidence, entry, instance, number, promised)
+            return explain_nack(evidence, entry, instance, number, promised)
         case ev.Prepared(_, first, last) | ev.Promised(_, first, last) if last is not None:
             return explain_instance(evidence, first)
         case ev.Prepared(number) | ev.Promised(number) | ev.BecamePrimary(number):
@@ -66,6 +67,8 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             title = because("network", [entry], reason=reason)
             return Explanation(title, (*_partition_quorums(evidence, plan),))
         case ev.Violation(rule, shown, text):
+            if evidence.wording.is_textbook:
+                rule, text = textbook.without_log(rule), textbook.without_log(text)
             lines = because("what broke", text=text or rule)._replace(events=shown)
             return Explanation(because("rule broken", [entry], rule=rule), (lines,))
     about = instance_of(entry)
@@ -79,7 +82,7 @@ def _of_message(
         return _pre_vote_or_catch_up(entry, to, body)
     match body:
         case msg.Nack(number, instance, promised):
-            return explain_refusal(evidence, entry, instance, number, promised)
+            return explain_nack(evidence, entry, instance, number, promised)
         case msg.Redirect(client, sequence, primary):
             return _redirect(evidence, entry, (client, sequence), primary)
         case msg.Prepare(_, first, last) | msg.Promise(_, first, last) if last is not None:

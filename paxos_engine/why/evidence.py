@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 from typing import NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.roles import events as ev
@@ -11,6 +12,8 @@ from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.decisions import PROCESS_CRASH
 from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.why.arrivals import Arrivals
+from paxos_engine.why.wording import Wording
 
 E = TypeVar("E", bound=ev.Event)
 
@@ -56,10 +59,15 @@ class Evidence:
     Args:
         view: the cluster after the last entry.
         entries: trace entries in order; a suffix of the run suffices for recent events.
+        has_wrong_rule: whether the caller knows that the run departs from the right rules.
+            Explanations then promise nothing that only the right rules guarantee.
     """
 
-    def __init__(self, view: ClusterView, entries: Iterable[ev.Entry]) -> None:
+    def __init__(
+        self, view: ClusterView, entries: Iterable[ev.Entry], *, has_wrong_rule: bool = False
+    ) -> None:
         self.view = view
+        self.has_wrong_rule = has_wrong_rule
         self.last: ev.Entry | None = None
         self._from_the_start = False  # whether the entries begin where the trace does
         self._count = 0
@@ -70,8 +78,7 @@ class Evidence:
         )
         self._by_node: defaultdict[tuple[str, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
         self._by_command: defaultdict[tuple[str, int], list[ev.Entry]] = defaultdict(list)
-        # message id -> the `Sent` entry of a promise page
-        self._pages: dict[str, ev.Entry] = {}
+        self.arrivals = Arrivals()
         self._unsynced: defaultdict[str, list[tuple[int, ev.Entry]]] = defaultdict(list)
         for entry in entries:
             self._index_entry(entry)
@@ -82,12 +89,9 @@ class Evidence:
             self._from_the_start = isinstance(event, ev.Header)
         self.last = entry
         self._count += 1
+        self.arrivals.observe(entry)
         match event:
-            case ev.Sent():
-                if isinstance(event.body, Promise):
-                    self._pages[event.message] = entry
-                return
-            case ev.Delivered() | ev.Lost() | ev.TimerRanOut():
+            case ev.Sent() | ev.Delivered() | ev.Lost() | ev.TimerRanOut():
                 return
             case ev.Promised(mark=mark) | ev.AcceptedValue(mark=mark):
                 self._unsynced[entry.node].append((mark, entry))
@@ -126,6 +130,28 @@ class Evidence:
         """Whether the entries cover the entire run, so that an absent event never happened."""
         has_all = self._from_the_start and self._count >= self.view.version
         return has_all and not (self.view.before_trace or self.view.skipped)
+
+    @property
+    def wording(self) -> Wording:
+        """What explanations of this run have to allow for."""
+        return Wording(self._is_textbook, self.has_wrong_rule or self._shows_a_wrong_rule)
+
+    @cached_property
+    def _shows_a_wrong_rule(self) -> bool:
+        view = self.view
+        if view.has_wrong_rule or view.violation is not None:
+            return True
+        contested = (at for at, votes in self._votes.items() if _differ(votes))
+        return any(len(view.chosen_values(at)) > 1 for at in contested)
+
+    @cached_property
+    def _is_textbook(self) -> bool:
+        """Recognise the textbook case: one value per leader at the start, and no session ever."""
+        wanted = [("C1", rank) for rank in range(1, len(self.view.leaders) + 1)]
+        starts = [(entries[0].seq, entries[0].t) for entries in self._by_command.values()]
+        is_at_start = starts == [(rank, 0.0) for _, rank in wanted]
+        has_timers = any(kind is ev.Suspected for _, kind in self._by_node)
+        return bool(wanted) and [*self._by_command] == wanted and is_at_start and not has_timers
 
     @property
     def quorum(self) -> tuple[int, int]:
@@ -234,19 +260,31 @@ class Evidence:
         return None
 
     def promises_behind(self, proposal: Proposal) -> list[ReceivedPromise]:
-        """Return the promises that `proposal` is based on, one per acceptor."""
+        """Return the promises that `proposal` is based on, one per acceptor.
+
+        If it cites fewer than a quorum, the earliest others that its leader had heard count too.
+        """
         found: dict[str, ReceivedPromise] = {}
         for message in proposal[1].promises:
             acceptor = message.partition(".")[0]
             known = found.get(acceptor)
             if known is None or known.entry is None:
                 found[acceptor] = self._find_promise(acceptor, message, proposal)
+        entry, proposed = proposal
+        is_short = len(found) < self.quorum[0]
+        arrived = self.arrivals.delivered_promises(proposed.number) if is_short else []
+        for delivery, message, page in arrived:
+            acceptor = message.partition(".")[0]
+            counts = page.final and in_range(proposed.instance, page.first, page.last)
+            is_wanted = acceptor not in found and len(found) < self.quorum[0]
+            if counts and is_wanted and delivery.seq < entry.seq:
+                found[acceptor] = self._find_promise(acceptor, message, proposal)
         return [*found.values()]
 
     def _find_promise(self, acceptor: str, message: str, proposal: Proposal) -> ReceivedPromise:
         """Find an acceptor's report in its promise message, or else its `Promised` event."""
         entry, proposed = proposal
-        sent = self._pages.get(message)
+        sent = self.arrivals.sent.get(message)
         if sent is not None:
             match sent.event:
                 case ev.Sent(body=Promise() as page):
@@ -264,6 +302,10 @@ class Evidence:
                     acceptor, promise, _report(event.reported, proposed.instance)
                 )
         return ReceivedPromise(acceptor, None, None)
+
+
+def _differ(votes: list[CountedVote]) -> bool:
+    return any(vote.value != votes[0].value for vote in votes)
 
 
 def _of_kind(entries: Iterable[ev.Entry], kind: type[E]) -> Iterator[tuple[ev.Entry, E]]:

@@ -11,10 +11,10 @@ from paxos_engine.why.broken_rules import broken_rules
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.proposed import why_proposed, why_reproposed
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.unseen import noting_missing_events, unseen_instance
+from paxos_engine.why.unseen import qualified, unseen_instance
 
 
-@noting_missing_events
+@qualified
 def explain_instance(evidence: Evidence, instance: int) -> Explanation:
     """Explain the value of `instance`, how it was chosen, and why no other can be.
 
@@ -202,7 +202,21 @@ def explain_open(evidence: Evidence, instance: int) -> Explanation:
             if kind == "away from it":
                 shown = [entry for name in names if (entry := view.nodes[name].changed)]
             reasons.append(because(kind, shown, acceptors=tuple(names), **fields))
-    return Explanation(title, tuple(reasons))
+    return Explanation(title, (*reasons, *_under_other_numbers(evidence, instance, number, value)))
+
+
+def _under_other_numbers(
+    evidence: Evidence, instance: int, number: ProposalNumber, value: Value
+) -> Iterator[Reason]:
+    """Name the acceptors that hold `value` under another number, where it does not add up."""
+    view = evidence.view
+    cells = {node.name: view.cell(node.name, instance) for node in view.acceptors}
+    names = tuple(name for name, c in cells.items() if c.value == value and c.number != number)
+    if names:
+        cast = evidence.about(instance, ev.AcceptedValue)
+        votes = {entry.node: entry for entry, _ in cast if entry.node in names}
+        fields = {"instance": instance, "value": value, "number": number}
+        yield because("other numbers", votes.values(), acceptors=names, **fields)
 
 
 def _highest_proposal(evidence: Evidence, instance: int) -> tuple[ProposalNumber, Value] | None:

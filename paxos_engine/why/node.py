@@ -11,14 +11,15 @@ from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
+from paxos_engine.why.heard import promises_heard, unheard_promises
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.takeover import relied_on, used_before
-from paxos_engine.why.unseen import noting_missing_events, unseen_node
+from paxos_engine.why.takeover import count_promises, used_before
+from paxos_engine.why.unseen import qualified, unseen_node
 
 MAX_INSTANCES_NAMED = 4
 
 
-@noting_missing_events
+@qualified
 def explain_node(evidence: Evidence, name: str) -> Explanation:
     """Explain the status of a node, and what it would forget in a power cut.
 
@@ -96,7 +97,7 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
     elif node.phase == "preparing" and claims:
         begun = claims[-1].prepared
         yield because("prepares", [begun], leader=node.name, number=claims[-1].number, t=begun.t)
-        yield _promised_so_far(evidence, claims[-1])
+        yield from _promised_so_far(evidence, claims[-1])
     else:
         yield _follows(evidence, node)
         ended = claims[-1].ended if claims and claims[-1].became_primary is not None else None
@@ -119,17 +120,12 @@ def _leads(evidence: Evidence, node: NodeView, claims: list[Takeover]) -> Iterat
         yield because(kind, [won.became_primary, claims[-1].prepared], **fields)
         if won.suspected is not None:
             yield missed_heartbeats(evidence, node.name, won.suspected)
-        promised = {entry.node: entry for entry, _ in relied_on(evidence, won)}
-        names = tuple(sorted(promised))
-        entries = [won.prepared, *promised.values()]
-        promise_fields = {"acceptors": names, "number": won.number}
-        if len(names) >= evidence.quorum[0]:
-            yield because("was promised", entries, **promise_fields)
-            if won.earlier_use is not None:
-                yield used_before(won, won.earlier_use)
-        elif names and not evidence.view.skipped:
-            sizes = {"count": len(names), "needed": evidence.quorum[0]}
-            yield because("led too early", entries, **sizes, **promise_fields)
+        heard = promises_heard(evidence, won)
+        is_quorum = len(heard.acceptors) >= evidence.quorum[0]
+        if is_quorum or (heard.promises and not evidence.view.skipped):
+            yield count_promises(evidence, won, heard)
+        if won.earlier_use is not None:
+            yield used_before(won, won.earlier_use)
     if node.silent is not None and isinstance(node.silent.event, ev.FellSilent):
         silent = node.silent.event
         yield because("is silent", [node.silent], heard=silent.heard, needed=silent.needed)
@@ -137,15 +133,13 @@ def _leads(evidence: Evidence, node: NodeView, claims: list[Takeover]) -> Iterat
         yield because("until")
 
 
-def _promised_so_far(evidence: Evidence, claim: Takeover) -> Reason:
+def _promised_so_far(evidence: Evidence, claim: Takeover) -> Iterator[Reason]:
     if claim.earlier_use is not None:
-        return used_before(claim, claim.earlier_use)
-    promised = {entry.node: entry for entry in claim.promises}
-    if not promised:
-        return because("no promise yet", number=claim.number)
-    fields = {"count": len(promised), "needed": evidence.quorum[0], "number": claim.number}
-    names = tuple(sorted(promised))
-    return because("promised so far", promised.values(), acceptors=names, **fields)
+        yield used_before(claim, claim.earlier_use)
+        return
+    heard = promises_heard(evidence, claim)
+    yield count_promises(evidence, claim, heard)
+    yield from unheard_promises(evidence, claim, heard)
 
 
 def missed_heartbeats(evidence: Evidence, name: str, suspected: ev.Entry) -> Reason:

@@ -9,7 +9,8 @@ from paxos_engine.roles.events import Entry
 from paxos_engine.roles.values import Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.value_text import words
 from paxos_engine.trace.wording import listed
-from paxos_engine.why.sentences import IN_SHORT, SENTENCES
+from paxos_engine.why.sentences import IN_SHORT
+from paxos_engine.why.wording import Wording
 
 MAX_VALUE_CHARS: Final = 40
 """Maximum length of a value quoted in a sentence."""
@@ -23,7 +24,7 @@ class Reason(NamedTuple):
 
     Args:
         kind: the key of the template in `SENTENCES`.
-        given: the values for the template's placeholders.
+        given: the values for the template's placeholders, and the `wording` if it is unusual.
         events: the sequence numbers of the supporting entries, in order.
     """
 
@@ -32,17 +33,23 @@ class Reason(NamedTuple):
     events: tuple[int, ...] = ()
 
     @property
+    def wording(self) -> Wording:
+        """What the words of the sentence allow for."""
+        return self.given.get("wording") or Wording()
+
+    @property
     def text(self) -> str:
         """The formatted sentence."""
-        return self._format(SENTENCES)
+        return self._format(self.wording.template(self.kind))
 
     @property
     def in_short(self) -> str:
         """The short form, for status lines; only the kinds in `IN_SHORT` have one."""
-        return self._format(IN_SHORT)
+        return self._format(IN_SHORT[self.kind])
 
-    def _format(self, table: Mapping[str, str]) -> str:
-        return table[self.kind].format_map({k: _field(k, v) for k, v in self.given.items()})
+    def _format(self, template: str) -> str:
+        fields = {k: _field(k, v) for k, v in self.given.items() if k != "wording"}
+        return template.format_map(fields)
 
 
 class Explanation(NamedTuple):
@@ -79,6 +86,21 @@ def because(kind: str, events: Iterable[Entry | None] = (), /, **fields: Any) ->
     """Build a `Reason` from template `kind` that cites `events`, ignoring any None."""
     numbers = sorted({entry.seq for entry in events if entry is not None})
     return Reason(kind, fields, tuple(numbers))
+
+
+def worded(explanation: Explanation, wording: Wording) -> Explanation:
+    """Return `explanation` in `wording`. One that names a breach guarantees nothing."""
+    if any(_names_a_breach(line) for line in explanation.lines):
+        wording = wording._replace(has_wrong_rule=True)
+    if wording == Wording():
+        return explanation
+    title, *reasons = (r._replace(given={**r.given, "wording": wording}) for r in explanation.lines)
+    return Explanation(title, tuple(reasons), explanation.remedy)
+
+
+def _names_a_breach(reason: Reason) -> bool:
+    is_violation = reason.kind in ("two values", "leaders differ", "rule broken")
+    return is_violation or "WRONG: " in Wording().template(reason.kind)
 
 
 class UserText(str):

@@ -18,12 +18,14 @@ from paxos_engine.why.broken_rules import (
     unreported_vote,
 )
 from paxos_engine.why.evidence import Evidence, ReceivedPromise
+from paxos_engine.why.heard import Heard, Promises, promises_heard, unheard_promises
 from paxos_engine.why.proposed import ReportedVote, lower_reports, reports_of
 from paxos_engine.why.reason import Explanation, Reason, because
 
 MAX_REPORTS = 4
 
-Promises: TypeAlias = list[tuple[ev.Entry, ev.Promised]]
+MAX_DETAILS = 9
+"""Sentences about the promises that fit on one screen, below the first three."""
 
 Reports: TypeAlias = dict[int, tuple[AcceptedReport, list[ev.Entry]]]
 """Instance -> the highest-numbered reported vote, and the promises that report it."""
@@ -88,17 +90,33 @@ def was_primary_at(evidence: Evidence, entry: ev.Entry) -> bool:
     return led
 
 
-def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
-    needed, promises = evidence.quorum[0], relied_on(evidence, takeover)
-    names = sorted({entry.node for entry, _ in promises})
-    if not names:
-        yield because("no promise yet")
-        return
-    fields = {"acceptors": tuple(names), "count": len(names), "needed": needed}
-    kind = "promised" if len(names) >= needed else "promised by few"
-    if takeover.became_primary is not None and len(names) < needed and not evidence.view.skipped:
+def count_promises(evidence: Evidence, takeover: Takeover, heard: Heard) -> Reason:
+    """Say whose promises the leader has heard or, if that is unknown, who has promised."""
+    count, needed = len(heard.acceptors), evidence.quorum[0]
+    fields = {"leader": takeover.prepared.node, "number": takeover.number}
+    if not count:
+        return because("heard no promise" if takeover.promises else "no promise yet", **fields)
+    if count >= needed:
+        kind = "was promised" if heard.is_certain else "promised"
+    elif takeover.became_primary is not None and not evidence.view.skipped:
         kind = "led too early"
-    yield because(kind, [entry for entry, _ in promises], number=takeover.number, **fields)
+    else:
+        kind = "promised so far" if heard.is_certain else "promised by few"
+    sizes = {"count": count, "needed": needed}
+    return because(kind, heard.entries, acceptors=heard.acceptors, **sizes, **fields)
+
+
+def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
+    heard = promises_heard(evidence, takeover)
+    found = [*_conclusions(evidence, takeover, heard)]
+    yield count_promises(evidence, takeover, heard)
+    yield from found
+    yield from islice(unheard_promises(evidence, takeover, heard), max(0, MAX_DETAILS - len(found)))
+
+
+def _conclusions(evidence: Evidence, takeover: Takeover, heard: Heard) -> Iterator[Reason]:
+    """State what the promises report, and what follows from that for the leader."""
+    needed, promises, names = evidence.quorum[0], heard.promises, heard.acceptors
     wrong = _hidden(evidence, takeover, promises)
     if takeover.earlier_use is not None:
         wrong = [used_before(takeover, takeover.earlier_use)]
@@ -116,7 +134,7 @@ def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reaso
         yield from lower_reports(instance, _all_reports(takeover.number, promises, instance))
     if len(reports) > MAX_REPORTS:
         yield because("more reports", count=len(reports) - MAX_REPORTS)
-    if len(names) >= needed:
+    if len(names) >= needed and heard.is_certain:
         min_reporters = min(
             (len({e.node for e in found}) for _, found in reports.values()), default=0
         )
@@ -151,25 +169,6 @@ def _hidden(evidence: Evidence, takeover: Takeover, promises: Promises) -> list[
             if step := unreported_vote(evidence, instance, received, takeover.number):
                 return step
     return []
-
-
-def relied_on(evidence: Evidence, takeover: Takeover) -> Promises:
-    """Return the promises that the leader used or, before its first proposal, could use."""
-    until = takeover.became_primary.seq if takeover.became_primary is not None else None
-    made = [
-        (entry, entry.event)
-        for entry in takeover.promises
-        if isinstance(entry.event, ev.Promised) and (until is None or entry.seq < until)
-    ]
-    header = evidence.view.header
-    if header is not None and header.mode == "classic":
-        return made  # proposals name the promises for their instance
-    for _, proposed in evidence.of_node(takeover.prepared.node, ev.Proposed):
-        if proposed.number == takeover.number:
-            named = {message.partition(".")[0] for message in proposed.promises}
-            if named <= {entry.node for entry, _ in made}:  # else they are for one instance only
-                return [promise for promise in made if promise[0].node in named]
-    return made
 
 
 def _obligations(takeover: Takeover, promises: Promises, reports: Reports) -> Iterator[Reason]:
@@ -225,7 +224,7 @@ def _highest_reports(number: ProposalNumber, promises: Promises) -> Reports:
     return dict(sorted(found.items()))
 
 
-def explain_refusal(
+def explain_nack(
     evidence: Evidence,
     entry: ev.Entry,
     instance: int,
@@ -252,7 +251,12 @@ def explain_refusal(
         for vote, event in evidence.about(instance, ev.AcceptedValue)
         if (vote.node, event.number) == (entry.node, promised)
     ]
-    return Explanation(title, (*_why_refused(promises, votes, number, promised),))
+    reasons = [*_why_refused(promises, votes, number, promised)]
+    fate = evidence.arrivals.of_nack(entry, number)
+    if fate is not None and fate.state != "arrived":
+        kind = "nack lost" if fate.state == "lost" else "nack under way"
+        reasons.append(because(kind, [fate.entry], other=number.leader))
+    return Explanation(title, tuple(reasons))
 
 
 def _why_refused(
@@ -266,4 +270,4 @@ def _why_refused(
     elif votes:
         yield because("voted higher", votes, promised=promised)
     kind = "gives way" if number.leader != promised.leader else "asks higher"
-    yield because(kind, other=number.leader)
+    yield because(kind, other=number.leader, number=number)

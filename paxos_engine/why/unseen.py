@@ -11,20 +11,20 @@ from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.resync import UNSEEN
 from paxos_engine.why.evidence import Evidence
-from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.reason import Explanation, Reason, because, worded
 
 P = ParamSpec("P")
 
 
-def noting_missing_events(explain: Callable[P, Explanation]) -> Callable[P, Explanation]:
-    """Make a function of `evidence` end its explanation with how many events are missing."""
+def qualified(explain: Callable[P, Explanation]) -> Callable[P, Explanation]:
+    """Make a function of `evidence` word its explanation for the run, and note missing events."""
 
     @wraps(explain)
     def wrapper(*args: P.args, **kwargs: P.kwargs) -> Explanation:
         found = explain(*args, **kwargs)
         evidence = args[0] if args else kwargs["evidence"]
         assert isinstance(evidence, Evidence)
-        count = evidence.view.skipped
+        found, count = worded(found, evidence.wording), evidence.view.skipped
         if not count or found.lines[-1].kind == "events missing":
             return found
         events = "1 event was" if count == 1 else f"{count:,} events were"

@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.view.cluster import NOT_SEEN, AnswerLine, ClusterView, PendingCommand
 from paxos_engine.why import wait_causes
-from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.reason import Explanation, Reason, because, worded
 from paxos_engine.why.wait_causes import Cause, WaitContext
+from paxos_engine.why.wording import Wording
 
 if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
@@ -42,7 +43,8 @@ def explain_wait(view: ClusterView) -> Explanation | None:
     cause = first_cause(view, command)
     fields = {"client": command.client, "sequence": command.sequence, "t": command.since}
     title = Reason("waits", {**fields, "value": command_label(command)}, (command.seq,))
-    return Explanation(title, cause.lines, cause.remedy or ())
+    wording = Wording(has_wrong_rule=view.has_wrong_rule or view.violation is not None)
+    return worded(Explanation(title, cause.lines, cause.remedy or ()), wording)
 
 
 def command_label(command: PendingCommand | AnswerLine) -> Command | str:

@@ -6,11 +6,15 @@ import re
 
 import pytest
 
+from paxos_engine import Lab
 from paxos_tui.console.handlers.explain import keys_for
+from paxos_tui.picture.legend import glyphs_in
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
 from tests.tui.driving import open_trace
+from tests.tui.lab_driving import open_lab
 
 
 def story(scenario: str, *, wrong: bool = False) -> NarratedScenario:
@@ -99,7 +103,7 @@ async def test_an_old_instance_gets_the_same_explanation() -> None:
         table.cursor = table.row_count() - 2
         explanation = await console.why("enter")
         assert explanation.startswith("#2 holds ")
-        assert "answered: a quorum." in explanation
+        assert ", and heard A" in explanation
 
 
 @pytest.mark.parametrize(
@@ -131,3 +135,34 @@ async def test_a_command_that_waits_names_the_cause_and_the_key(
         explanation = await console.why("E")
         assert "acceptors" in explanation
         assert re.search(r"Press [1-5]", explanation)
+
+
+async def test_an_explanation_follows_a_switch_of_the_rules() -> None:
+    lab = Lab.single()
+    lab.do("claim L1", "deliver prepare L1->*", "deliver promise *->L1", "deliver accept L1->*")
+    async with open_lab(lab) as console:
+        assert "no other value can ever be" in await console.why("enter")
+        await console.close()
+        await console.keys("R enter")
+        said = await console.why("enter")
+        assert "Under the right rules that would be final" in said
+        assert "never change" not in said, "nor does the glossary promise it"
+        await console.close()
+        said = await console.why("e")
+        assert not re.search("heartbeat|primary|backup|C1", said)
+
+
+@pytest.mark.parametrize(
+    ("drawn", "glyphs", "area", "shown"),
+    [
+        ("◁──●  │", GLYPHS, "ladder", ["●", "◁"]),
+        ("◀──●  ✗", GLYPHS, "ladder", ["●", "◀", "✗"]),
+        ("o--|-->", ASCII, "ladder", ["o", ">"]),
+        ("o  .  +", ASCII, "instances", ["+", "o"]),
+        (">L1 *primary  voted x", ASCII, "heads", ["*", ">"]),
+    ],
+)
+def test_the_legend_has_the_signs_of_the_row_and_no_others(
+    drawn: str, glyphs: Glyphs, area: str, shown: list[str]
+) -> None:
+    assert [glyph for glyph, _ in glyphs_in(drawn, glyphs, area)] == shown

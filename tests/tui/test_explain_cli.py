@@ -6,9 +6,12 @@ import json
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
-from paxos_engine import Explanation, Reason
+from paxos_engine import Entry, Explanation, Reason
+from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.commands.reports import explain
+from tests.bundled_scenarios import played
 from tests.tui.command import call
 
 GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")
@@ -39,7 +42,7 @@ def test_each_question_has_its_answer(asked: tuple[str, ...], said: str) -> None
 
 def test_a_word_is_explained_without_a_recording() -> None:
     assert "lower number" in call("explain", "--word", "promises").stdout
-    assert "heartbeats reach it" in call("explain", "--word", "beat").stdout
+    assert "a missed one" in call("explain", "--word", "heartbeats").stdout
     assert "this leader knows" in call("explain", "--word", "■").stdout
 
 
@@ -98,3 +101,30 @@ def test_commas_only_separate_events(capsys: pytest.CaptureFixture[str]) -> None
 )
 def test_the_glossary_knows_the_terms_of_the_paper_and_of_raft(word: str, expected: str) -> None:
     assert expected in call("explain", "--word", word).stdout
+
+
+@pytest.mark.parametrize("at", [(), ("--at", "120")])
+@pytest.mark.parametrize("wrong", [False, True])
+def test_a_recording_that_names_a_wrong_rule_gets_no_guarantee(
+    tmp_path: Path, wrong: bool, at: tuple[str, ...]
+) -> None:
+    header, *rest = played("S04", wrong).recording
+    anonymous = replace(header, event=replace(header.event, command=""))
+    file = written(tmp_path, [anonymous, *rest])
+    said = call("explain", file, "--instance", "1", *at).stdout
+    assert ("can never hold anything else" in said, "right rules" in said) == (not wrong, wrong)
+
+
+def test_without_named_rules_a_violation_ends_the_guarantee(tmp_path: Path) -> None:
+    performance = played("S04", True)
+    header, *rest = performance.entries
+    file = written(tmp_path, [replace(header, event=replace(header.event, command="")), *rest])
+    first = str(max(performance.violations[0].evidence))
+    assert "can never hold" in call("explain", file, "--instance", "1", "--at", "120").stdout
+    assert "right rules" in call("explain", file, "--instance", "1", "--at", first).stdout
+
+
+def written(folder: Path, entries: list[Entry]) -> str:
+    file = folder / "run.jsonl"
+    file.write_bytes(b"".join(map(to_line, entries)))
+    return str(file)

@@ -9,6 +9,7 @@ from tests.why import (
     oracle_broken,
     oracle_cells,
     oracle_commands,
+    oracle_heard,
     oracle_nodes,
     oracle_waits,
 )
@@ -17,7 +18,7 @@ from tests.why.trace_prefix import TracePrefix
 
 assert all((
     *(oracle_broken, oracle_cells, oracle_commands),
-    *(oracle_nodes, oracle_waits),
+    *(oracle_heard, oracle_nodes, oracle_waits),
 )), "each adds its readings to the others"  # fmt: skip
 
 GENERAL_KINDS: Final = {"until", "would take over", "nobody told", "what a promise is"}

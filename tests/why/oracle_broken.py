@@ -27,7 +27,7 @@ def _ignored(moment: TracePrefix, given: SentenceFields) -> bool:
 def _too_few_promises(moment: TracePrefix, given: SentenceFields) -> bool:
     proposals = moment.about(ev.Proposed, given["instance"])
     rests_on = [
-        len({message.split(".")[0] for message in event.promises})
+        len(moment.heard_before(entry, event))
         for entry, event in proposals
         if (event.number, event.value) == (given["number"], given["value"])
         and entry.node == given["leader"]

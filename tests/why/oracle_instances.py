@@ -340,10 +340,10 @@ def reports(
 
 
 def cited_acceptors(moment: TracePrefix, instance: int, number: ProposalNumber) -> set[str]:
-    """Return the acceptors whose promises a proposal cites."""
+    """Return the acceptors whose promises a proposal rests on."""
     return {
-        message.split(".")[0]
-        for _, event in moment.about(ev.Proposed, instance)
+        acceptor
+        for entry, event in moment.about(ev.Proposed, instance)
         if event.number == number
-        for message in event.promises
+        for acceptor in moment.heard_before(entry, event)
     }

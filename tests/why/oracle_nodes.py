@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import MAX_INSTANCE, ProposalNumber
+from tests.why.oracle_heard import heard_in_time
 from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.trace_prefix import DOWN, UP, TracePrefix
 
@@ -50,8 +51,14 @@ def _missed_whom(moment: TracePrefix, given: SentenceFields) -> bool:
     return (given["seconds"], given["other"]) in silences
 
 
-@confirms("was promised", "promised")
+@confirms("was promised")
 def _was_promised(moment: TracePrefix, given: SentenceFields) -> bool:
+    has_heard = not moment.all(ev.Sent) or heard_in_time(moment, given) >= {*given["acceptors"]}
+    return has_heard and _promised(moment, given)
+
+
+@confirms("promised")
+def _promised(moment: TracePrefix, given: SentenceFields) -> bool:
     names = {*given["acceptors"]}
     return promisers(moment, given) >= names and len(names) >= moment.header.quorum[0]
 
@@ -70,12 +77,21 @@ def _led_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
         named = set()
     made = [entry for entry, event in moment.all(ev.Promised) if event.number == number]
     before = {entry.node for entry in made if entry.seq < led.seq}
+    if moment.all(ev.Sent):
+        named = heard_in_time(moment, given)
     sizes = (given["count"], given["needed"]) == (len(names), moment.header.quorum[0])
     return names == (named or before) and sizes and given["count"] < given["needed"]
 
 
-@confirms("promised so far", "promised by few")
+@confirms("promised so far")
 def _promised_so_far(moment: TracePrefix, given: SentenceFields) -> bool:
+    names, needed = {*given["acceptors"]}, moment.header.quorum[0]
+    sizes = (given["count"], given["needed"]) == (len(names), needed)
+    return sizes and heard_in_time(moment, given) == names
+
+
+@confirms("promised by few")
+def _promised_by_few(moment: TracePrefix, given: SentenceFields) -> bool:
     names, needed = {*given["acceptors"]}, moment.header.quorum[0]
     sizes = (given["count"], given["needed"]) == (len(names), needed)
     return sizes and promisers(moment, given) == names

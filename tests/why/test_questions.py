@@ -1,4 +1,4 @@
-"""Explanations of a node's status, a command's outcome and a refusal."""
+"""Explanations of a node's status, a command's outcome and a nack."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def test_a_leader_says_whom_it_missed_and_who_promised() -> None:
     text = text_of(explain_node(evidence_of(until("S03", ev.BecamePrimary, "L2")), "L2"))
     assert text.startswith("L2 has led under 2.L2 since ")
     assert "Before that it had received no heartbeat from L1 for " in text
-    assert "got them from A1, A2 and A3: a quorum." in text
+    assert "heard promises from A1 and A2: a quorum." in text
 
 
 def test_a_candidate_names_the_primary_whose_heartbeats_it_missed() -> None:
@@ -84,7 +84,7 @@ def test_a_candidate_names_the_primary_whose_heartbeats_it_missed() -> None:
     ("kind", "said"),
     [
         (PreVote, "L2 has missed heartbeats, and asks the acceptors which primary they hear."),
-        (PreVoteReply, "A2 tells L2 which primary it heard last, and how long ago."),
+        (PreVoteReply, "A2 sends L2 its reply: which primary it heard last, and how long ago."),
     ],
 )
 def test_a_leader_that_misses_heartbeats_first_asks_the_acceptors(kind: type, said: str) -> None:
@@ -154,7 +154,9 @@ def test_in_the_classic_mode_a_leader_leads_by_more_than_its_proposals_name() ->
         ("L1", ev.Proposed(1, number, X, ("A2.9",))),  # which A2 gave for this instance
         mode="classic",
     )
-    assert "got them from A1 and A2: a quorum." in text_of(explain_node(evidence_of(entries), "L1"))
+    assert "heard promises from A1 and A2: a quorum." in text_of(
+        explain_node(evidence_of(entries), "L1")
+    )
 
 
 @pytest.mark.parametrize(
@@ -295,11 +297,11 @@ def test_a_command_of_an_expired_session_has_no_known_outcome() -> None:
 # --- events ----------------------------------------------------------------------------------
 
 
-def test_a_refusal_names_the_promise_and_why_it_is_kept() -> None:
+def test_a_nack_names_the_promise_and_why_it_is_kept() -> None:
     entries = until("S03", ev.Rejected, "A2")
     explanation = explain_event(evidence_of(entries), entries[-1])
-    assert text_of(explanation).startswith("A2 refuses 2.L1 for #2: it has promised 2.L2.")
-    assert "If it accepted 2.L1 now, L2 would be relying on an outdated" in text_of(explanation)
+    assert explanation.title.text == "A2 answers 2.L1 for #2 with a nack: it has promised 2.L2."
+    assert "L2 may rely on it. A vote under 2.L1 now would make the report" in text_of(explanation)
     promise, refusal = explanation.title.events
     assert isinstance(entries[promise].event, ev.Promised)
     assert refusal == entries[-1].seq
@@ -316,7 +318,7 @@ def test_a_leader_does_not_wait_for_late_promises_nor_for_what_they_report() -> 
         ("A3", late),
     )
     text = text_of(explain_event(evidence_of(entries), entries[1]))
-    assert "A1 and A2 promised, which is a quorum." in text
+    assert "L1 heard promises from A1 and A2: a quorum." in text
     assert "So nothing had been chosen there, and L1 may propose any value." in text
 
 
@@ -396,7 +398,7 @@ def test_promises_for_a_number_that_is_used_again_are_no_new_ones() -> None:
     entries = played("S12", wrong=True)
     led = [entry for entry in entries if isinstance(entry.event, ev.BecamePrimary)]
     text = text_of(explain_event(evidence_of(entries), led[-1]))
-    assert "A1 and A2 promised, which is a quorum.\nWRONG: L1 had already used 1.L1" in text
+    assert "from A1 and A2: a quorum.\nWRONG: L1 had already used 1.L1" in text
 
 
 def test_a_leader_does_not_know_what_it_applied_without_learning_it() -> None:
@@ -466,7 +468,7 @@ def test_a_value_that_late_votes_choose_was_not_chosen_before_it_was_proposed_ag
     ("body", "said"),
     [
         (CatchUpRequest, "L1 asks L2 what was chosen from #4 on."),
-        (CatchUpReply, "L2 tells L1 what was chosen from #4 on."),
+        (CatchUpReply, "L2 sends L1 what was chosen from #4 on."),
     ],
 )
 def test_a_leader_that_lacks_history_says_why_it_asks_for_it(body: type, said: str) -> None:

@@ -11,7 +11,7 @@ from functools import cache
 from typing import Any, NamedTuple, TypeVar
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import AcceptedReport
+from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ProposalNumber, Value
 
 E = TypeVar("E", bound=ev.Event)
@@ -144,6 +144,27 @@ class TracePrefix:
                 reports = [report for report in event.reported if report.instance == instance]
                 return True, reports[0] if reports else None
         return False, None
+
+    def delivered_promises(self, number: ProposalNumber) -> list[tuple[ev.Entry, str, Promise]]:
+        """Return (delivery, acceptor, last page) of the promises for `number`, in order."""
+        pages = {
+            sent.message: sent.body
+            for _, sent in self.all(ev.Sent)
+            if isinstance(sent.body, Promise) and sent.body.number == number and sent.body.final
+        }
+        arrived = [(e, event) for e, event in self.all(ev.Delivered) if event.message in pages]
+        return [(entry, event.from_, pages[event.message]) for entry, event in arrived]
+
+    def heard_before(self, entry: ev.Entry, proposed: ev.Proposed) -> set[str]:
+        """Return the acceptors that a proposal cites, filled up to a quorum with others heard."""
+        names = {message.split(".")[0] for message in proposed.promises}
+        if len(names) >= self.header.quorum[0]:
+            return names
+        for delivery, acceptor, page in self.delivered_promises(proposed.number):
+            covers = page.first <= proposed.instance <= (page.last or proposed.instance)
+            if covers and delivery.seq < entry.seq and len(names) < self.header.quorum[0]:
+                names.add(acceptor)
+        return names
 
     def highest_number(
         self, acceptor: str, instance: int, before: int | None = None

@@ -37,7 +37,7 @@ MAX_IN_FLIGHT_LAG = 256
 
 COUNT_ONLY_EVENTS: Final = (
     *(ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked),
-    *(ev.Waiting, ev.SessionOpened, ev.TurnsTaken),
+    *(ev.Waiting, ev.SessionOpened),
 )
 """Events that a view only counts, per node."""
 
@@ -128,6 +128,7 @@ class ClusterView(HistoryView):
         self.is_skipped_exact = True  # False after a hole of unknown size
         self.skipped_at = -1  # the number of the last `Skipped` entry
         self.violation: ev.Violation | None = None
+        self.has_wrong_rule = False  # whether the trace says so; not every trace does
 
     # --- updates -------------------------------------------------------------------------
 
@@ -228,6 +229,10 @@ class ClusterView(HistoryView):
             node.counters[event.name] += 1
 
     def _header(self, entry: ev.Entry, event: ev.Header) -> None:
+        # A scenario that continues a lab has no `turns` event to name its rules.
+        self.has_wrong_rule = event.command.startswith("paxos-tui play ") and (
+            event.command.endswith(" --wrong")
+        )
         self.header, self._header_seq = event, entry.seq
         ports = event.ports or {}
         for role, names in (("leader", event.leaders), ("acceptor", event.acceptors)):
@@ -496,6 +501,10 @@ class ClusterView(HistoryView):
     def _violated(self, entry: ev.Entry, event: ev.Violation) -> None:
         self.violation = self.violation or event
 
+    def _turns_taken(self, entry: ev.Entry, event: ev.TurnsTaken) -> None:
+        self.has_wrong_rule |= bool((event.setting or {}).get("wrong_rules"))
+        self._count(entry, event)
+
     # Bound methods would make a reference cycle, which only a full collection frees.
     _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {
         **dict.fromkeys(COUNT_ONLY_EVENTS, _count),
@@ -535,4 +544,5 @@ class ClusterView(HistoryView):
         ev.WrittenOff: _leaders_written_off,
         ev.Skipped: _skipped,
         ev.Violation: _violated,
+        ev.TurnsTaken: _turns_taken,
     }

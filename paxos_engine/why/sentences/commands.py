@@ -26,6 +26,7 @@ SENTENCES: Final = {
         "{client} asked for {value}, which is chosen in #{instance}. The request and its answer"
         " were not seen here."
     ),
+    "wants": "{leader} wants {value} to be chosen.",
     "submitted": "It was submitted at {t}.",
     "asked again": "{client} had no answer yet, and retried {times}.",
     "applied": "{leader} applied it in #{instance}, with the result {result}.",
@@ -38,13 +39,15 @@ SENTENCES: Final = {
     "asks who leads": (
         "{leader} has missed heartbeats, and asks the acceptors which primary they hear."
     ),
-    "tells who leads": "{acceptor} tells {leader} which primary it heard last, and how long ago.",
+    "tells who leads": (
+        "{acceptor} sends {leader} its reply: which primary it heard last, and how long ago."
+    ),
     "one hears it": (
         "{leader} does not take over while an acceptor still hears a primary: perhaps only its own"
         " link is cut."
     ),
     "asks what was chosen": "{leader} asks {other} what was chosen from #{first} on.",
-    "tells what was chosen": "{other} tells {leader} what was chosen from #{first} on.",
+    "tells what was chosen": "{other} sends {leader} what was chosen from #{first} on.",
     "has to catch up": (
         "{leader} had missed some values. It applies commands in order, so it needs all of them"
         " before it can continue."
@@ -60,6 +63,12 @@ SENTENCES: Final = {
         " it has accepted."
     ),
     "no promise yet": "Nobody has promised yet.",
+    "heard no promise": "{leader} has heard no promise in this attempt.",
+    "promise lost": "{acceptors} promised, but that was lost: {leader} heard nothing of it.",
+    "promise under way": "{acceptors} promised, but that has not reached {leader} yet.",
+    "promise too late": (
+        "{acceptors} promised, but that reached {leader} too late: it plays no part."
+    ),
     "promised": "{acceptors} promised, which is a quorum.",
     "promised by few": "{acceptors} promised: {count} of the {needed} that it needs.",
     "number used before": (
@@ -89,21 +98,28 @@ SENTENCES: Final = {
         " it from another leader."
     ),
     "more reports": "The list continues with {count} more.",
-    # --- a refusal -----------------------------------------------------------------------
-    "refused": "{acceptor} refuses {number} for #{instance}: it has promised {promised}.",
+    # --- a nack --------------------------------------------------------------------------
+    "refused": (
+        "{acceptor} answers {number} for #{instance} with a nack: it has promised {promised}."
+    ),
     "why refuse": (
-        "That promise told {leader} what had been accepted so far. If it accepted {number} now,"
-        " {leader} would be relying on an outdated report."
+        "That promise reported what had been accepted so far, and {leader} may rely on it. A vote"
+        " under {number} now would make the report outdated."
     ),
     "voted higher": "It has accepted a proposal under {promised}, which also counts as a promise.",
-    "asks higher": "So {other} asks again, under a higher number.",
+    "asks higher": "Once a nack reaches {other}, it asks again under a higher number.",
     "redirect": (
         "{leader} does not lead. It redirects {client} to {other}, which it believes is primary."
     ),
     "in hand": "{leader} is already working on the command. {client} only has to wait.",
     "cannot take it": "{leader} leads, but cannot take the command now. {client} has to ask again.",
     "no leader known": "{leader} does not lead, and knows of no primary. {client} has to wait.",
-    "gives way": "So {other} stops, and asks again under a higher number only if nobody leads.",
+    "gives way": (
+        "Once a nack reaches {other}, it stops, and asks again under a higher number only if nobody"
+        " leads."
+    ),
+    "nack lost": "This nack was lost, so {other} hears nothing of it.",
+    "nack under way": "This nack has not reached {other} yet.",
     # --- the network, and everything else ------------------------------------------------
     "network": "The network changed: {reason}.",
     "no partition": "There is no partition, and no link is cut.",

@@ -21,7 +21,7 @@ SENTENCES: Final = {
     "kept in part": "The events that show why {value} was proposed are not available here.",
     # --- why a value was proposed --------------------------------------------------------
     "quorum promised": (
-        "{leader} asked for promises under {number}. {acceptors} answered: a quorum."
+        "{leader} asked for promises under {number}, and heard {acceptors}: a quorum."
     ),
     "free": (
         "They had accepted nothing for #{instance}, so nothing was chosen there: {leader} was free"
@@ -37,8 +37,8 @@ SENTENCES: Final = {
         " proposed {best}."
     ),
     "had to": (
-        "{leader} could not know whether {others} had accepted {value}, too. If so, it was"
-        " chosen. That is why {leader} had to propose {value} again."
+        "{leader} could not know whether {others} had accepted {value} under that number, too. If"
+        " so, it was chosen. That is why {leader} had to propose {value} again."
     ),
     "had to anyway": (
         "The value reported under the highest number may already be chosen, so a leader always"
@@ -79,6 +79,10 @@ SENTENCES: Final = {
     "done before": "{value} was already applied in #{earlier}, so it has no effect here.",
     # --- what an open instance lacks -----------------------------------------------------
     "votes so far": "{acceptors} accepted {value} under {number}.",
+    "other numbers": (
+        "{acceptors} accepted {value} too, but not under {number}. Votes add up only under one"
+        " number."
+    ),
     "vote unsynced": "{acceptors} accepted {value}, which is not on disk yet and does not count.",
     "away from it": "{acceptors} cannot vote now (down or paused).",
     "will refuse": "{acceptors} promised a higher number after that, and must refuse {value}.",
@@ -110,8 +114,8 @@ SENTENCES: Final = {
         " {promised}."
     ),
     "relied on": (
-        "{leader} relied on that promise: nothing older could be chosen any more, so it was free to"
-        " propose {value}. The late vote let {other} be chosen, too."
+        "{leader} relied on that promise when it proposed {value}. The late vote let {other} be"
+        " chosen, too."
     ),
     "kept back": (
         "WRONG: {acceptor} promised {promised} and did not report {value}, which it had accepted"

@@ -11,7 +11,7 @@ SENTENCES: Final = {
     "leads for long": "{leader} leads under {number}.",
     "missed": "Before that it had heard no other leader for a while.",
     "missed whom": "Before that it had received no heartbeat from {other} for {seconds}.",
-    "was promised": "It asked for promises and got them from {acceptors}: a quorum.",
+    "was promised": "{leader} heard promises from {acceptors}: a quorum.",
     "led too early": (
         "WRONG: it became primary with promises from only {acceptors}: {count} of the {needed}"
         " that it needs."
@@ -24,7 +24,9 @@ SENTENCES: Final = {
     "prepares": (
         "{leader} has been asking for promises under {number} since {t}. It does not lead yet."
     ),
-    "promised so far": "{acceptors} answered: {count} of the {needed} that it needs.",
+    "promised so far": (
+        "{leader} heard promises from only {acceptors}: {count} of the {needed} that it needs."
+    ),
     "follows": "{leader} is a backup: it last received a heartbeat from {other} at {t}.",
     "follows nobody": "{leader} is a backup: it has heard no other leader yet.",
     "does not lead": "{leader} does not lead any more.",
@@ -67,10 +69,12 @@ SENTENCES: Final = {
     "accepted": "{node} has accepted {value} for #{instance} under {number}.",
     "on disk": "The vote has been on disk since {t}, so it counts.",
     "not counted": "The vote does not count yet: it is not on disk, so a power cut would lose it.",
-    "is chosen": "Enough others have accepted it as well, so it is chosen.",
-    "not chosen yet": "It is not chosen yet: it has {count} of the {needed} votes that it needs.",
+    "is chosen": "A quorum has accepted it under one number, so it is chosen.",
+    "not chosen yet": (
+        "It is not chosen yet: under that number it has {count} of the {needed} votes needed."
+    ),
     "both are chosen": (
-        "Enough others have accepted it as well, so it is chosen. WRONG: so is {other}."
+        "A quorum has accepted it under one number, so it is chosen. WRONG: so is {other}."
     ),
     "another is chosen": "It can no longer be chosen, because {other} is chosen.",
     "no vote": "{node} has accepted nothing for #{instance}.",

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import re
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -16,6 +17,7 @@ from paxos_engine import (
     Entry,
     Evidence,
     Explanation,
+    SafetyChecker,
     explain_cell,
     explain_command,
     explain_event,
@@ -23,6 +25,7 @@ from paxos_engine import (
     explain_node,
     instance_of,
 )
+from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.sentences import unseen
@@ -35,6 +38,8 @@ EVIDENCE_ENTRIES: Final = 50_000
 _COMMAND: Final = re.compile(
     r"(?P<client>C\d+(?:-\w+)?)[#. ]+(?P<sequence>\d{1,20})", re.IGNORECASE
 )
+
+_WRONG_RULES: Final = re.compile(rb'"wrong_rules":\s*\[\s*"')
 
 
 class Question(NamedTuple):
@@ -109,9 +114,13 @@ def answer_from(file: Path, question: Question) -> Answer:
         TraceFormatError: the file is not a trace.
         OSError: the file cannot be read.
     """
-    view = ClusterView()
+    view, is_wrong = ClusterView(), _names_a_wrong_rule(file)
     with read_with_progress(file) as recording:
-        entries, reached = _read_window(view, recording.with_skips(), question)
+        checker = SafetyChecker.of(recording.header)
+        read = recording.with_skips()
+        if is_wrong is None:  # only a violation can tell
+            read = _checked(read, checker)
+        entries, reached = _read_window(view, read, question)
     notes = [f"{file} {omission}." for omission in recording.omissions]
     if question.event is not None and (not entries or entries[-1].seq != question.event):
         causes = "".join(f"; the file {omission}" for omission in recording.omissions)
@@ -120,7 +129,8 @@ def answer_from(file: Path, question: Question) -> Answer:
         notes.append(f"This is the state after event {reached}. Later events were not seen.")
     if recording.damage:
         view.matrix.complete_from = NO_INSTANCE
-    found = _explain(Evidence(view, entries), question)
+    has_wrong_rule = bool(is_wrong or checker.violations)
+    found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), question)
     is_unseen = found.title.kind in unseen.SENTENCES or (
         view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
     )
@@ -158,6 +168,25 @@ def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) 
         noun = "event" if len(reason.events) == 1 else "events"
         shown = f"  [{noun} {events}{more}]" if events else ""
         click.echo(f"{'  ' if at else ''}{visible(reason.text, full=True)}{shown}")
+
+
+def _names_a_wrong_rule(file: Path) -> bool | None:
+    """Return whether the recording names a wrong rule; None if it does not name its rules.
+
+    They are in the first `turns` event, which may be the last line, far beyond the question.
+    """
+    if file.is_file():  # a pipe cannot be read twice
+        with contextlib.suppress(DamagedFile):
+            for line in file_lines(file):
+                if b'"wrong_rules":' in line:
+                    return _WRONG_RULES.search(line) is not None
+    return None
+
+
+def _checked(entries: Iterable[Entry], checker: SafetyChecker) -> Iterator[Entry]:
+    for entry in entries:
+        checker.observe(entry)
+        yield entry
 
 
 def _read_window(

@@ -35,6 +35,7 @@ from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.timeline import Timeline
 
 MAX_LINES: Final = 12
 """Maximum number of sentences in the explanation of a violation."""
@@ -74,7 +75,7 @@ class ExplainHandler(Handler):
                 view.leaders if isinstance(table, StatePane) else [*view.leaders, *view.acceptors]
             )
             name = rows[table.cursor].name if table.cursor < len(rows) else in_focus
-            self._show(explain_node(self._evidence(), name))
+            self._show(explain_node(self._evidence()[0], name))
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:
@@ -82,7 +83,7 @@ class ExplainHandler(Handler):
 
     def node(self) -> None:
         """Explain the selected node's status and its column header."""
-        explanation = explain_node(self._evidence(), self.main.selected_node)
+        explanation = explain_node(self._evidence()[0], self.main.selected_node)
         self._show(explanation, headings="heads")
 
     def wait(self) -> None:
@@ -92,7 +93,7 @@ class ExplainHandler(Handler):
             self.dialogs.show_status("No command is waiting.")
             return
         oldest = next(iter(view.pending.values()))
-        self._show(explain_command(self._evidence(), oldest.client, oldest.sequence))
+        self._show(explain_command(self._evidence()[0], oldest.client, oldest.sequence))
 
     def message(self, ident: str) -> None:
         """Explain why the message `ident` was sent."""
@@ -118,14 +119,14 @@ class ExplainHandler(Handler):
 
     def _violation(self, found: Entry, proof: Sequence[int]) -> None:
         """Name the invariant, and explain the step that broke it."""
-        evidence, entries = self.timeline.evidence()
+        evidence, entries = self._evidence()
         title, *reasons = explain_event(evidence, found).lines
         if steps := [entry for entry in entries if entry.seq in proof]:
             reasons += explain_event(evidence, steps[-1]).lines
         self._show(Explanation(title, tuple(reasons[: MAX_LINES - 1])))
 
     def _event(self, seq: int) -> None:
-        evidence, entries = self.timeline.evidence()
+        evidence, entries = self._evidence()
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
             self.dialogs.show_status("This happened too long ago to be explained.", warning=True)
@@ -134,15 +135,19 @@ class ExplainHandler(Handler):
 
     def _instance(self, instance: int, node: str = "") -> None:
         """Explain an instance, or its state on `node` if one is given."""
-        evidence, _ = self.timeline.evidence(instance)
+        evidence, _ = self._evidence(instance)
         if node:
             self._show(explain_cell(evidence, node, instance))
             return
-        facts = InstanceText(facts_of(evidence.view, instance, self.main.glyphs))
-        self._show(explain_instance(evidence, instance), facts)
+        facts = facts_of(evidence.view, instance, self.main.glyphs)
+        # The details name commands and clients, which the textbook case does not have.
+        details = [] if evidence.wording.is_textbook else [InstanceText(facts)]
+        self._show(explain_instance(evidence, instance), *details)
 
-    def _evidence(self) -> Evidence:
-        return self.timeline.evidence()[0]
+    def _evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
+        evidence, entries = self.timeline.evidence(instance)
+        evidence.has_wrong_rule = has_wrong_rule(self.timeline)
+        return evidence, entries
 
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
@@ -153,6 +158,23 @@ class ExplainHandler(Handler):
         keys = keys_for(explanation.remedy) if can_act else ""
         remedy = f"Press {keys}." if keys else ""
         main.explain(explanation, more, remedy, headings or main.active)
+
+
+def has_wrong_rule(timeline: Timeline) -> bool:
+    """Return whether any part of the run is known to depart from the right rules."""
+    if timeline.violation is not None or timeline.cursor.index.view.has_wrong_rule:
+        return True
+    if timeline.story is not None:
+        return bool(timeline.story.performance.wrong_rule)
+    if not isinstance(timeline, LabTimeline):
+        return False
+    # What a wrong rule did outlasts a switch to the right ones.
+    switched = any(line.startswith("rules ") for m in timeline.moves for line in m.splitlines())
+    parent = timeline.parent
+    inherited = (
+        parent is not None and not isinstance(parent, LabTimeline) and has_wrong_rule(parent)
+    )
+    return bool(timeline.wrong_rule) or switched or inherited
 
 
 def keys_for(remedy: Sequence[str]) -> str:

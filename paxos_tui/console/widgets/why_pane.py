@@ -11,7 +11,8 @@ from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.widgets import Static
 
-from paxos_engine import GLOSSARY, Explanation, Reason, words_in
+from paxos_engine import Explanation, Reason, words_in
+from paxos_engine.why.wording import Wording
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.console.widgets.quoting import Quoting
@@ -128,18 +129,17 @@ class WordsText(Painter, Static):
 
     def __init__(self, reasons: Sequence[Reason], legend: Legend) -> None:
         super().__init__(markup=False, classes="words")
-        self._legend = legend
         named = {name for name, _ in legend}
         words = words_in(" ".join(reason.text for reason in reasons))
-        self._words = [word for word in words if word not in named][:MAX_GLOSSARY_TERMS]
+        wording = reasons[0].wording if reasons else Wording()
+        self._legend = [entry for entry in legend if wording.fits(" ".join(entry))]
+        defined = [(word, wording.definition(word)) for word in words if word not in named]
+        self._terms = [(word, text) for word, text in defined if text][:MAX_GLOSSARY_TERMS]
 
     def on_mount(self) -> None:
         """Render the definitions."""
         text = Text()
-        for word in self._words:
-            text.append(f"\n{word}  ", self.paint("head"))
-            text.append(GLOSSARY[word], self.paint("dim"))
-        for glyph, meaning in self._legend:
-            text.append(f"\n{glyph}  ", self.paint("head"))
+        for name, meaning in (*self._terms, *self._legend):
+            text.append(f"\n{name}  ", self.paint("head"))
             text.append(meaning, self.paint("dim"))
         self.update(text)

@@ -1,0 +1,90 @@
+"""Tracks which promises and nacks have reached their leader."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from typing import Literal, NamedTuple
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Nack, Promise
+from paxos_engine.roles.values import ProposalNumber
+
+
+class Fate(NamedTuple):
+    """What became of a reply, and the entry that shows it."""
+
+    state: Literal["arrived", "lost", "under way"]
+    entry: ev.Entry | None = None
+
+
+class Arrivals:
+    """The promises and nacks among some trace entries, with their deliveries and losses."""
+
+    def __init__(self) -> None:
+        self.sent: dict[str, ev.Entry] = {}  # by message id
+        self._first_seq: int | None = None
+        self._has_messages = False
+        self._replies: defaultdict[tuple[type, ProposalNumber], list[str]] = defaultdict(list)
+        self._delivered: dict[str, ev.Entry] = {}
+        self._lost: dict[str, ev.Entry] = {}
+        self._copies: Counter[str] = Counter()  # in flight
+
+    def observe(self, entry: ev.Entry) -> None:
+        """Take note of the next entry."""
+        if self._first_seq is None:
+            self._first_seq = entry.seq
+        match entry.event:
+            case ev.Sent(message, _, body):
+                self._has_messages = True
+                if isinstance(body, Promise | Nack):
+                    self.sent[message] = entry
+                    self._replies[type(body), body.number].append(message)
+                    self._copies[message] = 1
+            case ev.Delivered(message) if message in self.sent:
+                self._delivered.setdefault(message, entry)
+            case ev.Duplicated(message) if message in self.sent:
+                self._copies[message] += 1
+            case ev.Lost(message) if message in self.sent:
+                self._copies[message] -= 1
+                self._lost[message] = entry
+
+    def are_known_since(self, entry: ev.Entry) -> bool:
+        """Return whether the entries show the messages from `entry` on."""
+        return self._has_messages and self._first_seq is not None and self._first_seq <= entry.seq
+
+    def delivered_promises(self, number: ProposalNumber) -> list[tuple[ev.Entry, str, Promise]]:
+        """Return (delivery, message id, page) of the promises for `number`, in arrival order."""
+        found = [
+            (self._delivered[message], message, page)
+            for message in self._replies.get((Promise, number), ())
+            if message in self._delivered and isinstance(page := self._body(message), Promise)
+        ]
+        return sorted(found, key=lambda each: each[0].seq)
+
+    def of_promise(self, acceptor: str, number: ProposalNumber) -> Fate:
+        """Return the fate of an open-ended promise, which is that of its last page."""
+        return self._fate([
+            message
+            for message in self._replies.get((Promise, number), ())
+            if self.sent[message].node == acceptor
+            and isinstance(page := self._body(message), Promise)
+            and page.final and page.last is None
+        ])  # fmt: skip
+
+    def of_nack(self, rejection: ev.Entry, number: ProposalNumber) -> Fate | None:
+        """Return the fate of the nack that was sent at or after `rejection`; None if unknown."""
+        for message in self._replies.get((Nack, number), ()):
+            sent = self.sent[message]
+            if sent.node == rejection.node and sent.seq >= rejection.seq:
+                return self._fate([message])
+        return None
+
+    def _body(self, message: str) -> object:
+        return getattr(self.sent[message].event, "body", None)
+
+    def _fate(self, messages: list[str]) -> Fate:
+        if delivered := [self._delivered[each] for each in messages if each in self._delivered]:
+            return Fate("arrived", min(delivered, key=lambda entry: entry.seq))
+        if messages and all(self._copies[each] <= 0 for each in messages):
+            return Fate("lost", self._lost[messages[-1]])
+        return Fate("under way", self.sent[messages[-1]] if messages else None)

@@ -1,0 +1,140 @@
+"""The wording of sentences for the textbook case: one value, and no clients, timers or clock."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+SENTENCES: Final = {
+    # --- the value -----------------------------------------------------------------------
+    "holds": "{value} is chosen, and no other value can ever be.",
+    "holds now": "{value} is chosen, but a rule was broken.",
+    "two values": "Two values are chosen, {first} and {second}. Agreement is broken.",
+    "leaders differ": (
+        "{leader} believes that {value} is chosen, and {other} that {another} is. Agreement is"
+        " broken."
+    ),
+    "voted on": (
+        "Nothing is chosen yet: under {number}, {value} has {count} of the {needed} votes that it"
+        " needs."
+    ),
+    "proposed only": (
+        "Nothing is chosen yet: {leader} has proposed {value} under {number}, which has no vote."
+    ),
+    "untouched": "Nothing is chosen: nobody has proposed a value yet.",
+    "free": (
+        "They had accepted nothing, so nothing was chosen: {leader} was free to propose its own"
+        " value."
+    ),
+    "chosen since": "{acceptors} accepted {value} under {number}. {needed} of {total} are enough.",
+    "can still vote": "{acceptors} can still vote for {value}, if the accept arrives.",
+    # --- a node --------------------------------------------------------------------------
+    "leads": "{leader} has finished phase 1 under {number}.",
+    "leads on": "{leader} has finished phase 1 under {number}.",
+    "leads for long": "{leader} has finished phase 1 under {number}.",
+    "led too early": (
+        "WRONG: it finished phase 1 with promises from only {acceptors}: {count} of the {needed}"
+        " that it needs."
+    ),
+    "until": "It gives up this number when it hears of a higher one.",
+    "prepares": "{leader} is asking for promises under {number}. It cannot propose yet.",
+    "follows nobody": "{leader} is a leader. It has no attempt under way.",
+    "does not lead": "{leader} is a leader. It has no attempt under way.",
+    "would take over": "It never starts an attempt by itself: you decide when.",
+    "gave way": "It gave up its last attempt when it heard of {number}.",
+    "has applied": "It has learned which value is chosen.",
+    "votes": "{node} is an acceptor. It has promised {number}, and must refuse lower numbers.",
+    "client": "{node} takes no part here: each leader has a value of its own.",
+    "all on disk": "A crash now would lose nothing: everything is on its disk.",
+    "on disk": "The vote is on its disk, so it counts.",
+    "not on disk": "A power cut now would lose what is not on its disk yet.",
+    "learns again": "A power cut now would lose what is not on its disk yet.",
+    # --- phase 1 -------------------------------------------------------------------------
+    "asks for promises": "{leader} asks for promises under {number}: it wants to propose a value.",
+    "asked for promises": "{leader} asked for promises under {number}, and has finished phase 1.",
+    "got to lead": "{leader} asked for promises under {number}, and finished phase 1.",
+    "asks again": "{leader} tries again: it asks for promises under {number}.",
+    "asked anew": "{leader} asked for promises under {number}, but did not finish phase 1.",
+    "asked in vain": "{leader} asked for promises under {number}, but did not finish phase 1.",
+    "reports": "{acceptors} had accepted {value} under {number}.",
+    "nothing reported": (
+        "They had accepted nothing. So nothing had been chosen, and {leader} may propose its own"
+        " value."
+    ),
+    "asks higher": "{other} has moved on to a higher number already.",
+    "gives way": "{other} gives up {number} once a nack reaches it.",
+    "cannot elect": (
+        "The side with {nodes} has {acceptors}: enough for phase 2, but phase 1 needs {needed}."
+    ),
+    "begins": (
+        "Leaders: {leaders}. Acceptors: {acceptors}. A value is chosen when {needed} of them accept"
+        " it under one number."
+    ),
+}
+
+UNDER_A_WRONG_RULE: Final = {
+    "holds": (
+        "{value} is chosen. Under the right rules that would be final, but this run does not follow"
+        " them all."
+    ),
+    "free": (
+        "They reported no vote, so {leader} proposed its own value. Under the right rules that is"
+        " safe."
+    ),
+    "until": "Under the right rules it gives up this number when it hears of a higher one.",
+    "would take over": SENTENCES["would take over"],
+    "votes": (
+        "{node} is an acceptor. It has promised {number}. Under the right rules it refuses lower"
+        " numbers."
+    ),
+    "crashed": "{node} has crashed. Under the right rules it forgets nothing that it has said.",
+    "all on disk": "Under the right rules a crash now would lose nothing.",
+    "on disk": "The vote counts. Under the right rules it survives a crash.",
+    "nothing reported": (
+        "They reported no vote. Under the right rules nothing was chosen then, and {leader} may"
+        " propose its own value."
+    ),
+    "asks higher": SENTENCES["asks higher"],
+    "cannot elect": (
+        "The side with {nodes} has {acceptors}: enough for phase 2, but under the right rules phase"
+        " 1 needs {needed}."
+    ),
+}
+"""The sentences that differ both in the textbook case and under a wrong rule."""
+
+GLOSSARY: Final = {
+    **dict.fromkeys(("applied", "backup", "batch", "client", "gap", "heartbeat"), ""),
+    **dict.fromkeys(("instance", "no-op", "primary", "session", "snapshot"), ""),
+    "leader": "A node that proposes a value.",
+    "learned": "A leader has concluded from the votes that reached it what is chosen.",
+    "proposal": "A value under a number. Acceptors vote on it.",
+    "vote": "An acceptor's yes to a proposal.",
+}
+"""An empty definition means that the thing does not exist in the textbook case."""
+
+ABSENT: Final = re.compile("|".join(term for term, meaning in GLOSSARY.items() if not meaning))
+
+_PLACE_OR_TIME: Final = re.compile(r" (?:for|in) #\{instance\}|,? (?:at|since) \{t\}| there\b")
+
+_CHECKER_WORDS: Final = (
+    (r"^instance 1: |C1#\d+ | and instance$", ""),
+    (r" (?:for|in) (?:#|instance )1(?: and later)?\b| there\b", ""),
+    (r"learned instance 1", "learned a value"),
+    (r"leaders apply the same history", "leaders learn the same value"),
+    (r"has another state after #1 than", "learned another value than"),
+    (r"\bapplied\b", "learned"),
+    (r"with votes in 0 instances, but had 1", "without its vote"),
+)
+"""Patterns in the checker's texts that speak of a log, and their replacements."""
+
+
+def without_place_and_time(template: str) -> str:
+    """Remove the instance and the time from a template: neither ever changes."""
+    return _PLACE_OR_TIME.sub("", template)
+
+
+def without_log(text: str) -> str:
+    """Reword the name of an invariant, or the text of its violation, for a single value."""
+    for pattern, replacement in _CHECKER_WORDS:
+        text = re.sub(pattern, replacement, text)
+    return text

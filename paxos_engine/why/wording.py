@@ -1,0 +1,42 @@
+"""Selects the sentence templates and definitions that are true for a run."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from paxos_engine.why.glossary import GLOSSARY
+from paxos_engine.why.sentences import SENTENCES, textbook, wrong_rule
+
+
+class Wording(NamedTuple):
+    """What the words of an explanation have to allow for.
+
+    Args:
+        is_textbook: the run has one instance, and no clients, elections or clock.
+        has_wrong_rule: the run is known to depart from the right rules, so nothing is guaranteed.
+    """
+
+    is_textbook: bool = False
+    has_wrong_rule: bool = False
+
+    def template(self, kind: str) -> str:
+        """Return the template of a kind of sentence."""
+        tables = (
+            (textbook.UNDER_A_WRONG_RULE, self.is_textbook and self.has_wrong_rule),
+            (wrong_rule.SENTENCES, self.has_wrong_rule),
+            (textbook.SENTENCES, self.is_textbook),
+        )
+        found = next((t[kind] for t, applies in tables if applies and kind in t), SENTENCES[kind])
+        return textbook.without_place_and_time(found) if self.is_textbook else found
+
+    def fits(self, text: str) -> bool:
+        """Return whether a line of a legend speaks only of things that the run has."""
+        return not (self.is_textbook and textbook.ABSENT.search(text))
+
+    def definition(self, term: str) -> str:
+        """Return the definition of a term in `GLOSSARY`; empty if the run has no such thing."""
+        if self.is_textbook and term in textbook.GLOSSARY:
+            return textbook.GLOSSARY[term]
+        if self.has_wrong_rule and term in wrong_rule.GLOSSARY:
+            return wrong_rule.GLOSSARY[term]
+        return GLOSSARY[term]

@@ -1,0 +1,188 @@
+"""Explanations fit the rules in force, the textbook case, and what each leader has heard."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+import pytest
+
+from paxos_engine import ClusterView, Evidence, Lab, explain_event, explain_instance, explain_node
+from paxos_engine.lessons.catalog import read_course
+from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Nack
+from paxos_engine.scenarios import WRONG_RULES, Scenario, shipped_scenarios
+from paxos_engine.why.glossary import GLOSSARY
+from paxos_engine.why.sentences import SENTENCES, textbook, wrong_rule
+from paxos_engine.why.wording import Wording
+from tests.why.oracle import unconfirmed
+from tests.why.sweep import Moment, explanations, lesson_moments, scenario_moments, texts
+from tests.why.trace_prefix import TracePrefix
+from tests.work_budget import one_in
+
+NOT_IN_TEXTBOOK = re.compile(
+    r"(?i)heartbeat|backup|primary|client|session|\bC\d|#\d|instance|history|\bappl(y|ie)|no-op"
+    r"|snapshot|command|\blead(s|ing)?\b|\bled\b|take over|\d s\b"
+)
+
+GUARANTEE = re.compile(
+    r"(?i)never (hold|change)|can ever|cannot have been|no longer be chosen|must refuse|always"
+    r"|has to propose|any later leader|[Ss]o no(thing| value| older)|includes one of|overlap"
+    r"|lose nothing|only once|applied once|in order|refuses (all|every|lower|numbers)|\bknows that"
+)
+
+LESSONS = read_course().lessons
+
+RULE_NAMES = re.compile("|".join(WRONG_RULES))
+
+
+def faults(moments: Iterable[Moment]) -> set[str]:
+    """Return the sentences that are false, or do not fit their run."""
+    found = set()
+    for moment in moments:
+        prefix = TracePrefix(moment.entries)
+        for explanation in explanations(moment):
+            assert explanation.title.wording.is_textbook is moment.is_single
+            if explanation.title.kind != "rule broken":  # the oracle has no checker
+                found |= {*unconfirmed(prefix, explanation)}
+            for text in texts(explanation):
+                own_words = re.sub(r"'[^' ]*'", "", text)
+                is_hedged = "right rules" in text or text.startswith("An invariant is violated")
+                if (
+                    (moment.is_single and NOT_IN_TEXTBOOK.search(own_words))
+                    or (moment.wrong_rule and GUARANTEE.search(text) and not is_hedged)
+                    or (not moment.wrong_rule and "right rules" in text)
+                    or RULE_NAMES.search(text)
+                    or "refusal" in text
+                ):
+                    found.add(text)
+    return found
+
+
+@pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.scenario.id)
+def test_every_explanation_of_a_lesson_fits_it(lesson: Lesson) -> None:
+    assert faults(lesson_moments(lesson, detours=0)) == set()
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.scenario.id)
+def test_every_explanation_on_a_detour_fits_its_lesson(lesson: Lesson) -> None:
+    assert faults(lesson_moments(lesson, detours=12)) == set()
+
+
+@pytest.mark.parametrize(
+    "scenario", one_in(8, [s for s in shipped_scenarios() if s.wrong_rule]), ids=lambda s: s.id
+)
+def test_no_explanation_under_a_wrong_rule_states_a_guarantee(scenario: Scenario) -> None:
+    assert faults(scenario_moments(scenario)) == set()
+
+
+def test_no_template_states_a_guarantee_under_a_wrong_rule() -> None:
+    for wording in (Wording(has_wrong_rule=True), Wording(is_textbook=True, has_wrong_rule=True)):
+        said = [*map(wording.template, SENTENCES), *map(wording.definition, GLOSSARY)]
+        assert [text for text in said if GUARANTEE.search(text) and "right rules" not in text] == []
+
+
+def test_a_kind_with_two_other_wordings_has_one_for_both() -> None:
+    both = {*textbook.SENTENCES} & {*wrong_rule.SENTENCES}
+    assert both - {"gives way"} <= {*textbook.UNDER_A_WRONG_RULE}  # that one fits as it is
+    assert {*textbook.SENTENCES, *wrong_rule.SENTENCES} <= {*SENTENCES}
+
+
+def played(*moves: str, rule: str = "", acceptors: int = 3) -> tuple[Lab, Evidence]:
+    lab, view = Lab.single(rule, acceptors=acceptors), ClusterView()
+    lab.do(*moves)
+    entries = [*lab.history(), *lab.entries]
+    view.apply_all(entries)
+    return lab, Evidence(view, entries)
+
+
+def last_takeover(lab: Lab, evidence: Evidence) -> list[str]:
+    *_, prepared = (entry for entry in lab.entries if isinstance(entry.event, ev.Prepared))
+    return [reason.text for reason in explain_event(evidence, prepared).lines]
+
+
+X_AT_A1 = ("claim L1", "deliver prepare L1->*", "deliver promise *->L1", "deliver accept L1->A1")
+L2_ASKS = ("claim L2", "deliver prepare L2->*")
+
+
+@pytest.mark.parametrize(
+    ("move", "fate"),
+    [
+        ("lose promise A1->L2", "A1 promised, but that was lost: L2 heard nothing of it."),
+        ("deliver accepted A1->L1", "A1 promised, but that has not reached L2 yet."),
+        ("deliver promise A1->L2", "A1 promised, but that reached L2 too late: it plays no part."),
+    ],
+)
+def test_a_report_that_the_leader_has_not_heard_binds_it_to_nothing(move: str, fate: str) -> None:
+    heard = ("deliver promise A2->L2", "deliver promise A3->L2")
+    said = last_takeover(*played(*X_AT_A1, *L2_ASKS, *heard, move))
+    assert said[2:] == [
+        "L2 heard promises from A2 and A3: a quorum.",
+        "They had accepted nothing. So nothing had been chosen, and L2 may propose its own value.",
+        fate,
+    ]
+
+
+def test_promises_under_way_are_no_quorum() -> None:
+    lab, evidence = played(*X_AT_A1, *L2_ASKS, "deliver promise A2->L2")
+    so_far = [
+        "L2 heard promises from only A2: 1 of the 2 that it needs.",
+        "A1 and A3 promised, but that has not reached L2 yet.",
+    ]
+    assert last_takeover(lab, evidence)[2:] == so_far
+    assert [reason.text for reason in explain_node(evidence, "L2").reasons[:2]] == so_far
+
+
+def test_a_lost_nack_stops_nobody() -> None:
+    moves = ("claim L1", *L2_ASKS, "deliver prepare L1->A1", "lose nack A1->L1")
+    lab, evidence = played(*moves)
+    (nack,) = (e for e in lab.entries if isinstance(getattr(e.event, "body", None), Nack))
+    assert [reason.text for reason in explain_event(evidence, nack).reasons[1:]] == [
+        "L1 gives up 1.L1 once a nack reaches it.",
+        "This nack was lost, so L1 hears nothing of it.",
+    ]
+
+
+def test_a_leader_does_not_rely_on_a_promise_that_was_lost() -> None:
+    first = ("claim L1", "deliver prepare L1->*", "deliver promise *->L1")
+    second = (*L2_ASKS, "lose promise A1->L2", "deliver promise *->L2", "deliver accept L2->*")
+    _, evidence = played(*first, *second, "deliver accept L1->*", rule="accept-below")
+    kinds = [reason.kind for reason in explain_instance(evidence, 1).lines]
+    assert kinds[:2] == ["two values", "broke promise"]
+    assert "relied on" not in kinds
+
+
+@pytest.mark.parametrize("acceptors", [3, 5])
+def test_under_small_quorum_every_promise_that_arrived_is_counted(acceptors: int) -> None:
+    moves = ("claim L1", "deliver prepare L1->*", "deliver promise *->L1")
+    lab, evidence = played(*moves, rule="small-quorum", acceptors=acceptors)
+    said = [*last_takeover(lab, evidence), *(r.text for r in explain_instance(evidence, 1).lines)]
+    assert lab.violations == []
+    assert [text for text in said if "WRONG" in text] == []
+
+
+def test_under_small_quorum_a_report_that_arrived_binds_the_leader() -> None:
+    heard = ("deliver promise A2->L2", "deliver promise A1->L2")
+    lab, evidence = played(*X_AT_A1, *L2_ASKS, *heard, rule="small-quorum")
+    assert "although its promises report 1.L1" in lab.violations[0].text
+    assert explain_instance(evidence, 1).reasons[0].kind == "ignored"
+
+
+def test_one_promise_is_counted_in_the_singular() -> None:
+    moves = ("claim L1", "deliver prepare L1->*", "deliver promise A1->L1")
+    lab, _ = played(*moves, rule="half-is-enough")
+    assert lab.violations[0].text.endswith("after only 1 promise, 2 needed")
+
+
+def test_votes_for_one_value_under_two_numbers_do_not_add_up() -> None:
+    again = (*L2_ASKS, "deliver promise *->L2", "deliver accept L2->A2")
+    _, evidence = played(*X_AT_A1, *again)
+    title, *_, last = explain_instance(evidence, 1).lines
+    assert (
+        title.text == "Nothing is chosen yet: under 1.L2, 'X' has 1 of the 2 votes that it needs."
+    )
+    assert (
+        last.text == "A1 accepted 'X' too, but not under 1.L2. Votes add up only under one number."
+    )
