@@ -31,7 +31,7 @@ MAX_MAIN_KEYS: Final = 12
 _LOOKING: Final = {
     CHART.key_label: "Enlarge the activity chart: what did each fault cost?",
     "enter": "Explain what is under the cursor",
-    "tab": "Go to the next list; escape returns to the message log",
+    "l": "Open a list; tab goes to the next, escape to the message log",
     ":": "Find any command or list by its name",
 }
 _MOVES: Final = {
