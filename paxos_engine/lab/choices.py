@@ -105,7 +105,7 @@ def list_choices(world: LabWorld, new_ids: Collection[str]) -> list[Choice]:
     for leader in world.leaders:
         if isinstance(leader, SingleInstanceLeader) and not leader.log.knows(INSTANCE):
             verb = "tries again" if leader.election.rounds.highest else "starts phase 1"
-            text = f"{leader.name} {verb}; it wants {_short(leader.wanted)}"
+            text = f"{leader.name} {verb}; it wants {short_value(leader.wanted)}"
             choices.append(Choice(f"claim {leader.name}", "claim", text))
     if text := _wait_text(world):
         choices.append(Choice("wait", "wait", text))
@@ -124,7 +124,7 @@ def _details(held: Sequence[Pending]) -> str:
     instances = ", ".join(format_instance_range(*span) for span in instances_of(body)[:3])
     match body:
         case msg.Accept():
-            return f"{instances} {_short(body.value)} {body.number}"
+            return f"{instances} {short_value(body.value)} {body.number}"
         case msg.Prepare():
             return f"{instances} {body.number}" if body.last else str(body.number)
         case msg.Promise():
@@ -132,7 +132,7 @@ def _details(held: Sequence[Pending]) -> str:
         case msg.Nack():
             return f"{body.number}: has promised {body.promised}"
         case msg.Request():
-            return _short(body.command)
+            return short_value(body.command)
         case msg.Requests():
             return f"{len(body.commands)} commands"
         case msg.Redirect():
@@ -146,14 +146,15 @@ def _reports(held: Sequence[Pending]) -> str:
     for each in held:
         promise = each.envelope.message
         if isinstance(promise, msg.Promise) and (votes := promise.reported):
-            values = ", ".join(_short(vote.value) for vote in votes[:2])
+            values = ", ".join(short_value(vote.value) for vote in votes[:2])
             text = values if len(votes) <= 2 else f"{len(votes)} values"
             reporters.setdefault(text, {})[each.envelope.sender] = None
     parts = [f"{text} from {' '.join(nodes)}" for text, nodes in reporters.items()]
     return "; ".join(parts) or "nothing accepted"
 
 
-def _short(value: Value) -> str:
+def short_value(value: Value) -> str:
+    """Return a value as text, cut to a length that leaves room in a line."""
     text = value_text(value)
     return text if len(text) <= MAX_VALUE_CHARACTERS else f"{text[: MAX_VALUE_CHARACTERS - 1]}…"
 

@@ -198,6 +198,12 @@ class Row:
         fates = tuple([(message.end, message.why, message.twice) for message in self.letters])
         return self.told, self.count, self.instances, len(self.choices), self.second, fates
 
+    def changes_between(self, after: int, until: int) -> bool:
+        """Return whether an entry after `after`, up to `until`, began the row or changed it."""
+        ends = (0 if message.late else message.end for message in self.letters)
+        moments = (self.seq, *(message.seq for message in self.letters), *ends)
+        return any(after < seq <= until for seq in moments)
+
     def tell_chosen(self, vote: int, instance: int) -> None:
         """Record that the vote at entry `vote` made `instance` chosen; idempotent."""
         index = bisect_left(self.choices, (vote, instance))

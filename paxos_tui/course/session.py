@@ -35,6 +35,8 @@ class LessonTimeline(LabTimeline):
         super().__init__(lab, f"lesson {session.lesson.number} of {len(session.course.lessons)}")
         self.session = session
         self.has_fixed_rules = True
+        goal = session.lesson.puzzle.goal
+        self.task_instances = {goal.in_instance} if goal.in_instance else {*goal.chosen}
 
     @property
     def is_reading(self) -> bool:

@@ -75,6 +75,7 @@ def lay_out(
     busy: Iterable[str] = (),
     *,
     for_labels: int = DEFAULT_LABEL_WIDTH,
+    min_first: int = 0,
 ) -> Columns:
     """Return a layout with as many node columns as fit.
 
@@ -83,8 +84,9 @@ def lay_out(
         width: the total width, in cells.
         busy: the nodes to keep if some must be hidden, most important first.
         for_labels: the cells that labels get before the columns are spread out.
+        min_first: the least position of the first column.
     """
-    first = 11 if width >= WIDE else 8
+    first = max(min_first, 11 if width >= WIDE else 8)
     label_width = min(MAX_LABEL_WIDTH, max(for_labels, int(width * LABEL_SHARE)))
     narrowest = max(NARROWEST, 1 + max(map(len, nodes), default=0))  # names do not run together
     max_columns = 1 + max(narrowest, width - first - GAP - MIN_LABEL_WIDTH) // narrowest

@@ -59,6 +59,10 @@ ASCII: Final = Glyphs(
 """For terminals that cannot draw the Unicode glyphs, or draw them two cells wide."""
 
 
+CHANGED: Final = "*"
+"""Marks what the last move in the lab has changed."""
+
+
 def glyphs_for(*, plain: bool) -> Glyphs:
     """Return the Unicode glyphs, or `ASCII` if `plain` is set or the locale is not UTF-8."""
     can_draw = locale.getpreferredencoding().lower().replace("-", "") == "utf8"

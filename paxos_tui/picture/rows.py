@@ -14,7 +14,7 @@ from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.text import fit, visible
 
 NOW: Final = 1 << 62
@@ -118,6 +118,15 @@ def draw_message(
     return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x - MARGIN, "dim")]
 
 
+def move_line(move: str, effects: Sequence[str], width: int) -> list[Part]:
+    """Render the lab's last move, and as many of its effects as fit, the first at any rate."""
+    title = f"{CHANGED} last move: "
+    pieces = [LabelPart(f"{move[:1].lower()}{move[1:]}", "value")]
+    for at, effect in enumerate(effects):
+        pieces.append(LabelPart(f"{effect[:1].upper()}{effect[1:]}.", "count", "" if at else None))
+    return [Part(title, "primary"), *fit_label(pieces, width - len(title) - MARGIN, "plain")]
+
+
 def fit_label(
     pieces: Sequence[LabelPart], width: int, paint: str, *, is_cut: bool = False
 ) -> list[Part]:
@@ -135,15 +144,15 @@ def fit_label(
         return fit_label(pieces[:last], width, paint, is_cut=True)  # rather than truncate a reason
     parts: list[Part] = []
     spare = room - _cells(shown)
-    previous_tone = ""
+    previous = None
     for piece in (piece for piece in shown if piece.text):
-        if parts:
-            is_wide = previous_tone == piece.tone == "why"  # `_cells` has reserved this gap
+        if previous is not None:
+            is_wide = _needs_gap(previous, piece)  # `_cells` has reserved it
             if not is_wide and piece.tone in ("why", "wrong") and spare > 0:
                 is_wide, spare = True, spare - 1
             parts.append(Part("  " if is_wide else " "))
         parts.append(Part(piece.text, TONES.get(piece.tone, paint)))
-        previous_tone = piece.tone
+        previous = piece
     if spare < 0:
         return _truncated(parts, width)
     if is_cut and not parts[-1].text.endswith("…"):
@@ -188,10 +197,18 @@ def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
 
 
 def _cells(pieces: Iterable[LabelPart]) -> int:
-    """Return the width of a label. Two reasons in a row need a wider gap to read as two."""
+    """Return the width of a label."""
     shown = [piece for piece in pieces if piece.text]
-    gaps = sum(left.tone == right.tone == "why" for left, right in pairwise(shown))
+    gaps = sum(_needs_gap(left, right) for left, right in pairwise(shown))
     return sum(cell_len(piece.text) + 1 for piece in shown) - 1 + gaps
+
+
+def _needs_gap(left: LabelPart, right: LabelPart) -> bool:
+    """Return whether two parts would read as one: two reasons, or "heard A2" and "A1 lost"."""
+    if right.tone not in ("why", "wrong"):
+        return False
+    is_counted = right.text.removeprefix("A")[:1].isdecimal()
+    return left.tone == right.tone == "why" or (left.tone == "count" and is_counted)
 
 
 def _cut(text: str, width: int) -> str:

@@ -16,6 +16,7 @@ class ChoiceList:
         self.rows: Sequence[Choice] = ()
         self.row = 0
         self.column = 0
+        self.is_browsing = False  # whether the user has moved the selection since the last move
         self.expanded: set[Hashable] = set()  # the keys of rows that list their messages
 
     @property
@@ -34,7 +35,7 @@ class ChoiceList:
         if rows is self.rows:
             return
         before, keys = self.choice, [row.key for row in rows]
-        self.rows = rows
+        self.rows, self.is_browsing = rows, False
         self.expanded.intersection_update(keys)
         if before is not None and before.messages and before.key in keys:
             self.select(keys.index(before.key), self.column)

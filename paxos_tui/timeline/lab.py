@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.ladder.rows import Row
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
@@ -19,6 +20,7 @@ from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict
 
 if TYPE_CHECKING:
     from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
+    from paxos_engine.lab.instance_tracker import InstanceTracker
 
 WELCOME: Final = (
     "L1 proposes X, and you are the network: deliver or lose each message."
@@ -33,6 +35,9 @@ SINGLE_WELCOME: Final = (
 ONE_PROPOSER_WELCOME: Final = (
     "L1 wants X, and you are the network. Press . to let L1 start, and > to deliver a row."
 )
+
+TRACKED_EVENTS: Final = 4_000
+"""How far back the leaders' state looks for the replies that they have heard."""
 
 FIXED_RULES: Final = "The rules cannot be changed in a lesson."
 
@@ -58,7 +63,7 @@ class LabTimeline(Timeline):
     ) -> None:
         self.lab = lab
         self.is_single = lab.is_single
-        self._source = LabSource(lab)
+        self._source = LabSource(lab, TRACKED_EVENTS)
         self._index = LabIndex(self._source, known, lab.begins)
         super().__init__(self._source, self._index, title, follows=True)
         self.parent: Timeline | None = None  # where escape returns to
@@ -68,6 +73,7 @@ class LabTimeline(Timeline):
         self.known_keys: Collection[str] | None = None  # by `Action.key_label`
         self.known_signs: Collection[str] | None = None  # keys of the tables in `picture.legend`
         self.has_fixed_rules = False
+        self.task_instances: Collection[int] = ()  # the instances that a lesson's task names
         self.is_busy = False  # a worker thread is changing the lab
         self.queued_moves: deque[str] = deque()
         self._choices = ChoiceList()
@@ -96,6 +102,9 @@ class LabTimeline(Timeline):
         self._choices_after: dict[int, list[Choice]] = {len(lab.moves): lab.choices()}
         self._earlier: Lab | None = None
         self._acceptor_changes: dict[tuple[int, int], dict[int, list[AcceptorState]]] = {}
+        self._tracked: tuple[int, InstanceTracker] | None = None  # with the `seq` it has reached
+        self._described: tuple[tuple[int, int], tuple[str, list[str]]] | None = None
+        self._move_instances: dict[int, int] = {}
         self._branches, self.remark = None, ""
         for listener in self.listeners:
             listener()
@@ -141,6 +150,66 @@ class LabTimeline(Timeline):
         moves = map(describe_move, self.moves[: self.move_number])
         narration = [(self._move_ends[n], f"Move {n + 1}: {text}") for n, text in enumerate(moves)]
         return [(-1, f"Branch {self.branch} ({rules})."), *narration]
+
+    @property
+    def changed_after(self) -> int:
+        """The last `seq` before the move at the cursor."""
+        return self._move_ends[max(0, self.move_number - 1)]
+
+    def last_move(self) -> tuple[str, list[str]]:
+        """Return the move at the cursor in words, and its effects so far; empty before any."""
+        number = self.move_number
+        if not number:
+            return "", []
+        if self._described is None or self._described[0] != (number, self.seq):
+            from paxos_engine.lab import move_effects, narration  # noqa: PLC0415 - slow to import
+
+            entries = self._source.between(self.changed_after, self.seq)
+            effects = move_effects.describe_effects(entries, single=self.is_single)
+            move = narration.describe_move(self.moves[number - 1])
+            self._described = (number, self.seq), (move, effects)
+        return self._described[1]
+
+    @property
+    def shown_instance(self) -> int:
+        """The instance for the nodes' state: the task's, or what the user has last looked at."""
+        if self.is_single:
+            return self.focus
+        instance = self._pointed_instance()
+        if self.task_instances and instance not in self.task_instances:
+            return min(self.task_instances)
+        return max(1, instance)
+
+    def _pointed_instance(self) -> int:
+        if not self.follows:
+            rows = [*self.ladder().rungs]
+            earlier = reversed(rows[: self.selected_row(rows) + 1])
+            return next((row.instances[0][0] for row in earlier if row.instances), self.focus)
+        message = self.choices.message
+        spans = instances_of(message.envelope.message) if message else ()
+        if spans and self.choices.is_browsing:
+            return spans[0][0]
+        moved = (self._instance_of_move(number) for number in range(len(self.moves), 0, -1))
+        return next(filter(None, moved), spans[0][0] if spans else self.focus)
+
+    def _instance_of_move(self, number: int) -> int:
+        from paxos_engine.lab import move_effects  # noqa: PLC0415 - slow to import
+
+        if number not in self._move_instances:
+            entries = self._source.between(*self._move_ends[number - 1 : number + 1])
+            instance = move_effects.instance_of_move(self.moves[number - 1], entries)
+            self._move_instances[number] = instance
+        return self._move_instances[number]
+
+    def tracker(self, instance: int) -> InstanceTracker:
+        """Return what the leaders have heard about `instance`, up to the cursor."""
+        from paxos_engine.lab import instance_tracker  # noqa: PLC0415 - slow to import
+
+        known = self._tracked
+        if known is None or (known[0], known[1].instance) != (self.seq, instance):
+            entries = self._source.between(self.seq - TRACKED_EVENTS, self.seq)
+            known = self._tracked = self.seq, instance_tracker.InstanceTracker(instance, entries)
+        return known[1]
 
     def _move_of(self, seq: int) -> int:
         return min(len(self.moves), bisect_left(self._move_ends, seq))

@@ -17,11 +17,16 @@ if TYPE_CHECKING:
 
 
 class LabSource:
-    """A source over a lab's events. An entry's line is its `seq` plus 1."""
+    """A source over a lab's events. An entry's line is its `seq` plus 1.
+
+    Args:
+        lab: the lab.
+        recent: how many of the events before the lab are kept in memory, for `between`.
+    """
 
     is_growing = True
 
-    def __init__(self, lab: Lab) -> None:
+    def __init__(self, lab: Lab, recent: int = 0) -> None:
         assert isinstance(lab.header.event, Header), "a trace begins with its header"
         self.header = lab.header.event
         self.start = Place(1, lab.header)
@@ -29,6 +34,7 @@ class LabSource:
         self.lines = lab.begins + 1
         self._history = lab.history
         self._branch: list[Entry] = []
+        self._recent = [*lab.history(lab.begins + 1 - recent)] if recent else []
 
     def replace_branch(self, entries: Sequence[Entry]) -> int:
         """Replace the events after the cut; return the last `seq` that has not changed."""
@@ -48,6 +54,12 @@ class LabSource:
     def read(self, place: Place) -> SourceReader:
         """Return the entries that follow `place`."""
         return SparseReader(self.after(place.entry.seq), place.line)
+
+    def between(self, after: int, until: int) -> list[Entry]:
+        """Return those entries after `after`, up to `until`, that are in memory."""
+        earlier = self._recent if after < self.begins else ()
+        branch = self._branch[max(0, after - self.begins) : max(0, until - self.begins)]
+        return [*(entry for entry in earlier if after < entry.seq <= until), *branch]
 
     def after(self, seq: int) -> Iterator[Entry]:
         """Yield the entries after `seq`."""

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import NOW, Row
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
@@ -209,6 +209,11 @@ class Timeline:
     def transcript(self) -> list[tuple[int, str]]:
         """The narration for an export: each line with the `seq` of the event that it follows."""
         return self.story.transcript if self.story is not None else []
+
+    @property
+    def changed_after(self) -> int:
+        """What has changed after this `seq` is marked as new; only the lab marks anything."""
+        return NOW
 
     @property
     def has_all_rows(self) -> bool:

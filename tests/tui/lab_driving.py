@@ -57,8 +57,13 @@ class LabDriver(ConsoleDriver):
         return [" ".join(line.split()) for line in lines_of(self.app.main.choices)[1:] if line]
 
     def acceptors(self) -> list[str]:
-        """Return the lines with the acceptors' state, with single spaces."""
-        return [" ".join(line.split()) for line in lines_of(self.app.main.acceptors)]
+        """Return the lines with the acceptors' state: the title's first word, and their cells."""
+        columns = self.app.main._columns
+        cells = slice(columns.positions["A1"] - 2, columns.label_x - 1)
+        lines = lines_of(self.app.main.acceptors)[1:]
+        return [
+            " ".join([line.split()[0], *line[cells].replace("*", "").split()]) for line in lines
+        ]
 
 
 @asynccontextmanager

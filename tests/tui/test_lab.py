@@ -23,8 +23,8 @@ async def test_nine_keys_let_a_takeover_find_the_value() -> None:
         assert console.choices()[0] == "> L1 ─▶[A1] A2 A3 L2 accept #2 X 1.L1"
         await console.moves(". L p T >")
         assert console.acceptors() == [
-            "promised #2 2.L2 2.L2 2.L2",
-            "accepted #2 1.L1 - -",
+            "promised 2.L2 2.L2 2.L2",
+            "accepted 1.L1 - -",
             "value X - -",
         ]
         assert "X from A1 new" in console.choices()[0]
@@ -74,7 +74,7 @@ async def test_textbook_two_proposers_duel() -> None:
         console.press_at_once("T>>T>j>>>T>j>")
         await console.until(lambda: len(console.timeline.moves) == 11)
         assert "has promised 2.L1" in console.choices()[0]
-        assert console.acceptors()[::2] == ["promised #1 2.L1 2.L1 2.L1", "value - - -"]
+        assert console.acceptors()[::2] == ["promised 2.L1 2.L1 2.L1", "value - - -"]
         assert "Nothing is chosen" in console.status()
 
 

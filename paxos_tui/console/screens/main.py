@@ -26,7 +26,7 @@ from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.heads import Heads
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import Instances, NodeTable
-from paxos_tui.console.widgets.lab_panes import AcceptorPane, BranchPane, RemarkPane
+from paxos_tui.console.widgets.lab_panes import AcceptorPane, BranchPane, MovePane, RemarkPane
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.lesson_pane import LessonPane
 from paxos_tui.console.widgets.line_table import LineTable
@@ -53,6 +53,9 @@ WIDE: Final = 160
 
 LAB_LABEL_WIDTH: Final = 37
 """In an 80-column terminal, this leaves room for "no-op" under each of three acceptors."""
+
+SINGLE_FIRST_COLUMN: Final = 12
+"""Without a column for clients, the titles of the nodes' state need room before L1."""
 
 CONTEXT_ROWS: Final = 40
 """If not all nodes fit, those active within this many rows of the cursor get a column."""
@@ -119,6 +122,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             MessageLogPane("log"),
         )
         self.acceptors, self.choices, self.remark = AcceptorPane(), ChoicePane(), RemarkPane()
+        self.last_move = MovePane()
         self.lesson = LessonPane()
         self.branches = BranchPane("branches")
         self._lists: dict[str, LineTable] = {
@@ -153,6 +157,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 yield WelcomePane()
                 yield self._gap_summary
                 yield self.ladder
+                yield self.last_move
                 yield self.choices
             with Vertical(id="side"):
                 yield self._tabs
@@ -283,6 +288,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
             picked = self._instances.instance_at_cursor if self._active == "instances" else None
             self.acceptors.show(lab, columns, picked)
+            self.last_move.show(lab, columns)
             self.choices.show(lab, columns)
             self.remark.show(lab.remark)
             lesson = lab if isinstance(lab, LessonTimeline) else None
@@ -299,7 +305,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
         if isinstance(timeline, LabTimeline):
-            columns = lay_out(nodes, width, for_labels=LAB_LABEL_WIDTH)
+            first = SINGLE_FIRST_COLUMN if timeline.is_single else 0
+            columns = lay_out(nodes, width, for_labels=LAB_LABEL_WIDTH, min_first=first)
         else:
             columns = lay_out_overview(nodes, width)
         if not columns.hidden:

@@ -1,4 +1,4 @@
-"""The lab's small panes: the acceptors' state, the list of branches, and remarks."""
+"""The lab's small panes: the nodes' state, the last move, the list of branches, and remarks."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Final
 from textual import events
 
 from paxos_engine import ClusterView
-from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.trace.wording import counted
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import Part
+from paxos_tui.picture.rows import move_line
 from paxos_tui.text import Quoted, visible
 from paxos_tui.timeline.lab import LabTimeline
 
@@ -34,28 +34,28 @@ class _Lines(Drawn):
 
 
 class AcceptorPane(_Lines):
-    """Shows what each acceptor has promised and accepted, in its column."""
+    """Shows what each acceptor has promised and accepted, and what each leader has heard of it."""
 
     def show(self, timeline: LabTimeline, columns: Columns, instance: int | None) -> None:
-        """Show `instance`, or else the instance that the selected message or row is about."""
-        from paxos_tui.picture.acceptors import acceptor_lines  # noqa: PLC0415 - slow to import
+        """Show `instance`, or else the one that the task or the last move is about."""
+        from paxos_tui.picture.node_state import state_lines  # noqa: PLC0415 - slow to import
 
-        instance = instance or _instance_of(timeline)
-        self._lines = acceptor_lines(timeline.view, instance, timeline.acceptors(instance), columns)
+        instance = instance or timeline.shown_instance
+        tracker, states = timeline.tracker(instance), timeline.acceptors(instance)
+        since, single = timeline.changed_after, timeline.is_single
+        self._lines = state_lines(timeline.view, tracker, states, columns, since, single=single)
         self.refresh_changed()
 
 
-def _instance_of(timeline: LabTimeline) -> int:
-    if timeline.is_single:
-        return timeline.focus
-    if timeline.follows:
-        message = timeline.choices.message
-        spans = instances_of(message.envelope.message) if message else ()
-    else:
-        rows = [*timeline.ladder().rungs]
-        earlier = reversed(rows[: timeline.selected_row(rows) + 1])
-        spans = next((row.instances for row in earlier if row.instances), ())
-    return max(1, spans[0][0] if spans else timeline.focus)
+class MovePane(_Lines):
+    """Says in one line what the last move was, and what came of it."""
+
+    def show(self, timeline: LabTimeline, columns: Columns) -> None:
+        """Show the move at the cursor; take no space before the first."""
+        move, effects = timeline.last_move()
+        self._lines = [move_line(move, effects, columns.width)] if move else []
+        self.styles.height = len(self._lines)
+        self.refresh_changed()
 
 
 class RemarkPane(_Lines):

@@ -9,12 +9,12 @@ from textual import events
 from textual.binding import Binding, BindingType
 
 from paxos_engine.ladder.labels import row_label
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import NOW, Row
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.headings import pane_heading
-from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+from paxos_tui.picture.parts import CHANGED, GLYPHS, Glyphs, Part
 from paxos_tui.picture.rows import draw, draw_message
 from paxos_tui.text import counted, visible
 from paxos_tui.timeline.timeline import Timeline, row_at
@@ -106,6 +106,7 @@ class LadderPane(Drawn, can_focus=True):
         painter = _RowRenderer(
             columns, acceptors, timeline.seq, self.glyphs, self.expanded_rows, max_messages
         )
+        painter.changed_after = timeline.changed_after
         if timeline.follows:
             if display_key != self._newest_key:
                 self._newest, self._newest_key = {}, display_key
@@ -124,7 +125,15 @@ class LadderPane(Drawn, can_focus=True):
         """Return a cache key of all settings that affect how rows are displayed."""
         at = None if timeline.follows else (timeline.seq, timeline.selected_seq)
         wanted = (self.filter_text, self.cleared_seq, frozenset(self.expanded_rows), self.glyphs)
-        return (timeline, at, timeline.view.tells_messages, columns, self.size, wanted)
+        return (
+            timeline,
+            timeline.changed_after,
+            at,
+            timeline.view.tells_messages,
+            columns,
+            self.size,
+            wanted,
+        )
 
     def on_resize(self) -> None:
         """Repaint for the new height, such as after a neighbouring pane has changed."""
@@ -215,6 +224,8 @@ class LadderPane(Drawn, can_focus=True):
 class _RowRenderer:
     """Renders ladder rows as screen lines."""
 
+    changed_after = NOW  # rows that have changed after this `seq` are marked
+
     def __init__(
         self,
         columns: Columns,
@@ -234,9 +245,10 @@ class _RowRenderer:
     def row(self, row: Row, *, under_cursor: bool = False) -> Iterator[LadderLine]:
         """Yield the line of a row that has begun, and its messages if it is expanded."""
         first, *parts = draw(row, self.columns, self._acceptors, self.seq, self._glyphs)
-        if under_cursor:
+        is_new = self.changed_after < self.seq and row.changes_between(self.changed_after, self.seq)
+        if under_cursor or is_new:
             parts = [Part(first.text[1:], first.paint), *parts]
-            first = Part(">", "primary")
+            first = Part(">" if under_cursor else CHANGED, "primary")
         yield LadderLine(row.seq, (first, *parts), under_cursor)
         if row.seq in self._expanded:
             messages = [*row.until(self.seq)]

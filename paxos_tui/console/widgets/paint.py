@@ -33,6 +33,7 @@ COLOURS: Final = {
 PAINTS: Final = (
     *COLOURS,
     *("strong", "result", "head", "key", "on", "cursor", "title", "badge", "doubt", "alarm"),
+    "changed",
 )
 
 

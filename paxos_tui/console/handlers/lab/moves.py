@@ -43,21 +43,25 @@ class MoveHandler(LabHandler):
         if not timeline.follows or (not timeline.choices.move_line(step) and step < 0):
             self._seek.rows(step)
             timeline.choices.select(0)
-        self.main.redraw()
+        self._browse()
 
     def scroll(self, step: int) -> None:
         """Move through the choices only."""
         self.timeline.choices.move_line(step)
-        self.main.redraw()
+        self._browse()
 
     def column(self, step: int) -> None:
         """Select the next or previous message."""
         self.timeline.choices.move_message(step)
-        self.main.redraw()
+        self._browse()
 
     def select(self, row: int, column: int) -> None:
         """Select the message that was clicked."""
         self.timeline.choices.select(row, column)
+        self._browse()
+
+    def _browse(self) -> None:
+        self.timeline.choices.is_browsing = True
         self.main.redraw()
 
     def expand(self) -> None:
