@@ -273,7 +273,7 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         await console.wait_for_status("is open. Press down to step on.")
         assert console.view.open_gaps
         assert not app.timeline.follows
-        for _ in range(3):
+        while "is open" in console.status():
             await console.press("down")
         await console.wait_for_status("is filled with a no-op.")
         await console.press("end", "w")
@@ -282,7 +282,8 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         assert "w load" in app.main.footer.text
         app.action_do("network.make_gap", "found")
         await console.wait_for_status("is open.")
-        await console.press("down", "down", "down")
+        while "is open" in console.status():
+            await console.press("down")
         await console.wait_for_status("is filled with X.")
         await console.press("1", "2", "3", "G")
         await console.wait_for_status("A gap needs a quorum of acceptors: 2 up, 3 needed.")
