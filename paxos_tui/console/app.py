@@ -17,7 +17,7 @@ from textual.widgets import Input
 
 from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
-from paxos_tui.console.compositor import use_occlusion
+from paxos_tui.console.compositor import repaint_now, use_occlusion
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
@@ -128,6 +128,7 @@ class PaxosApp(PaintingApp):
         )
         self._garbage = garbage.GarbageCollector()
         self._last_frame = time.monotonic()
+        self._heartbeat_step: object = None
         self._violation_shown = False
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
@@ -339,15 +340,21 @@ class PaxosApp(PaintingApp):
         cursor_seq = 0 if self.timeline.is_now else self.timeline.seq
         state = (
             view_fingerprint(self.timeline.view),
-            heartbeat_step(self.timeline.view),
             cursor_seq,
             notes,
             self.dialogs.status_message,
         )
-        if self._frame_rate.is_due(state, covered=self.screen is not self.main):
+        is_covered = self.screen is not self.main
+        is_live = self.timeline.is_live and self.timeline.is_now
+        step, last_step = heartbeat_step(self.timeline.view), self._heartbeat_step
+        self._heartbeat_step = step
+        if self._frame_rate.is_due(state, covered=is_covered, live=is_live):
             self._scheduler.on_paint_started()
             self.main.show(self.timeline, notes)
             self.call_after_refresh(self._end_painting)
+        elif step != last_step and self._frame_rate.is_resting and not is_covered:
+            self.main.show_heartbeats(self.timeline.view)
+            repaint_now(self.main)
 
     def _end_painting(self) -> None:
         self._frame_rate.record_paint()

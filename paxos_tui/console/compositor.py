@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from itertools import pairwise
 from typing import Any, cast
 
 from textual._compositor import Compositor
 from textual.geometry import Region
 from textual.screen import Screen
 from textual.strip import Strip
+from textual.widget import Widget
 
 
 class OcclusionCompositor(Compositor):
@@ -23,16 +25,20 @@ class OcclusionCompositor(Compositor):
         """Return the pieces of each line by their left edge; those not rendered are None."""
         cuts = self.cuts
         chops: list[dict[int, Strip | None]] = [dict.fromkeys(line[:-1]) for line in cuts]
-        unfilled = {y for y in crop.line_range if is_rendered_line(y)}
+        wanted = {  # the left edges of the pieces that are still to be rendered
+            y: {x for x, end in pairwise(cuts[y]) if x < crop.right and end > crop.x}
+            for y in crop.line_range
+            if is_rendered_line(y)
+        }
         for widget, (region, clip) in self.visible_widgets.items():  # from front to back
+            if not wanted:
+                break
             visible = region.intersection(clip)
-            if not visible.overlaps(crop):
-                continue
             left, right = visible.column_span
             lines = [
                 y
-                for y in sorted(unfilled.intersection(visible.line_range))
-                if any(chop is None and left <= x < right for x, chop in chops[y].items())
+                for y in visible.line_range
+                if y in wanted and any(left <= x < right for x in wanted[y])
             ]
             if not lines:
                 continue
@@ -41,20 +47,30 @@ class OcclusionCompositor(Compositor):
                 Region(left - region.x, top - region.y, visible.width, height)
             )
             for y in lines:
-                _fill(chops[y], [x for x in cuts[y] if left <= x <= right], strips[y - top])
-                if None not in chops[y].values():
-                    unfilled.remove(y)
+                edges = [x for x in cuts[y] if left <= x <= right]
+                pieces = strips[y - top].divide([x - left for x in edges[1:]])
+                chops[y].update(
+                    pair for pair in zip(edges, pieces, strict=False) if pair[0] in wanted[y]
+                )
+                wanted[y].difference_update(edges[:-1])
+                if not wanted[y]:
+                    del wanted[y]
         return cast("Sequence[Mapping[int, Strip]]", chops)
-
-
-def _fill(chops: dict[int, Strip | None], cuts: list[int], strip: Strip) -> None:
-    """Divide `strip` at `cuts`, and put its pieces where `chops` has none yet."""
-    pieces = strip.divide([x - cuts[0] for x in cuts[1:]])
-    for x, piece in zip(cuts, pieces, strict=False):
-        if chops[x] is None:
-            chops[x] = piece
 
 
 def use_occlusion(screen: Screen[Any]) -> None:
     """Give a screen that is not shown yet an `OcclusionCompositor`."""
     screen._compositor = OcclusionCompositor()  # noqa: SLF001 - Textual offers no hook
+
+
+def repaint_soon(widget: Widget, *regions: Region) -> None:
+    """Like `widget.refresh(*regions)`, but without the detour through its message queue."""
+    widget._set_dirty(*regions)  # noqa: SLF001
+    screen = widget.screen
+    screen._dirty_widgets.add(widget)  # noqa: SLF001
+    screen.check_idle()
+
+
+def repaint_now(screen: Screen[Any]) -> None:
+    """Send the changed lines to the terminal, without waiting for Textual's timer."""
+    screen._on_timer_update()  # noqa: SLF001

@@ -10,7 +10,13 @@ from paxos_engine import ClusterView
 from paxos_engine.runtime.ui_priority import UiPriority
 
 IDLE_INTERVAL: Final = 0.5
-"""Seconds between repaints while there are only heartbeats."""
+"""Seconds between repaints of the whole screen while there are only heartbeats."""
+
+LIVE_CPU_SHARE: Final = 0.02
+"""The share of a core for repaints while a live cluster changes all the time."""
+
+LIVE_CPU_BURST: Final = 0.15
+"""The CPU seconds that repaints may take beyond that share, after a key or a quiet time."""
 
 MAX_PAINT_SHARE: Final = 0.25
 """Maximum fraction of the time spent repainting; a key has to wait during a repaint."""
@@ -41,13 +47,18 @@ class FrameRateLimiter:
 
     A repaint costs about the same however little has changed, and takes several times longer when
     the node threads are busy. So the interval scales with the duration of the last repaint.
+    A live cluster under load never rests, so its repaints also have a budget of CPU time.
 
     Args:
         clock: a monotonic clock in seconds.
+        cpu_clock: the CPU seconds of the thread that paints.
     """
 
-    def __init__(self, clock: Clock = time.monotonic) -> None:
-        self._clock = clock
+    def __init__(self, clock: Clock = time.monotonic, cpu_clock: Clock = time.thread_time) -> None:
+        self._clock, self._cpu_clock = clock, cpu_clock
+        self._cpu_at_start = 0.0
+        self._paid_at = float("-inf")  # when the budget has made up for all repaints so far
+        self._is_resting = False  # whether the last frame had no news
         self._fingerprint: object = None
         self._paint_started = float("-inf")
         self._not_before = float("-inf")
@@ -64,31 +75,42 @@ class FrameRateLimiter:
         return AFTER_KEY_SECONDS < self._clock() - self._typed_at < TYPING_SECONDS
 
     def record_key(self) -> None:
-        """Record the time of a key press."""
-        self._typed_at = self._clock()
+        """Record the time of a key press, and refill the budget to show its effects."""
+        self._typed_at = self._paid_at = self._clock()
 
-    def is_due(self, fingerprint: object, *, covered: bool = False) -> bool:
+    @property
+    def is_resting(self) -> bool:
+        """Whether the last call of `is_due` found nothing new but heartbeats."""
+        return self._is_resting
+
+    def is_due(self, fingerprint: object, *, covered: bool = False, live: bool = False) -> bool:
         """Return whether to repaint now; if so, record the repaint as started.
 
         Args:
             fingerprint: a value that changes on any activity other than heartbeats.
             covered: whether a dialog covers the main screen.
+            live: whether the screen follows a live cluster.
         """
         now = self._clock()
         not_before = self._not_before
         if covered:
             interval = TYPING_INTERVAL if self.is_typing else MAX_INTERVAL
             not_before = self._paint_started + (2 * interval if self.expects_key else interval)
-        if now < not_before or (
-            fingerprint == self._fingerprint and now - self._paint_started < IDLE_INTERVAL
-        ):
+        elif live and (self._paid_at - now) * LIVE_CPU_SHARE > LIVE_CPU_BURST:
+            not_before = self._paint_started + MAX_INTERVAL
+        self._is_resting = fingerprint == self._fingerprint
+        if now < not_before or (self._is_resting and now - self._paint_started < IDLE_INTERVAL):
             return False
         self._fingerprint, self._paint_started = fingerprint, now
+        self._cpu_at_start = self._cpu_clock()
         return True
 
     def record_paint(self) -> None:
         """Record that the repaint has reached the terminal, and set the earliest next one."""
-        duration = self._clock() - self._paint_started
+        now, cost = self._clock(), self._cpu_clock() - self._cpu_at_start
+        paid_at = max(self._paid_at, now) + cost / LIVE_CPU_SHARE
+        self._paid_at = min(paid_at, now + MAX_INTERVAL + LIVE_CPU_BURST / LIVE_CPU_SHARE)
+        duration = now - self._paint_started
         self._not_before = self._paint_started + min(MAX_INTERVAL, duration / MAX_PAINT_SHARE)
 
 

@@ -44,6 +44,9 @@ PROPOSER_PHASES: Final = {
     "primary": ("phase 2", "ph. 2", "p2"),
 }
 
+HEARTBEAT_LINE: Final = 2
+"""The index of the heartbeats among the header lines."""
+
 
 def heads(
     view: ClusterView,
@@ -69,7 +72,7 @@ def heads(
         _states(view, columns, elections=elections),
     ]
     if rows > len(lines):
-        lines.append(_heartbeats(view, columns, glyphs))
+        lines.append(heartbeat_line(view, columns, glyphs))
     if rows > len(lines):
         lines.append(_numbers(view, columns))
     return [line.parts() for line in lines[:rows]]
@@ -126,7 +129,8 @@ def _states(view: ClusterView, columns: Columns, *, elections: bool) -> Canvas:
     return _spaced_line(["state"] if elections else [], cells, columns)
 
 
-def _heartbeats(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canvas:
+def heartbeat_line(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canvas:
+    """Return the header line with each node's latest heartbeats."""
     line, clock = Canvas(columns.width), heartbeat_clock(view)
     width = columns.step - _spacing(columns)
     starts = {x - (width - 1) // 2: node for x, node in _servers(view, columns).items()}

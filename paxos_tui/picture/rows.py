@@ -183,6 +183,8 @@ def _truncated(parts: Iterable[Part], width: int) -> list[Part]:
 def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
     """Leave out optional pieces, then shorten others, until they fit; restore what fits again."""
     full = [piece._replace(text=visible(piece.text)) for piece in pieces]
+    if _cells(full) <= max_width:
+        return full
     shown, changed = [*full], []
     for drop in (True, False):
         for at, piece in reversed([*enumerate(full)]):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,8 @@ from paxos_engine.roles.events import Delivered, HeartbeatHeard, Sent
 from paxos_engine.roles.messages import Heartbeat
 from paxos_tui.console.frame_rate import (
     IDLE_INTERVAL,
+    LIVE_CPU_BURST,
+    LIVE_CPU_SHARE,
     MAX_INTERVAL,
     MAX_PAINT_SHARE,
     TYPING_INTERVAL,
@@ -125,3 +128,37 @@ def test_while_the_user_types_the_background_is_painted_right_after_a_key() -> N
     assert not limiter.is_due(2, covered=True)
     limiter.record_key()
     assert limiter.is_due(2, covered=True)
+
+
+def paints_in(seconds: int, *, live: bool, key_every: int = 0, cost: float = 0.02) -> list[int]:
+    """Return the frames, ten a second, that are painted while every frame has news."""
+    now = cpu = 0.0
+    limiter, painted = FrameRateLimiter(lambda: now, lambda: cpu), []
+    for frame in range(10 * seconds):
+        now = frame * 0.1001
+        if key_every and frame % key_every == 0:
+            limiter.record_key()
+        if limiter.is_due(frame, live=live):
+            cpu += cost
+            limiter.record_paint()
+            painted.append(frame)
+    return painted
+
+
+def test_a_busy_live_cluster_is_painted_at_every_frame_and_then_within_the_budget() -> None:
+    painted = paints_in(100, live=True, cost=0.005)
+    assert painted[:30] == [*range(30)]
+    assert len(painted) * 0.005 == pytest.approx(100 * LIVE_CPU_SHARE + LIVE_CPU_BURST, rel=0.05)
+
+
+def test_slow_repaints_of_a_live_cluster_still_come_at_the_longest_interval() -> None:
+    gaps = {later - earlier for earlier, later in pairwise(paints_in(100, live=True)[20:])}
+    assert gaps == {10 * MAX_INTERVAL}
+
+
+def test_the_effects_of_a_key_are_painted_at_every_frame_although_the_budget_was_spent() -> None:
+    assert {*range(100, 105)} <= {*paints_in(11, live=True, key_every=100)}
+
+
+def test_playing_a_recording_has_no_budget() -> None:
+    assert len(paints_in(10, live=False)) == 100

@@ -259,6 +259,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.set_class(timeline.story is not None and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline))
 
+    def show_heartbeats(self, view: ClusterView) -> None:
+        """Update only the heartbeat strips, because nothing else has changed."""
+        self._heads.show_heartbeats(view, self.glyphs)
+
     def start_with(self, timeline: Timeline) -> None:
         """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
         self._set_run_classes(timeline, update=False)

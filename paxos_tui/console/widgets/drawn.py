@@ -13,6 +13,7 @@ from textual.filter import LineFilter
 from textual.geometry import Region, Size
 from textual.strip import Strip
 
+from paxos_tui.console.compositor import repaint_soon
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.picture.parts import Part
 
@@ -120,7 +121,7 @@ class Drawn(Painter):
         self._set_drawn_width(width)
         lines = ((y, self.line(y, width)) for y in range(height))
         if changed := {y: line for y, line in lines if line != self._drawn.get(y)}:
-            self.refresh(*(Region(0, y, width, 1) for y in changed))
+            repaint_soon(self, *(Region(0, y, width, 1) for y in changed))
             self._drawn.update(changed)
 
     def render_lines(self, crop: Region) -> list[Strip]:

@@ -8,7 +8,7 @@ from textual.message import Message
 from paxos_engine import ClusterView
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.heads import heads
+from paxos_tui.picture.heads import HEARTBEAT_LINE, heads, heartbeat_line
 from paxos_tui.picture.parts import Glyphs, Part
 
 
@@ -35,6 +35,12 @@ class Heads(Drawn):
             view, columns, focus, self.size.height, glyphs, elections=self.shows_elections
         )
         self.refresh_changed()
+
+    def show_heartbeats(self, view: ClusterView, glyphs: Glyphs) -> None:
+        """Update only the line of heartbeats."""
+        if self._columns is not None and len(self._lines) > HEARTBEAT_LINE:
+            self._lines[HEARTBEAT_LINE] = heartbeat_line(view, self._columns, glyphs).parts()
+            self.refresh_changed()
 
     @property
     def text(self) -> str:
