@@ -241,11 +241,11 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
         for message in row.links(at)
         if message.sender in positions and message.to in positions
     ]
-    taken = {*positions.values()}
+    crossed: set[int] = set()
     for start, end, _ in links:
-        for x in range(min(start, end) + 1, max(start, end)):
-            if x not in taken:
-                canvas.put(x, glyphs.line, paint)
+        crossed.update(range(min(start, end) + 1, max(start, end)))
+    for x in crossed.difference(positions.values()):
+        canvas.put(x, glyphs.line, paint)
     if row.what != "arrival":  # also those whose receivers are down, or have no column
         for sender in {message.sender for message in row.until(at)} & positions.keys():
             canvas.put(positions[sender], glyphs.sender, paint)
