@@ -66,6 +66,10 @@ PROCESS_TAKEOVER: Final = Metric(
 )
 
 
+def _cpu_use(row: str) -> Metric:
+    return Metric(row, "console", console.CPU_TITLE, row, console.PERCENT)
+
+
 def _uptime(row: str, unit: str) -> Metric:
     return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
 
@@ -78,7 +82,10 @@ STATE_MEMORY: Final = Metric(
 )
 
 AIMS: Final = (
-    Aim(headline.KEY_TO_PAINT, "at most", 4, console.IDLE),
+    Aim(headline.KEY_TO_PAINT, "at most", 3, console.IDLE),
+    Aim(_cpu_use(console.IDLE), "at most", 4),
+    Aim(_cpu_use(console.WORKLOAD), "at most", 12),
+    Aim(headline.FIRST_PAINT, "at most", 1, BASELINE),
     Aim(headline.FIRST_PAINT, "at most", 1.5, "bare app"),
     *(Aim(metric, "at most", 1 / 2, BASELINE) for metric in headline.RECORDINGS),
     Aim(EXPLORE, "at most", 1 / 1.4, BASELINE),

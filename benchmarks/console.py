@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 from benchmarks import bare_app, frames, terminal, versions
@@ -64,20 +65,28 @@ STARTS: Final = 5
 MIB: Final = 2**20
 
 IDLE: Final = "console, idle"
+WORKLOAD: Final = "console, 20 commands/s"
+CPU_TITLE: Final = "CPU use of a console that is left alone"
+PERCENT: Final = "% of a core"
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
-    """Yield tables of start-up time and key latency; a long run adds frames and paging."""
+    """Yield tables of start-up time, CPU use and key latency; a long run adds frames and paging."""
     versions.precompile(versions.ROOT)
     starts = {
         "bare app": partial(first_paint, BARE, bare_app.READY),
         "console": partial(first_paint, CONSOLE, FIRST),
     }
+    if scale.baseline:
+        starts[versions.BASELINE] = partial(first_paint, CONSOLE, FIRST, scale.baseline)
     if scale.is_long:
         starts["console, nodes shown"] = partial(first_paint, CONSOLE, READY)
     rounds = scale.capped_rounds(1)
     results = interleave(starts, 1 if scale.is_quick else STARTS * rounds, progress)
-    yield Table("start to first paint", make_rows(results, ["bare app"]))
+    yield Table("start to first paint", make_rows(results, ["bare app", versions.BASELINE]))
+    seconds = 2.0 if scale.is_quick else 10.0
+    uses = {IDLE: partial(cpu_use, seconds, ""), WORKLOAD: partial(cpu_use, seconds, "w")}
+    yield Table(CPU_TITLE, make_rows(interleave(uses, rounds, progress)))
     results = interleave(_key_samplers(scale), rounds, progress)
     yield Table("key to paint, and CPU share", make_rows(results, [IDLE, "bare app, idle"]))
     if scale.is_long:
@@ -97,10 +106,21 @@ def _key_samplers(scale: Scale) -> dict[str, Sampler]:
     return samplers
 
 
-def first_paint(command: Sequence[str], ready: str) -> Sample:
+def first_paint(command: Sequence[str], ready: str, checkout: Path | None = None) -> Sample:
     """Return the time until `command` paints the text `ready`, and its memory use."""
-    with terminal.started(command) as screen:
-        return {"ms": screen.wait_for(ready) * 1e3, "MiB": screen.memory() / MIB}
+    with terminal.started(command, checkout) as screen:
+        seconds = screen.wait_for(ready)
+        cpu_ms = screen.cpu_seconds() * 1e3
+        return {"ms": seconds * 1e3, "CPU ms": cpu_ms, "MiB": screen.memory() / MIB}
+
+
+def cpu_use(seconds: float, keys: str) -> Sample:
+    """Press `keys`, let the console settle for `seconds`, and measure it for as long again."""
+    with terminal.started(CONSOLE) as screen:
+        screen.wait_for(READY)
+        screen.press(keys)
+        screen.drain(seconds)
+        return {PERCENT: 100 * screen.watch(seconds, EVENTS if keys else None).share}
 
 
 def key_to_paint(

@@ -90,7 +90,7 @@ class Terminal:
         Raises:
             RuntimeError: the counter was not painted twice in time.
         """
-        before, start = self._cpu(), time.perf_counter()
+        before, start = self.cpu_seconds(), time.perf_counter()
         seen = ""
         readings: list[tuple[float, int]] = []
         while (now := time.perf_counter()) - start < seconds or (number and len(readings) < 2):
@@ -101,7 +101,7 @@ class Terminal:
             if number and (found := number.findall(ESCAPES.sub("", seen))):
                 readings.append((time.perf_counter(), int(found[-1].replace(",", ""))))
                 seen = ""
-        share = (self._cpu() - before) / (time.perf_counter() - start)
+        share = (self.cpu_seconds() - before) / (time.perf_counter() - start)
         return Activity(share, rate_of_change(readings) if number else 0.0)
 
     def memory(self, field: str = "VmRSS") -> int:
@@ -112,7 +112,8 @@ class Terminal:
         line = next(line for line in text.splitlines() if line.startswith(field))
         return int(line.split()[1]) * 1024
 
-    def _cpu(self) -> float:
+    def cpu_seconds(self) -> float:
+        """Return the CPU time that the program has used, in all its threads."""
         stat = Path(f"/proc/{self._program.pid}/stat").read_text(encoding="utf-8")
         fields = stat.rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / TICKS
@@ -134,13 +135,19 @@ def rate_of_change(readings: Sequence[tuple[float, int]]) -> float:
 
 
 @contextmanager
-def started(command: Sequence[str]) -> Iterator[Terminal]:
+def started(command: Sequence[str], directory: Path | None = None) -> Iterator[Terminal]:
     """Run a program in a new pty, and terminate it on exit."""
     master, slave = pty.openpty()
     fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", *SIZE, 0, 0))
     environment = {**os.environ, "TERM": "xterm-256color", "COLORTERM": "truecolor"}
     program = subprocess.Popen(
-        command, stdin=slave, stdout=slave, stderr=slave, env=environment, start_new_session=True
+        command,
+        stdin=slave,
+        stdout=slave,
+        stderr=slave,
+        cwd=directory,
+        env=environment,
+        start_new_session=True,
     )
     os.close(slave)
     terminal = Terminal(master, program)
