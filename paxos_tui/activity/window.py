@@ -13,7 +13,7 @@ from paxos_tui.activity.series import MAX_SECONDS, ActivitySeries, Outage
 RECENT_WIDTH_MS: Final = 1_000
 """The width of an interval when only the recent past is shown."""
 
-SMOOTH_WIDTH_MS, SMOOTH_FROM_MS = 500, 10_000
+SMOOTH_WIDTH_MS, SMOOTH_FROM_MS = 500, 5_000
 """The narrowest interval of a longer run. In narrower ones, a steady load looks like noise."""
 
 

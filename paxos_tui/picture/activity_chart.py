@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
+from itertools import count
 from typing import Final
 
 from paxos_tui.activity.intervals import Interval
@@ -28,8 +29,7 @@ FIXED_LINES: Final = 5
 """Lines besides the plots: two headings, the marks, the time axis and its labels."""
 
 MIN_TICK_DISTANCE: Final = 9
-MIN_LABEL_ROWS: Final = 1.5
-HEADROOM: Final = 0.95
+MAX_LABELS: Final = 5
 SPACIOUS_FROM: Final = 16
 """Rows of plots from which on a blank line stands above each heading."""
 
@@ -133,17 +133,21 @@ class ActivityChartPicture:
 
     def _answer_rows(self, rows: int) -> Iterator[list[Part]]:
         window = self._window
-        full = max(1.0, *(interval.rate for interval in window.intervals)) / HEADROOM
-        steps = (each / 10 for each in round_widths())
-        step = next(each for each in steps if each * rows >= MIN_LABEL_ROWS * full)
-        values = [step * n for n in range(1, int(full / step) + 1)] or [full * HEADROOM]
-        labels = {_row_of(each / full * rows): f"{format_rate(each)}/s" for each in values}
+        highest = max(1.0, *(interval.rate for interval in window.intervals))
+        # A round step takes whole rows, so that the labels are evenly spaced.
+        min_rows = max(2, rows // MAX_LABELS)
+        steps = (digit * 10.0**power for power in count(-1) for digit in (1, 2, 2.5, 3, 4, 5))
+        step = next(each for each in steps if each * rows >= min_rows * highest)
+        step_rows = int(step * rows / highest)
+        labels = {
+            n * step_rows - 1: f"{format_rate(n * step)}/s" for n in range(1, rows // step_rows + 1)
+        }
         plot = self._plot(rows, {**labels, 0: "0"})
         for x, at in self._columns:
             interval = window.intervals[at]
             if interval.answers:
                 paint = self._paint(at, interval, primary_paint(interval.primary, window.leaders))
-                self._draw_bar(plot, x, interval.rate / full * rows, paint)
+                self._draw_bar(plot, x, interval.rate / step * step_rows, paint)
             if sign := baseline_sign(interval, self._signs):
                 plot[0].put(x, *sign)
         return (canvas.parts() for canvas in reversed(plot))
@@ -216,11 +220,11 @@ class ActivityChartPicture:
         window = self._window
         axis, labels = Canvas(self._width), Canvas(self._width)
         axis.write(LEFT - 1, self._corner + self._glyphs.line * self._cells, "dim")
-        count = len(window.intervals)
+        span_ms = len(window.intervals) * window.width_ms
         steps = (each for each in round_widths() if each % window.width_ms == 0)
         distance = max(MIN_TICK_DISTANCE, len(f"{window.end_ms // 1000:,} s") + 2)
-        step = next(ms for ms in steps if ms * self._cells >= distance * count * window.width_ms)
-        for ms in range(0, count * window.width_ms, step):
+        step = next(ms for ms in steps if ms * self._cells >= distance * span_ms)
+        for ms in range(0, span_ms, step):
             x = LEFT + self.axis.indexes.index(ms // window.width_ms)
             text = f"{ms} ms" if window.end_ms < 1000 else f"{ms / 1000:,.10g} s"
             axis.put(x, self._foot, "dim")

@@ -130,7 +130,7 @@ class ActivityChart(Drawn):
             "enter": "explain",
             "esc": "back" if self.moment in (None, PRESENT) else "go there",
             upright: "fault or outage",
-            "end": "now" if self._timeline.is_growing else "end",
+            "end": "now" if self._timeline.is_growing else "last",
         }
         first, *rest = ([Part(key, "key"), Part(f" {label}")] for key, label in keys.items())
         return _fitting([Part(" "), *first], rest, width)
