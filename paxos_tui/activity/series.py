@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Final, Literal, TypeAlias
 
 from paxos_engine.roles import events as ev
+from paxos_engine.trace.level import TraceLevel
 from paxos_tui.activity.faults import FAULT_EVENTS, FaultTracker
 from paxos_tui.activity.intervals import MAX_MARKS, Interval, IntervalStore, Mark
 
@@ -57,9 +58,10 @@ class ActivitySeries:
     def __init__(self, header: ev.Header) -> None:
         self.header = header
         self.end = 0.0  # the time of the latest event
-        self.is_in_hole = False  # the latest event says that events are missing
+        self._is_in_hole = False  # the latest event says that events are missing
         self.dropped_outages = 0
         self.store = IntervalStore()
+        self._has_no_events = self.store.last.is_incomplete = header.level == TraceLevel.COUNTERS
         self._faults = FaultTracker(header)
         self._pending: OrderedDict[_CommandKey, float] = OrderedDict()  # oldest first
         self._outages: list[Outage] = []
@@ -75,9 +77,9 @@ class ActivitySeries:
             if type(entry.event) is ev.Skipped:
                 self._on_skipped(entry, entry.event)  # the hole began after the previous entry
             self.end = min(entry.t, MAX_SECONDS)
-        if self.is_in_hole or (self._unseen_clients and entry.node in self._unseen_clients):
+        if self._is_in_hole or (self._unseen_clients and entry.node in self._unseen_clients):
             self._current().is_incomplete = True
-            self.is_in_hole = False
+            self._is_in_hole = False
             self._unseen_clients.discard(entry.node)
         handler = self._handlers.get(type(entry.event))
         if handler is not None:
@@ -111,7 +113,7 @@ class ActivitySeries:
         last = self.store.last
         last.waiting_since = next(iter(self._pending.values()), None)
         last.ends_incomplete = bool(
-            self.is_in_hole or self._unseen_commands or self._unseen_clients
+            self._has_no_events or self._is_in_hole or self._unseen_commands or self._unseen_clients
         )
 
     def _extend_hole(self) -> None:
@@ -215,7 +217,7 @@ class ActivitySeries:
         self._current().is_incomplete = True
         self._abandon([*self._pending], "events missing")
         self._faults.forget()
-        self.is_in_hole, self._hole_at = True, self.end
+        self._is_in_hole, self._hole_at = True, self.end
         # Only the reason names the nodes that an attached console cannot reach.
         clients = {*(self.header.ports or ())} - {*self.header.leaders, *self.header.acceptors}
         self._unseen_clients |= clients.intersection(re.findall(r"\w+", event.reason))

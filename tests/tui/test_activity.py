@@ -8,11 +8,13 @@ from collections import Counter
 from collections.abc import Iterable
 
 import pytest
+from msgspec.structs import replace
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_tui.activity import series as series_module
 from paxos_tui.activity.intervals import MAX_MARKS
+from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.activity.window import ActivityWindow
 from tests.tui.activity_runs import HEADER, RunBuilder, failover, series_of
 from tests.tui.driving import TRACES, recorded
@@ -192,3 +194,8 @@ def test_the_time_in_which_a_client_is_unreachable_is_incomplete() -> None:
     run.add(1.2, "trace", ev.Skipped(1, "contact with C1 and A2 was lost"))
     run.add(1.3, "A1", ev.TimerRanOut(())).command(3.5, 0.01).add(5, "A1", ev.TimerRanOut(()))
     assert incomplete(run) == ".???."
+
+
+def test_a_trace_of_counters_does_not_look_idle() -> None:
+    window = ActivityWindow.recent(ActivitySeries(replace(HEADER, level="counters")), 3, 10)
+    assert [each.is_incomplete for each in window.intervals] == [True] * 3
