@@ -96,5 +96,17 @@ def test_what_lies_over_it(snap_compare: Any, key: str, size: tuple[int, int]) -
     assert snap_compare(console("fresh"), terminal_size=size, run_before=open_it)
 
 
+def test_the_enlarged_chart(snap_compare: Any) -> None:
+    async def explain_an_outage(pilot: Pilot[None]) -> None:
+        await to_the_end(pilot)
+        await pilot.press("T")
+        await pilot.pause()
+        await pilot.press("up", "enter")
+
+    assert snap_compare(
+        console("adversarial"), terminal_size=(80, 24), run_before=explain_an_outage
+    )
+
+
 def test_a_terminal_that_is_too_small_says_so(snap_compare: Any) -> None:
     assert snap_compare(console("fresh"), terminal_size=(50, 12))
