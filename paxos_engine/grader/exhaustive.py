@@ -24,6 +24,7 @@ from paxos_engine.grader.steps import (
     TIMEOUT,
     Input,
     Message,
+    Step,
     acceptor_names,
     answer_input,
 )
@@ -31,8 +32,9 @@ from paxos_engine.grader.story import Fault, Move, Story, confirm, run_alone
 
 PROPOSERS: Final = ("L1", "L2")
 
-MAX_SILENT_STATES: Final = 1_000
-"""The states that one node may reach without sending. With more, it probably grows for ever."""
+MAX_SILENT_STEPS: Final = 24
+MAX_SILENT_STATES: Final = 2_000
+"""How far one node may get without sending. Beyond that, its state probably grows for ever."""
 
 MAX_STEPS_WHEN_GROWING: Final = 20_000
 MAX_STEPS: Final = 600_000
@@ -119,7 +121,7 @@ class ExhaustiveSearch:
         self._proposer_turns: dict[tuple[int, ...], _Turns] = {}
         self._live: set[tuple[int, ...]] = set()
         self._finished: set[int] = set()  # proposers that rest because they have learned
-        self._overflow: int | None = None  # a state beyond `MAX_SILENT_STATES`
+        self._overflow: list[int] = []  # the states of the first turn that was cut short
         self._inbox = cache(self._inbox_of)
         self._inbox_id = cache(self._add_inbox)
         self._requests = cache(self._requests_in)
@@ -152,8 +154,8 @@ class ExhaustiveSearch:
                 if (key := self._key(cluster)) not in self._seen:
                     self._seen.add(key)
                     queue.append(_Visit(cluster, visit, node, path))
-        if self._overflow is not None:
-            raise self._growth(self._overflow)
+        if self._overflow:
+            raise self._growth()
 
     def _start(self) -> Cluster:
         ranks = (1, 2, *[ACCEPTOR] * self._bounds.acceptors)
@@ -164,15 +166,15 @@ class ExhaustiveSearch:
 
     def _check_limits(self) -> None:
         steps = self._program.step_count
-        if self._overflow is not None and steps > MAX_STEPS_WHEN_GROWING:
-            raise self._growth(self._overflow)
+        if self._overflow and steps > MAX_STEPS_WHEN_GROWING:
+            raise self._growth()
         if len(self._seen) > MAX_STATES:
             raise LimitReached(f"the cluster has more than {MAX_STATES:,} states")
         if steps > MAX_STEPS:
             raise LimitReached(f"the nodes can take more than {MAX_STEPS:,} different steps")
 
-    def _growth(self, state: int) -> LimitReached:
-        return LimitReached(f"{self._program.growing(state)} keeps taking new values")
+    def _growth(self) -> LimitReached:
+        return LimitReached(f"{self._program.growing(self._overflow)} keeps taking new values")
 
     def _successors(self, visit: _Visit) -> Iterator[tuple[Cluster, int, Path]]:
         cluster = visit.cluster
@@ -216,35 +218,50 @@ class ExhaustiveSearch:
 
     def _turns(self, node: int, mail: Sequence[Mail], *, is_proposer: bool) -> _Turns:
         start, sent = self._nodes[node]
-        inputs = [answer_input(*each) if is_proposer and each[0] else each[1] for each in mail]
-        ignored = "" if self._program.has_on_nack else "nack"
-        turns, queue = _Turns({}, {}, {start: ()}), [start]
-        for state in queue:
-            for each, step in zip(mail, self._program.steps(state, inputs), strict=True):
-                if step.after == state and not (step.sent or step.error):
-                    continue
-                path, new = (*turns.silent[state], each), []
-                if step.error:
-                    return turns._replace(error=path)
-                if is_proposer and each[0]:
-                    self._heeded.add(self._staleness(sent, each[1]))
-                for message, _ in step.sent:
-                    out = ("" if is_proposer else each[0], message)
-                    if message[0] == "learn":
-                        turns.learned.setdefault(message[1], path)
-                    elif out not in sent and message[0] != ignored:
-                        new.append(out)
-                if new:
-                    turns.nodes.setdefault(self._node(step.after, sent.union(new)), path)
-                elif step.after not in turns.silent and self._has_room(queue):
-                    turns.silent[step.after] = path
-                    queue.append(step.after)
+        inputs = [_input(each, is_proposer=is_proposer) for each in mail]
+        turns, layer = _Turns({}, {}, {start: ()}), [start]
+        while layer:
+            states, layer = layer, []
+            for state, steps in zip(states, self._program.steps(states, inputs), strict=True):
+                for each, step in zip(mail, steps, strict=True):
+                    if step.after == state and not (step.sent or step.error):
+                        continue
+                    path = (*turns.silent[state], each)
+                    if step.error:
+                        return turns._replace(error=path)
+                    if is_proposer and each[0]:
+                        self._heeded.add(self._staleness(sent, each[1]))
+                    receiver = "" if is_proposer else each[0]
+                    if step.sent and (new := self._outgoing(step, receiver, turns, path) - sent):
+                        turns.nodes.setdefault(self._node(step.after, sent | new), path)
+                    elif step.after not in turns.silent:
+                        turns.silent[step.after] = path
+                        layer.append(step.after)
+            if layer and self._is_too_long(turns, layer[-1], is_proposer=is_proposer):
+                break
         return turns
 
-    def _has_room(self, silent: list[int]) -> bool:
-        if len(silent) >= MAX_SILENT_STATES and self._overflow is None:
-            self._overflow = max(silent)
-        return len(silent) < MAX_SILENT_STATES
+    def _outgoing(self, step: Step, receiver: str, turns: _Turns, path: Path) -> set[Mail]:
+        """Return the messages of a step that anybody reads, and note in `turns` what it learns."""
+        mail = set()
+        for message, _ in step.sent:
+            if message[0] == "learn":
+                turns.learned.setdefault(message[1], path)
+            elif message[0] != "nack" or self._program.has_on_nack:
+                mail.add((receiver, message))
+        return mail
+
+    def _is_too_long(self, turns: _Turns, latest: int, *, is_proposer: bool) -> bool:
+        """Return whether to cut a turn short. The first such turn is kept for the report."""
+        path = turns.silent[latest]
+        if len(path) < MAX_SILENT_STEPS and len(turns.silent) < MAX_SILENT_STATES:
+            return False
+        if not self._overflow:
+            self._overflow = [next(iter(turns.silent))]
+            for each in path:
+                given = _input(each, is_proposer=is_proposer)
+                self._overflow.append(self._program.step(self._overflow[-1], given).after)
+        return True
 
     def _turns_of_proposer(self, node: int, name: str, acceptors: list[int]) -> _Turns:
         key = (node, *[self._answers_id(acceptor, name) for acceptor in acceptors])
@@ -286,7 +303,7 @@ class ExhaustiveSearch:
     def _echoes(self, state: int, inbox: int) -> Iterator[tuple[Mail, list[Message]]]:
         """Yield the requests that leave an acceptor unchanged, with its answers."""
         requests = self._requests(inbox)
-        steps = self._program.steps(state, [message for _, message in requests])
+        (steps,) = self._program.steps([state], [message for _, message in requests])
         for request, step in zip(requests, steps, strict=True):
             if step.after == state and step.sent:
                 yield request, [message for message, _ in step.sent]
@@ -387,6 +404,10 @@ class ExhaustiveSearch:
                 if any((request[0], answer) not in self._nodes[earlier][1] for answer in answers)
             )
         return moves
+
+
+def _input(mail: Mail, *, is_proposer: bool) -> Input:
+    return answer_input(*mail) if is_proposer and mail[0] else mail[1]
 
 
 def _staleness(sent: frozenset[Mail], answer: Message) -> str:

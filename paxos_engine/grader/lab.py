@@ -15,9 +15,9 @@ from paxos_engine.grader.story import Move, Story
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.config import Rules
+from paxos_engine.roles.config import USER_CODE, Rules
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.scenarios.wrong_rules import USER_CODE, WRONG_RULES, WrongRule
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
 
 _MESSAGE_KINDS: Final = {
     ev.Prepared: "prepare",

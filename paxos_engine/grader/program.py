@@ -54,7 +54,7 @@ class Program:
         self._origins: dict[int, tuple[int, Input]] = {}
         self._blanks: dict[tuple[int, int], int] = {}
         self._texts: dict[int, NodeText] = {}
-        self._parts: dict[Any, Any] = {}
+        self._distinct_steps: dict[Step, Step] = {}
         self._lock = threading.Lock()  # the lab moves on one thread, and paints on another
         self._start_child()
         try:
@@ -113,16 +113,19 @@ class Program:
 
     def step(self, state: int, given: Input) -> Step:
         """Return what a node in `state` does with an input."""
-        return self._steps[state].get(given) or self.steps(state, (given,))[0]
+        return self._steps[state].get(given) or self.steps([state], [given])[0][0]
 
-    def steps(self, state: int, inputs: Sequence[Input]) -> list[Step]:
-        """Return the step for each input; the child is asked once for all that are new."""
-        known = self._steps[state]
+    def steps(self, states: Sequence[int], inputs: Sequence[Input]) -> list[list[Step]]:
+        """Return each state's step for each input; the child is asked once for all that are new."""
+        known = self._steps
         try:
-            return [known[given] for given in inputs]
+            return [[*map(known[state].__getitem__, inputs)] for state in states]
         except KeyError:
-            self._compute(state, [each for each in dict.fromkeys(inputs) if each not in known])
-            return [known.get(given) or Step(state) for given in inputs]
+            distinct = dict.fromkeys(inputs)
+            self._compute(
+                [(s, given) for s in states for given in distinct if given not in known[s]]
+            )
+            return [[known[s].get(given) or Step(s) for given in inputs] for s in states]
 
     def is_known(self, state: int, given: Input) -> bool:
         """Return whether a step has been computed."""
@@ -138,28 +141,30 @@ class Program:
             self._texts[state] = NodeText(*text)
         return self._texts.get(state)
 
-    def growing(self, state: int) -> str:
-        """Name the attribute that most distinguishes `state` from the states before it."""
-        return str(self._ask_or("the state", "growing", state))
+    def growing(self, states: Sequence[int]) -> str:
+        """Name the attribute that has the most different values in these states of one node."""
+        return str(self._ask_or("the state", "growing", states))
 
-    def _compute(self, state: int, inputs: list[Input]) -> None:
-        known = self._steps[state]
-        if not self.has_on_nack:
-            known.update((given, Step(state)) for given in inputs if given[0] == "nack")
-            inputs = [given for given in inputs if given[0] != "nack"]
-        if self.fatal is not None or not inputs:
+    def _compute(self, calls: list[tuple[int, Input]]) -> None:
+        known = self._steps
+        for state, given in calls:
+            if given[0] == "nack" and not self.has_on_nack:
+                known[state][given] = Step(state)
+        calls = [(state, given) for state, given in calls if given not in known[state]]
+        if self.fatal is not None or not calls:
             return
         try:
-            answers = self._ask("steps", *[(state, given) for given in inputs])
+            answers = self._ask("steps", *calls)
         except _ChildEnded as ended:
-            reason, line, call = ended.args
-            self.fatal = known[inputs[call]] = Step(state, error=reason, error_line=line)
+            reason, line, index = ended.args
+            state, given = calls[index]
+            self.fatal = known[state][given] = Step(state, error=reason, error_line=line)
             return
-        self.step_count += len(inputs)
-        for given, answer in zip(inputs, answers, strict=True):
+        self.step_count += len(calls)
+        for (state, given), answer in zip(calls, answers, strict=True):
             # Most steps of a state are alike, so sharing them saves most of the memory.
-            step = known[given] = self._parts.get(answer) or Step(*answer)
-            self._parts[step] = step
+            step = known[state][given] = self._distinct_steps.get(answer) or Step(*answer)
+            self._distinct_steps[step] = step
             if step.after >= len(self._steps):
                 self._make_room(step.after)
                 self._origins[step.after] = (state, given)

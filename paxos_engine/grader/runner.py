@@ -33,7 +33,6 @@ MAX_TEXT: Final = 500
 MAX_RERUNS: Final = 30
 """The runs in which to find the line of a call that is not deterministic."""
 
-GROWTH_SAMPLE: Final = 500
 _ADDRESS: Final = re.compile(r" at 0x[0-9a-f]+")
 
 
@@ -150,11 +149,11 @@ class Runner:
             _text(self._codec.load(durable)),
         )
 
-    def growing(self, state: int) -> str:
-        """Name the part of a node that had the most values in the states that led up to `state`."""
-        rank = self._states[state].rank
+    def growing(self, states: list[int]) -> str:
+        """Name the part of a node that has the most different values in these states."""
+        rank = self._states[states[0]].rank
         values: dict[str, set[Hashable]] = defaultdict(set)
-        for each in [s for s in self._states[: state + 1] if s.rank == rank][-GROWTH_SAMPLE:]:
+        for each in map(self._states.__getitem__, states):
             for name, value in attributes(self._codec.load(each.memory)).items():
                 values[f"self.{name}"].add(self._codec.key(value))
             values["the saved data"].add(self._disk_key(each.disk))
