@@ -48,8 +48,8 @@ class OutcomeCheck(InvariantCheck):
         if isinstance(event, Learned):
             if event.value in self._chosen:
                 return None
-            text = f"{entry.node} learned {value_text(event.value)}, but no majority accepted it"
-            return Violation(LEARNED_IS_CHOSEN, (entry.seq,), f"{text} under one number")
+            text = f"{entry.node} learned {value_text(event.value)}, which is not chosen"
+            return Violation(LEARNED_IS_CHOSEN, (entry.seq,), text)
         self._agreement.observe(entry)
         if isinstance(event, AcceptedValue):
             vote = (event, entry.seq)
@@ -69,7 +69,7 @@ class OutcomeCheck(InvariantCheck):
             return None
         first, (number, votes) = next(iter(self._chosen.items()))
         text = (
-            f"{value_text(first)} was chosen under {number},"
+            f"instance {vote.instance}: {value_text(first)} was chosen under {number},"
             f" and {value_text(vote.value)} under {vote.number}"
         )
         return Violation(ONE_VALUE, tuple(sorted((*votes, *voters.values()))), text)

@@ -571,8 +571,9 @@ class Lab:
             self._world: LabWorld = self._snapshots[base].copy([self.entries.append])
         else:
             self._world = LabWorld(self._origin.cut, [self.entries.append])
-            if self._first_rule:
-                self._world.execute(parse_line(f"rules {self._first_rule}"))
+            switch = f"rules {self._first_rule}"
+            if self._first_rule and (error := self._world.execute(parse_line(switch))):
+                raise LabError(error)
         for move in again:
             self._advance(move)
         self._choices, self.outcome = None, ""

@@ -12,6 +12,7 @@ from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.shrink import Finding, client_violation, shrink, violation_of
 from paxos_engine.lab.takeovers import play_random_branch
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.scenarios.wrong_rules.search_limits import BEYOND
 from paxos_engine.simulation.cut import LabError
@@ -72,7 +73,9 @@ class SearchProgress:
     def summary(self) -> str:
         """The result so far, in a few sentences."""
         branches = f"{self.tried:,} random {'branch' if self.tried == 1 else 'branches'}"
-        rules = self.wrong_rule or "the right rules"
+        rules = {"": "the right rules", USER_CODE: "your code"}.get(
+            self.wrong_rule, self.wrong_rule
+        )
         if self.best is None:
             return f"Nothing found in {branches} under {rules}. That is no proof. " + (
                 self.note

@@ -10,6 +10,7 @@ from typing import Final
 
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.client import check_value
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.roles.typed import parse_value
 from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.patterns import (
@@ -22,7 +23,7 @@ from paxos_engine.scenarios.patterns import (
     parse_nodes,
     split,
 )
-from paxos_engine.scenarios.wrong_rules import USER_CODE, WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.tomlfile import suggestion
 
 

@@ -15,7 +15,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.client import PaxosClient
-from paxos_engine.roles.config import RIGHT, Rules
+from paxos_engine.roles.config import RIGHT, USER_CODE, Rules
 from paxos_engine.roles.effects import RoleFailure
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
@@ -33,7 +33,7 @@ from paxos_engine.scenarios.actions import (
 from paxos_engine.scenarios.patterns import NODE
 from paxos_engine.scenarios.scripted_world import NEVER, ScriptedWorld
 from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader, single_instance_rules
-from paxos_engine.scenarios.wrong_rules import USER_CODE, WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation.cut import RunCut
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import Sink

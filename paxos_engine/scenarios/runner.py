@@ -16,7 +16,7 @@ from typing import Final
 from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.roles.config import RIGHT
+from paxos_engine.roles.config import RIGHT, USER_CODE
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.scenarios.actions import MessageAction, SwitchRules
@@ -128,6 +128,8 @@ class Performance:
         if found is None:
             rules = len(SafetyChecker.INVARIANTS)
             safe = f"safe: {rules} invariants and linearizability over {len(self.entries):,} events"
+            if self.wrong_rule == USER_CODE:
+                safe = "safe: at most one value is chosen, and no other is learned"
             stuck = f"stuck ({self.stuck}), but " if self.stuck else ""
             return f"as expected, {stuck}{safe}"
         return f'as expected, broken: "{found.rule}": {found.text}'

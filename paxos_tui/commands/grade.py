@@ -9,7 +9,9 @@ from pathlib import Path
 
 import click
 
+from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.options import console_options
 from paxos_tui.text import visible
 
 
@@ -17,7 +19,11 @@ from paxos_tui.text import visible
 @click.argument("file", type=click.Path(path_type=Path, readable=False))
 @click.option("--new", is_flag=True, help="Write a commented skeleton to FILE.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
-def grade(file: Path, new: bool, as_json: bool) -> None:
+@click.option("--lab", "in_lab", is_flag=True, help="Open the story in the lab.")
+@console_options
+def grade(
+    file: Path, new: bool, as_json: bool, in_lab: bool, theme: str, no_mouse: bool, plain: bool
+) -> None:
     """Find the bugs in a Paxos that you have written.
 
     FILE is a Python file with an Acceptor and a Proposer for one value. Begin with --new, and see
@@ -26,8 +32,10 @@ def grade(file: Path, new: bool, as_json: bool) -> None:
     The exit code is 0 if it passes, 1 if it is unsafe, is stuck or fails, 2 if it cannot be loaded,
     and 3 if nothing was found but the search is incomplete.
     """
-    if new + as_json > 1:
-        fail("choose one of --new and --json")
+    if new + as_json + in_lab > 1:
+        fail("choose one of --new, --json and --lab")
+    if in_lab:
+        require_terminal("paxos-tui grade without --lab")
     if new:
         _write_skeleton(file)
         return
@@ -44,8 +52,17 @@ def grade(file: Path, new: bool, as_json: bool) -> None:
         fail(visible(f"{file}: {error}", full=True))
     with program, as_rules(program):
         report = grade_with_progress(program)
+        if in_lab and report.narration is not None:
+            from paxos_tui.timeline.graded import story_timeline
+
+            timeline = story_timeline(report.narration, report.summary)
+            if code := open_console(prepare_console(theme, no_mouse, plain), timeline=timeline):
+                sys.exit(code)
         for line in [json.dumps(report.as_data())] if as_json else report.lines():
             click.echo(line)
+        if in_lab and report.narration is None and not report.grade.error:
+            name = visible(shlex.quote(str(file)), full=True)
+            click.echo(f"There is no story. To play by hand: paxos-tui lab --single --code {name}")
     sys.exit(EXIT_CODES[report.grade.verdict])
 
 

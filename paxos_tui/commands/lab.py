@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import sys
+from pathlib import Path
 
 import click
 
+from paxos_engine.roles.config import USER_CODE
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options, rule_option
+from paxos_tui.commands.shared.user_code import code_option, load_code
 
 
 @click.command()
@@ -16,9 +19,17 @@ from paxos_tui.commands.shared.options import console_options, rule_option
 @click.option("--acceptors", default=3, show_default=True, help="Number of acceptors.")
 @click.option("--leaders", default=2, show_default=True, help="Number of leaders.")
 @rule_option("Start under this wrong rule, such as own-value.")
+@code_option
 @console_options
 def lab(
-    single: bool, acceptors: int, leaders: int, rule: str, theme: str, no_mouse: bool, plain: bool
+    single: bool,
+    acceptors: int,
+    leaders: int,
+    rule: str,
+    code: Path | None,
+    theme: str,
+    no_mouse: bool,
+    plain: bool,
 ) -> None:
     """Stop time, and decide what happens to each message.
 
@@ -27,10 +38,15 @@ def lab(
 
     In a running cluster, a recording or a scenario, O opens the lab at the cursor.
     """
+    if code and (rule or not single):
+        fail("--code replaces the rules of the textbook case: add --single, and leave out --rule")
     require_terminal("paxos_engine.Lab in Python; see paxos-tui help lab")
     from paxos_engine.lab import Lab, LabError
     from paxos_tui.timeline.lab import LabTimeline, welcome
 
+    if code:
+        load_code(code)
+        rule = USER_CODE
     start = Lab.single if single else Lab
     try:
         timeline = LabTimeline(start(rule, acceptors=acceptors, leaders=leaders))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
@@ -12,6 +13,10 @@ from paxos_tui.commands.shared.console import open_console, prepare_console, req
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import record_option
 from paxos_tui.commands.shared.options import console_options
+from paxos_tui.commands.shared.user_code import code_option, load_code
+
+if TYPE_CHECKING:
+    from paxos_engine.scenarios import Scenario
 
 
 @click.command()
@@ -22,6 +27,7 @@ from paxos_tui.commands.shared.options import console_options
 @click.option("--ladder", is_flag=True, help="Print its messages and narration as text.")
 @click.option("--mermaid", is_flag=True, help="Print them as a Mermaid sequence diagram.")
 @record_option("Record it to this file.")
+@code_option
 @console_options
 def play(
     name: str,
@@ -31,6 +37,7 @@ def play(
     ladder: bool,
     mermaid: bool,
     record: Path | None,
+    code: Path | None,
     theme: str,
     no_mouse: bool,
     plain: bool,
@@ -45,7 +52,6 @@ def play(
     """
     from paxos_engine.scenarios import ScenarioError
     from paxos_tui.commands.reports.scenarios import (
-        find_scenario,
         play_all,
         play_one,
         run_and_record,
@@ -57,12 +63,14 @@ def play(
         fail("--all plays without a console: add --headless")
     if every and (name or wrong or record):
         fail("--all plays every scenario under both rules: leave out ID, --wrong and --record")
+    if every and code:
+        fail("--all plays the built-in scenarios: leave out --code")
     if not (every or name):
         fail("which scenario? give an id, a file, or --all; paxos-tui scenarios lists them")
     try:
         if every:
             sys.exit(0 if play_all() else 1)
-        scenario = find_scenario(name)
+        scenario = _find(name, code)
         if wrong and not scenario.wrong_rule:
             fail(f"{scenario.id} has no wrong rule: leave out --wrong")
         if headless:
@@ -80,3 +88,18 @@ def play(
 
     timeline = ScenarioTimeline(NarratedScenario(performance))
     sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))
+
+
+def _find(name: str, code: Path | None) -> Scenario:
+    """Return the scenario, after loading the user's code if its moves need it."""
+    from paxos_engine.roles.config import USER_CODE
+    from paxos_engine.scenarios.actions import SwitchRules
+    from paxos_tui.commands.reports.scenarios import find_scenario
+
+    if code is None:
+        return find_scenario(name)
+    load_code(code)
+    scenario = find_scenario(name)
+    if not any(SwitchRules(USER_CODE) in step.do for step in scenario.steps):
+        fail(f"{name} was not saved from a lab with your code: leave out --code")
+    return scenario

@@ -56,6 +56,7 @@ def heads(
     glyphs: Glyphs = GLYPHS,
     *,
     elections: bool = True,
+    phases: bool = True,
 ) -> list[list[Part]]:
     """Return the header lines, most important first.
 
@@ -66,10 +67,11 @@ def heads(
         rows: the maximum number of lines.
         glyphs: the glyph set to draw with.
         elections: False shows each leader as a proposer in phase 1 or 2, and none as primary.
+        phases: False shows no phase, which a user's own proposer does not tell.
     """
     lines = [
         _names(view, columns, focus, glyphs, elections=elections),
-        _states(view, columns, elections=elections),
+        _states(view, columns, elections=elections, phases=phases),
     ]
     if rows > len(lines):
         lines.append(heartbeat_line(view, columns, glyphs))
@@ -115,12 +117,12 @@ def _servers(view: ClusterView, columns: Columns) -> dict[int, NodeView]:
     return {x: node for x, node in nodes.items() if node is not None and node.role != "client"}
 
 
-def _states(view: ClusterView, columns: Columns, *, elections: bool) -> Canvas:
+def _states(view: ClusterView, columns: Columns, *, elections: bool, phases: bool) -> Canvas:
     sides = partition_sides(view)
     with_quorum = {name for side in sides if _has_quorum(view, side) for name in side}
     cells: dict[int, Labels] = {}
     for x, node in _servers(view, columns).items():
-        cells[x] = _status_labels(node, elections)
+        cells[x] = _status_labels(node, elections, phases)
         if sides and node.status == "up" and node.status_seen:
             if node.name not in with_quorum:
                 cells[x] = CUT_OFF
@@ -209,11 +211,13 @@ def _write_title(line: Canvas, titles: Sequence[str], before: int) -> None:
     line.write(min(1, before - len(title) - 1), title, "dim")
 
 
-def _status_labels(node: NodeView, elections: bool) -> tuple[tuple[str, ...], str]:
+def _status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple[str, ...], str]:
     if not node.status_seen:
         return ("not seen", "?"), "dim"
     if node.status != "up":
         return STATUS_LABELS[node.standing], "down"
+    if not phases:
+        return ("up",), "dim"
     if node.role == "leader" and not elections:
         return PROPOSER_PHASES.get(node.phase, ("idle", "up")), "dim"
     if node.role == "leader":

@@ -41,6 +41,7 @@ def state_lines(
     since: int,
     *,
     single: bool,
+    user_code: bool = False,
 ) -> list[list[Part]]:
     """Return four lines: number, promised, accepted and value.
 
@@ -53,11 +54,15 @@ def state_lines(
         columns: the column layout.
         since: what has changed after this `seq` is marked.
         single: whether this is the textbook case, in which each leader wants a value.
+        user_code: whether the nodes are the user's. Their state is then unknown here, so there are
+            only three lines, with what the acceptors have sent.
     """
     instance = tracker.instance
     lines: dict[Field, _Line] = {name: _Line() for name in get_args(Field)}
     # The newest attempt comes first, because a narrow line drops its last notes.
-    for node in sorted(view.leaders, key=lambda node: node.number or ZERO, reverse=True):
+    for node in sorted(
+        () if user_code else view.leaders, key=lambda node: node.number or ZERO, reverse=True
+    ):
         lines["number"].cells[node.name] = _number(node.number, "plain")
         _add_promises(lines["promised"], node, tracker, len(view.acceptors), since)
         _add_votes(lines["accepted"], node, view, tracker, since)
@@ -69,6 +74,9 @@ def state_lines(
     for (name, changed), seq in tracker.changed_at.items():
         if seq > since:
             lines[changed].changed.add(name)
+    if user_code:
+        del lines["number"]
+        lines["promised"].notes.append(LabelPart("what the acceptors have sent", "why"))
     return _with_titles(lines, columns, "" if single else f" #{instance}", is_exact=bool(states))
 
 

@@ -11,16 +11,18 @@ from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.ladder.rows import Row
+from paxos_engine.roles.config import USER_CODE
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.lab_index import IndexSnapshot, LabIndex, LabSource
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.timeline import CHUNK, Timeline
-from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict
+from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict, rules_label
 
 if TYPE_CHECKING:
     from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
     from paxos_engine.lab.instance_tracker import InstanceTracker
+    from paxos_tui.picture.user_code import CodeView
 
 WELCOME: Final = (
     "L1 proposes X, and you are the network: deliver or lose each message."
@@ -78,6 +80,7 @@ class LabTimeline(Timeline):
         self.queued_moves: deque[str] = deque()
         self._choices = ChoiceList()
         self._branches: list[Branch] | None = None
+        self._code: CodeView | None = None
         self.sync(progress)
         self.remark = lab.note
 
@@ -144,7 +147,7 @@ class LabTimeline(Timeline):
     @property
     def transcript(self) -> list[tuple[int, str]]:
         """Each move in words, placed before its events."""
-        rules = f"wrong rule {self.wrong_rule}" if self.wrong_rule else "right rules"
+        rules = rules_label(self.wrong_rule)
         from paxos_engine.lab.narration import describe_move  # noqa: PLC0415 - slow to import
 
         moves = map(describe_move, self.moves[: self.move_number])
@@ -246,6 +249,22 @@ class LabTimeline(Timeline):
         changes = self._acceptor_changes[key]
         return next((changes[seq] for seq in reversed(changes) if seq <= self.seq), None)
 
+    @property
+    def has_user_code(self) -> bool:
+        """Whether this branch runs the user's own Paxos."""
+        return self.wrong_rule == USER_CODE
+
+    @property
+    def code(self) -> CodeView | None:
+        """What the user's code did in the move at the cursor; while busy, what it last showed."""
+        if not self.has_user_code:
+            return None
+        from paxos_tui.picture.user_code import CodeView  # noqa: PLC0415 - slow to import
+
+        if (lab := self._lab_at_cursor()) is not None:
+            self._code = CodeView.of(lab)
+        return self._code
+
     def _lab_at_cursor(self) -> Lab | None:
         number = self.move_number
         if self.is_busy or self.is_seeking:
@@ -270,7 +289,8 @@ class LabTimeline(Timeline):
         for violation in self._violations:
             if self._index.violation_lines[violation.rule] <= self.cursor.place.line:
                 return SafetyVerdict(violation=violation)
-        return SafetyVerdict(self._index.unchecked, rules=self._index.rules)
+        index = self._index
+        return SafetyVerdict(index.unchecked, rules=index.rules, by_outcomes=self.has_user_code)
 
     # --- moving --------------------------------------------------------------------------
 

@@ -8,10 +8,11 @@ from functools import cached_property
 from itertools import islice, takewhile
 from typing import Final
 
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.scenarios import WRONG_RULES, Performance, Scenario, perform
 from paxos_engine.scenarios.model import SINGLE_START
 from paxos_tui.timeline.player import SPEEDS, Narration
-from paxos_tui.timeline.verdict import describe_violation
+from paxos_tui.timeline.verdict import describe_violation, rules_label
 
 PLAY_SECONDS: Final = 5.0
 
@@ -85,8 +86,7 @@ class NarratedScenario:
     @property
     def rules(self) -> str:
         """A short label for the rules in effect: right or wrong."""
-        name = self.performance.wrong_rule
-        return f"wrong rule {name}" if name else "right rules"
+        return rules_label(self.performance.wrong_rule)
 
     @property
     def about_rules(self) -> str:
@@ -95,6 +95,8 @@ class NarratedScenario:
         if not name:
             return "Played under the right rules. This scenario has no wrong rule."
         rule = WRONG_RULES[name]
+        if name == USER_CODE:
+            return f"Played with {rule.wrong}."
         if self.performance.wrong_rule:
             return f"Played under a wrong rule, {rule.name}: {rule.wrong}. Right: {rule.right}."
         return f"Played under the right rules. The wrong one, {rule.name}: {rule.wrong}."
@@ -107,10 +109,11 @@ class NarratedScenario:
             return f"{performance.verdict[:1].upper()}{performance.verdict[1:]}."
         if not performance.wrong_rule and performance.violation is None:
             return "No invariant was violated, and everything happened as expected."
+        subject = "Your code" if performance.wrong_rule == USER_CODE else "The wrong rule"
         if performance.violation is None:
             harm = f", but {performance.stuck}" if performance.stuck else ""
-            return f"The wrong rule breaks nothing here{harm}."
-        return f"The wrong rule breaks it: {describe_violation(performance.violation)}."
+            return f"{subject} breaks nothing here{harm}."
+        return f"{subject} breaks it: {describe_violation(performance.violation)}."
 
     @property
     def violation_seq(self) -> int | None:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos_engine import SafetyChecker, Violation
+from paxos_engine.roles.config import USER_CODE
 
 ONE_VALUE: Final = SafetyChecker.INVARIANTS[0].name
 INVARIANT_COUNT: Final = len(SafetyChecker.INVARIANTS)
@@ -19,11 +20,13 @@ class SafetyVerdict:
         unchecked: the reason why checking is incomplete; empty if it is complete.
         violation: the first violation, if any.
         rules: the number of invariants checked; fewer than all if the trace has no messages.
+        by_outcomes: whether only what is chosen and learned counts, as for a user's own Paxos.
     """
 
     unchecked: str = ""
     violation: Violation | None = None
     rules: int = INVARIANT_COUNT
+    by_outcomes: bool = False
 
     @property
     def is_good(self) -> bool:
@@ -39,7 +42,7 @@ class SafetyVerdict:
             return f"NOT CHECKED: {self.unchecked}"
         return (
             "SAFE"
-            if self.rules == INVARIANT_COUNT
+            if self.rules == INVARIANT_COUNT or self.by_outcomes
             else f"SAFE: {self.rules} of {INVARIANT_COUNT} invariants"
         )
 
@@ -50,3 +53,10 @@ def describe_violation(violation: Violation) -> str:
     if violation.rule == ONE_VALUE and where.startswith("instance "):
         return f"#{where.removeprefix('instance ')} has two chosen values"
     return violation.text or violation.rule
+
+
+def rules_label(name: str) -> str:
+    """Name the rules in force in a few words; `name` is that of a wrong rule, or empty."""
+    if name == USER_CODE:
+        return "your code"
+    return f"wrong rule {name}" if name else "right rules"

@@ -257,6 +257,3 @@ _ALL: Final = (
 
 WRONG_RULES: Final[dict[str, WrongRule]] = {rule.name: rule for rule in _ALL}
 """Every wrong rule, by name."""
-
-USER_CODE: Final = "your-code"
-"""The name of the user's own Paxos. It is in `WRONG_RULES` only while a command has loaded it."""

@@ -11,6 +11,7 @@ from typing import Final
 import click
 
 from paxos_engine import Header, write_trace
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.scenarios import (
     WRONG_RULES,
     Performance,
@@ -152,6 +153,8 @@ def _rules(performance: Performance) -> str:
     if not performance.wrong_rule:
         return "the right ones"
     rule = WRONG_RULES[performance.wrong_rule]
+    if rule.name == USER_CODE:
+        return rule.wrong
     return f"WRONG, {rule.name}: {rule.wrong}. Right: {rule.right}"
 
 

@@ -12,7 +12,7 @@ from paxos_tui.console.actions import ACTIONS, CHART, PALETTE_ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
-from paxos_tui.console.screens.main import LAB_SIDE, SIDE
+from paxos_tui.console.screens.main import CODE_SIDE, LAB_SIDE, SIDE
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
@@ -24,6 +24,7 @@ _MAIN_PANES: Final = {"instances": "instance table", "ladder": "message log"}
 _PANE_CONTENTS: Final = {
     "instances": "What each node holds in each instance",
     "ladder": "The messages between the nodes, round by round",
+    "code": "Your code: the lines that just ran, and the attributes of all nodes",
     "branches": "The branches of the lab, and where they differ",
     "node": "The instances of the selected node",
     "log": "One line for each message, with its fate",
@@ -41,7 +42,7 @@ def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Actio
     if isinstance(timeline, LabTimeline):
         replaced = {action.key_label for action in LAB_ACTIONS}
         actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
-        panes = LAB_SIDE
+        panes = CODE_SIDE if timeline.has_user_code else LAB_SIDE
     lists = [
         Action("look.show_pane", "", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
         for name, title in (_MAIN_PANES | panes).items()

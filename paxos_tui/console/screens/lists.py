@@ -24,6 +24,7 @@ ENTRIES: Final = {
     "disks": ("d", "disks", "what is written, and what is synced"),
     "clients": ("c", "clients", "commands, retries and latency"),
     "state": ("s", "state", "the keys and values of the store"),
+    "code": ("y", "your code", "the lines that just ran, and all attributes"),
     "branches": ("b", "branches", "the runs that you have tried"),
 }
 """Pane -> its letter, title and description."""

@@ -18,6 +18,7 @@ from paxos_tui.console.screens.resizing import UsesLatestSize
 from paxos_tui.console.widgets.activity_strip import ActivityStrip
 from paxos_tui.console.widgets.choice_pane import ChoicePane
 from paxos_tui.console.widgets.client_pane import ClientPane
+from paxos_tui.console.widgets.code_panes import CodePane, CodeSummary
 from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.footer import KeyLine
@@ -71,7 +72,7 @@ SIDE: Final = {
 }
 """Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
 
-SHORT: Final = {"log": "log", "gaps": "gaps", "hearts": "beats"}
+SHORT: Final = {"code": "code", "log": "log", "gaps": "gaps", "hearts": "beats"}
 """Short tab titles for narrow terminals."""
 
 PINNED: Final = ("hearts",)
@@ -82,6 +83,10 @@ PANES: Final = ("ladder", "instances", *SIDE)
 
 LAB_SIDE: Final = {"branches": "branches", **SIDE}
 LAB_PANES: Final = ("ladder", "branches", *PANES[1:])
+
+CODE_SIDE: Final = {"code": "your code", **LAB_SIDE}
+CODE_PANES: Final = ("ladder", "code", *LAB_PANES[1:])
+"""The same in a lab that runs the user's own Paxos."""
 
 
 class MainScreen(UsesLatestSize, Screen[None]):
@@ -125,7 +130,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.last_move = MovePane()
         self.lesson = LessonPane()
         self.branches = BranchPane("branches")
+        self._code, self._code_summary = CodePane("code"), CodeSummary()
         self._lists: dict[str, LineTable] = {
+            "code": self._code,
             "branches": self.branches,
             "instances": self._instances,
             "node": self._node,
@@ -158,10 +165,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 yield self._gap_summary
                 yield self.ladder
                 yield self.last_move
+                yield self._code_summary
                 yield self.choices
             with Vertical(id="side"):
                 yield self._tabs
-                for name in sorted(LAB_SIDE, key=lambda name: name in PINNED):
+                for name in sorted(CODE_SIDE, key=lambda name: name in PINNED):
                     yield self._lists[name]
             yield self.why
         yield Field(placeholder="words that a row must have: A1 accept, #4, pay Ann", id="filter")
@@ -202,6 +210,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
     @property
     def panes(self) -> tuple[str, ...]:
         """The names of all panes, in tab order."""
+        if self.has_class("-code"):
+            return CODE_PANES
         return LAB_PANES if self.has_class("-lab") else PANES
 
     @property
@@ -279,12 +289,17 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.update_classes(classes, update=update)
 
     def _show_lab(self, lab: LabTimeline | None, columns: Columns) -> None:
-        if lab is not self.branches.timeline:
-            self.branches.timeline = lab
+        has_code = lab is not None and lab.has_user_code
+        if lab is not self.branches.timeline or has_code != self.has_class("-code"):
+            self.branches.timeline = self._code.timeline = lab
+            self.set_class(has_code, "-code")
+            self._heads.shows_phases = not has_code
             self.set_class(lab is not None, "-lab")
             self.ladder.in_lab = lab is not None
-            self._tabs.set_names(LAB_SIDE if lab else SIDE)
-            self._bring_to_front("branches" if lab else "node")
+            self._tabs.set_names(CODE_SIDE if has_code else LAB_SIDE if lab else SIDE)
+            self._bring_to_front("code" if has_code else "branches" if lab else "node")
+            if self._active == "code" and not has_code:
+                self.activate("ladder")
             self.call_after_refresh(self.redraw)
         lesson = None
         if lab is not None:
@@ -295,6 +310,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self.last_move.show(lab, columns)
             self.choices.show(lab, columns)
             self.remark.show(lab.remark)
+            self._code_summary.show(lab)
             lesson = lab if isinstance(lab, LessonTimeline) else None
         self.set_class(lesson is not None, "-lesson")
         if self.has_class("-reading") != (lesson is not None and lesson.is_reading):
@@ -399,23 +415,23 @@ class MainScreen(UsesLatestSize, Screen[None]):
         (self.table() or self.ladder).focus()
 
     def _bring_to_front(self, name: str) -> None:
-        for other in LAB_SIDE:
+        for other in CODE_SIDE:
             self._lists[other].set_class(other == name, "-front")
         self._tabs.show(name)
 
     def _mark_active(self, name: str) -> None:
         self._active = name
-        if name in LAB_SIDE:
+        if name in CODE_SIDE:
             self._bring_to_front(name)
         elif not any(pane.has_class("-front") for pane in self._lists.values()):
             self._node.add_class("-front")
-        self.set_class(name in LAB_SIDE, "-aside")
+        self.set_class(name in CODE_SIDE, "-aside")
         self.set_class(name == "instances", "-instances")
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Track the active pane, however it got the focus."""
         name = event.widget.id
-        if name in LAB_PANES and name != self._active:
+        if name in CODE_PANES and name != self._active:
             self._mark_active(name)
             self.call_after_refresh(self.redraw)
 

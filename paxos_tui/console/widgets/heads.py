@@ -23,6 +23,7 @@ class Heads(Drawn):
             self.node = node
 
     shows_elections = True
+    shows_phases = True
     _lines: list[list[Part]]
     _columns: Columns | None = None
 
@@ -32,7 +33,13 @@ class Heads(Drawn):
             self.styles.width = columns.label_x
         self._columns = columns
         self._lines = heads(
-            view, columns, focus, self.size.height, glyphs, elections=self.shows_elections
+            view,
+            columns,
+            focus,
+            self.size.height,
+            glyphs,
+            elections=self.shows_elections,
+            phases=self.shows_phases,
         )
         self.refresh_changed()
 

@@ -18,6 +18,7 @@ from paxos_tui.picture.parts import Part
 from paxos_tui.picture.rows import move_line
 from paxos_tui.text import Quoted, visible
 from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.verdict import rules_label
 
 if TYPE_CHECKING:
     from paxos_engine.lab import Branch
@@ -43,7 +44,15 @@ class AcceptorPane(_Lines):
         instance = instance or timeline.shown_instance
         tracker, states = timeline.tracker(instance), timeline.acceptors(instance)
         since, single = timeline.changed_after, timeline.is_single
-        self._lines = state_lines(timeline.view, tracker, states, columns, since, single=single)
+        self._lines = state_lines(
+            timeline.view,
+            tracker,
+            states,
+            columns,
+            since,
+            single=single,
+            user_code=timeline.has_user_code,
+        )
         self.refresh_changed()
 
 
@@ -118,7 +127,7 @@ def _describe(branch: Branch) -> Iterator[list[Part]]:
         Part(f" {branch.name}", "primary" if branch.is_current else "strong"),
         Part(f"  {counted(len(branch.moves), 'move')}"),
         Part("  (current)" if branch.is_current else "", "primary"),
-        Part(f"  wrong rule {branch.wrong_rule}" if branch.wrong_rule else "", "accepted"),
+        Part(f"  {rules_label(branch.wrong_rule)}" if branch.wrong_rule else "", "accepted"),
         Part("  NOT SAFE" if branch.violation else "", "fault"),
     ]
     for difference in branch.differences:

@@ -9,6 +9,7 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from paxos_engine import Header, words
+from paxos_engine.roles.config import USER_CODE
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import active_faults, is_routine, names, standing, status_sentences
@@ -56,13 +57,13 @@ class TopLine(Line):
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))
         if timeline.story is not None and timeline.story.performance.wrong_rule:
-            signals.append(Part(f" WRONG RULE: {timeline.story.performance.wrong_rule} ", "alarm"))
+            signals.append(_rules_badge(timeline.story.performance.wrong_rule))
         if isinstance(timeline, LabTimeline):
             hints.append(summary._replace(text=f"{max(timeline.header.quorum)} must agree"))
             summary = Part("time stands still", "dim")
             signals.insert(0, _lab_position(timeline))
             if timeline.wrong_rule:
-                signals.append(Part(f" WRONG RULE: {timeline.wrong_rule} ", "alarm"))
+                signals.append(_rules_badge(timeline.wrong_rule))
         max_width = width - width_of([verdict])
         items = [summary, *signals, *hints]
         more = Part("…", "doubt")
@@ -161,6 +162,12 @@ def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[P
 
 def _spaced(sentences: Iterable[Part]) -> list[Part]:
     return [piece for sentence in sentences for piece in (Part(" "), _quoted(sentence))]
+
+
+def _rules_badge(name: str) -> Part:
+    if name == USER_CODE:
+        return Part(" YOUR CODE ", "doubt")
+    return Part(f" WRONG RULE: {name} ", "alarm")
 
 
 def _lab_position(lab: LabTimeline) -> Part:

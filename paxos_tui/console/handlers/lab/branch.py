@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.scenarios.wrong_rules import WrongRule
 from paxos_engine.trace.wording import counted
@@ -31,7 +32,8 @@ class BranchHandler(LabHandler):
 
     def rules(self) -> None:
         """Prompt for a wrong rule or the right rules, and replay the moves under them."""
-        offered = RIGHT if self.timeline.wrong_rule else FIRST_RULE
+        first = USER_CODE if USER_CODE in WRONG_RULES else FIRST_RULE
+        offered = RIGHT if self.timeline.wrong_rule else first
         self._choose("make the same moves under these rules", WRONG_RULES, offered, self._switch)
 
     def _choose(
@@ -50,6 +52,8 @@ class BranchHandler(LabHandler):
     def _switch(self, rule: str) -> None:
         def switched(skipped: list[str]) -> None:
             text = f"Wrong rule: {WRONG_RULES[rule].wrong}." if rule else "The right rules apply."
+            if rule == USER_CODE:
+                text = "Your code runs."
             if skipped:
                 text += f" Left out {counted(len(skipped), 'move')} that cannot happen now."
             self.timeline.remark = text
@@ -60,6 +64,9 @@ class BranchHandler(LabHandler):
 
     def break_it(self) -> None:
         """Ask for rules, search for a violation under them, and play it."""
+        if self.timeline.has_user_code:
+            self._search(USER_CODE)
+            return
         offered = self.timeline.wrong_rule or FIRST_RULE
         self._choose("break it: search under these rules", SAFETY_RULES, offered, self._search)
 
@@ -120,6 +127,8 @@ class BranchHandler(LabHandler):
                 return
             self.viewer.labs[self.timeline].add(SavedMoves(lab.wrong_rule, lab.moves))
             how = f"To repeat it: paxos-tui play {shlex.quote(str(path))}"
+            if code := self.timeline.code:
+                how += f" --code {shlex.quote(str(code.path))}"
             if path not in result:
                 how = "The start of the run is gone, so this is a recording and not a scenario."
             self.timeline.remark = f"Saved {' and '.join(map(str, result))}. {how}"

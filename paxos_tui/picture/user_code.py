@@ -1,0 +1,127 @@
+"""The lines of the user's code that have just run in the lab, and the attributes of its nodes."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from paxos_engine.grader.narration import line_ranges
+from paxos_engine.grader.program import NodeText
+from paxos_engine.grader.roles import Call, UserRole
+from paxos_engine.grader.steps import method_name
+from paxos_engine.lab import Lab
+from paxos_tui.picture.parts import Part
+from paxos_tui.text import Quoted, visible
+
+Line = list[Part]
+
+INDENT: Final = 6
+
+
+@dataclass(frozen=True, slots=True)
+class CodeView:
+    """One moment of a lab with the user's code.
+
+    Args:
+        path: the file.
+        source: its lines.
+        nodes: the state of each node, or the reason why it is unknown.
+        node: the node that ran last, or the first one.
+        call: its call, if any node has run.
+        before: its state before that call.
+    """
+
+    path: Path
+    source: Sequence[str]
+    nodes: dict[str, NodeText | str]
+    node: str
+    call: Call | None
+    before: NodeText | None
+
+    @classmethod
+    def of(cls, lab: Lab) -> CodeView:
+        """Read the lab's present."""
+        names = (*lab.config.leader_names, *lab.config.acceptor_names)
+        roles = {name: role for name in names if isinstance(role := lab.role(name), UserRole)}
+        program = roles[names[0]].program
+        nodes = {
+            name: "has crashed, so it has no attributes"
+            if lab.status(name) == "crashed"
+            else program.describe(role.state_id) or "unknown, since your code has ended"
+            for name, role in roles.items()
+        }
+        calls = {name: role.latest for name, role in roles.items() if role.latest}
+        node = max(calls, key=calls.__getitem__, default=names[0])
+        call = calls.get(node)
+        before = program.describe(call.before) if call else None
+        return cls(program.path, program.source, nodes, node, call, before)
+
+    @property
+    def title(self) -> str:
+        """Which node ran which lines."""
+        if self.call is None:
+            return "your code: no node has run yet"
+        method, lines = method_name(self.call.given), self.call.step.lines
+        if not lines:
+            return f"{self.node} ran none of your lines in {method}"
+        return f"{self.node} ran {method}, line{'s' * (len(lines) > 1)} {line_ranges(lines)}"
+
+    def all_lines(self, width: int) -> list[Line]:
+        """Return the lines that ran, then every node, beginning with the one that ran."""
+        lines = [*self._code_lines(), *self._result_lines(width)]
+        for name in sorted(self.nodes, key=lambda name: name != self.node):
+            lines += [[]] * bool(lines) + [*self._node_lines(name, width)]
+        return lines
+
+    def summary(self, width: int, height: int) -> list[Line]:
+        """Return at most `height` lines: the last that ran, and the attributes of that node."""
+        code = [*self._code_lines()]
+        rest = [*[*self._result_lines(width)][:2], *self._node_lines(self.node, width)]
+        code = code[-max(1, height - len(rest)) :]
+        return [*code, *rest][:height]
+
+    def _code_lines(self) -> Iterator[Line]:
+        if self.call is None:
+            return
+        step = self.call.step
+        marked = {step.error_line, *(line for _, line in step.sent)} - {0}
+        numbers = sorted({*step.lines, step.error_line} & {*range(1, len(self.source) + 1)})
+        texts = textwrap.dedent("\n".join(self.source[n - 1].expandtabs(4) for n in numbers))
+        for number, text in zip(numbers, texts.split("\n"), strict=False):
+            paint = "plain" if number not in marked else "fault" if step.error else "strong"
+            yield [Part(f"{number:4}  ", "dim"), Part(visible(text or "#"), paint)]
+
+    def _result_lines(self, width: int) -> Iterator[Line]:
+        if self.call is None:
+            return
+        for line in _wrap(self.call.step.error, width):
+            yield [Part(" " * INDENT), Part(line, "fault")]
+        for printed in self.call.step.printed.splitlines():
+            for line in _wrap(printed.expandtabs(4), width):
+                yield [Part("    | ", "dim"), Part(line)]
+
+    def _node_lines(self, name: str, width: int) -> Iterator[Line]:
+        """Yield a node's attributes and disk. Those that the latest call changed stand out."""
+        node, line = self.nodes[name], [Part(f"{name:>4}  ", "primary")]
+        if isinstance(node, str):
+            yield [*line, Part(node, "dim")]
+            return
+        before = self.before if name == self.node and self.before else node
+        items = [(f"{k}={v}", (k, v) not in before.attributes) for k, v in node.attributes]
+        used = INDENT
+        for text, has_changed in (*items, (f"(disk: {node.disk})", node.disk != before.disk)):
+            for piece in _wrap(text, width):
+                if used > INDENT and used + len(piece) > width:
+                    yield line
+                    line, used = [Part(" " * INDENT)], INDENT
+                line += [Part(piece, "accepted" if has_changed else "plain"), Part("  ")]
+                used += len(piece) + 2
+        yield line
+
+
+def _wrap(text: str, width: int) -> list[Quoted]:
+    lines = textwrap.wrap(visible(text, full=True), max(10, width - INDENT)) if text.strip() else []
+    return [Quoted(line) for line in lines]

@@ -1,0 +1,30 @@
+"""Opens the story of a fault in the user's own Paxos as a lab."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_engine.grader.lab import play_story
+from paxos_engine.grader.narration import Narration
+from paxos_tui.timeline.lab import LabTimeline
+
+MAX_MOVES: Final = 300
+"""A proposer that is stuck may exchange thousands of messages."""
+
+
+def story_timeline(narration: Narration, summary: str) -> LabTimeline:
+    """Return a lab at the step to look at; redo makes the rest. Needs `as_rules`."""
+    story, focus = narration.story, narration.focus
+    lab = play_story(story, narration.moves[:MAX_MOVES])
+    lab.rewind(min(len(story.moves) if story.alone else focus.step, len(lab.moves)))
+    timeline = LabTimeline(lab)
+    if story.alone:
+        timeline.remark = f"From here, {summary}. Ctrl-R makes the next step."
+    elif focus.rule:
+        timeline.remark = (
+            f"Step {focus.step} of {len(story.moves)} is the first to break a rule: {focus.rule}."
+            " Ctrl-R makes the next step, and Backspace goes back."
+        )
+    else:
+        timeline.remark = f"This is step {focus.step}, the last. Backspace goes back."
+    return timeline
