@@ -5,7 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Final, Literal
 
-from benchmarks import cluster, console, console_memory, headline, large_state, latency, throughput
+from benchmarks import (
+    cluster,
+    console,
+    console_memory,
+    grade,
+    headline,
+    large_state,
+    latency,
+    throughput,
+)
 from benchmarks.harness import Spread
 from benchmarks.headline import Metric, cluster_metric
 from benchmarks.report import Results, format_spread, markdown, number
@@ -74,6 +83,10 @@ def _uptime(row: str, unit: str) -> Metric:
     return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
 
 
+def _grade(row: str, unit: str) -> Metric:
+    return Metric(f"`grade`, {row}", "grade", grade.TITLE, row, unit)
+
+
 STATE_TAKEOVERS: Final = Metric(
     "snapshots of 50 MB", "state", large_state.TITLE, "50 MB", large_state.TAKEOVERS
 )
@@ -102,6 +115,9 @@ AIMS: Final = (
     Aim(_uptime(console_memory.IDLE, console_memory.PAUSE), "at most", 100),
     Aim(STATE_TAKEOVERS, "at most", 0),
     Aim(STATE_MEMORY, "at most", 4),
+    Aim(_grade(grade.USUAL, "s"), "at most", 3),
+    Aim(_grade(grade.CORRECT, "s"), "at most", 15),
+    Aim(_grade(grade.CORRECT, "MB"), "at most", 500),
 )
 
 

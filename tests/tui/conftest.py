@@ -31,6 +31,7 @@ WITH_A_CLUSTER = {
     "test_explore.py": "processes that play",
     "test_explore_dask.py": "processes that play",
     "test_failures.py": "exceptions in a running cluster",
+    "test_grade_cli.py": "the child process that runs the user's Paxos",
     "test_keys.py": "each key that acts on a cluster, once",
     "test_lab_entry.py": "the lab from a running cluster",
     "test_levels.py": "runs that tell less",

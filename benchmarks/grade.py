@@ -1,0 +1,63 @@
+"""The time and memory in which `paxos-tui grade` finds a bug, or passes a correct file."""
+
+from __future__ import annotations
+
+import contextlib
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+import psutil  # type: ignore[import-untyped]
+
+from benchmarks.harness import Progress, Sample, Table, make_rows
+from benchmarks.paxos_variants import RARE_BUGS, USUAL_BUGS, Edits, variant
+from benchmarks.scale import Scale
+
+TITLE: Final = "paxos-tui grade, from its start to its exit"
+CORRECT: Final = "a correct file"
+USUAL: Final = "the slowest usual bug"
+RARE: Final = "the slowest rare bug"
+
+POLL_SECONDS: Final = 0.05
+
+
+def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield the table of the correct file, and of the bugs."""
+    example: dict[str, Edits] = {CORRECT: {}}
+    groups = {USUAL: USUAL_BUGS, RARE: RARE_BUGS, CORRECT: example}
+    if scale.is_quick:
+        groups = {USUAL: dict([next(iter(USUAL_BUGS.items()))])}
+    samples: dict[str, list[Sample]] = {name: [] for name in groups}
+    slowest = {}
+    for _ in range(scale.capped_rounds(2)):
+        for group, files in groups.items():
+            progress(group)
+            found = {name: _grade(edits) for name, edits in files.items()}
+            slowest[group] = max(found, key=lambda name: found[name]["s"])
+            samples[group].append(found[slowest[group]])
+    notes = [f"{group}: {name}" for group, name in slowest.items() if name != group]
+    notes.append("CPU time and memory are those of all its processes")
+    yield Table(TITLE, make_rows(samples, [CORRECT]), notes)
+
+
+def _grade(edits: Edits) -> Sample:
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder, "mine.py")
+        path.write_text(variant(edits), encoding="utf-8")
+        command = [sys.executable, "-m", "paxos_tui", "grade", str(path)]
+        start, peak, cpu = time.perf_counter(), 0, {}
+        with psutil.Popen(command, stdout=subprocess.DEVNULL) as process:
+            while process.poll() is None:
+                with contextlib.suppress(psutil.Error):
+                    family = [process, *process.children(recursive=True)]
+                    peak = max(peak, sum(each.memory_info().rss for each in family))
+                    cpu.update({each.pid: sum(each.cpu_times()[:2]) for each in family})
+                time.sleep(POLL_SECONDS)
+        seconds = time.perf_counter() - start
+    if process.returncode != bool(edits):
+        raise RuntimeError(f"grade ended with {process.returncode} for {edits or CORRECT}")
+    return {"s": seconds, "CPU s": sum(cpu.values()), "MB": peak / 1e6}

@@ -1,0 +1,1 @@
+"""Tests of the grader for a user's own Paxos."""

@@ -1,0 +1,82 @@
+"""The user's code in the lab."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import Edits
+from paxos_engine.checks.agreement import ONE_VALUE
+from paxos_engine.grader.lab import first_broken_rule
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab.search import break_it
+from paxos_engine.roles.config import USER_CODE
+from tests.grader.files import (
+    REPEATED_PROMISE,
+    SHARES_NUMBERS,
+    SKIPS_PHASE_ONE,
+    TIMEOUT_BODY,
+    line_with,
+    loaded,
+)
+from tests.work_budget import one_in
+
+
+@pytest.mark.parametrize("edits", one_in(2, [SKIPS_PHASE_ONE, SHARES_NUMBERS]))
+def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> None:
+    with loaded(tmp_path, edits):
+        lab = Lab.single(USER_CODE)
+        *_, result = break_it(lab, max_tries=10)
+        assert result.best is None
+        lab.do("claim L1", "run-on")
+        assert (lab.chosen(), lab.violations) == ({1: "X"}, [])
+        assert first_broken_rule(lab) is not None
+
+
+@pytest.mark.soak
+def test_break_it_finds_two_values_in_the_users_code(tmp_path: Path) -> None:
+    with loaded(tmp_path, REPEATED_PROMISE):
+        *_, result = break_it(Lab.single(USER_CODE))
+    assert result.summary.startswith("Under your code, two values are chosen")
+
+
+def test_two_values_under_one_number_are_both_chosen(tmp_path: Path) -> None:
+    with loaded(tmp_path, {"self.round, self.node.rank": "1, 1", "value or self": "self"}):
+        lab = Lab.single(USER_CODE)
+        lab.do("claim L1", "run-on")
+        lab.do("claim L2", "run-on")
+        assert [each.rule for each in lab.violations] == [ONE_VALUE]
+        assert lab.violations[0].text.endswith("X was chosen under 1.L1, and Y under 1.L1")
+
+
+def test_an_exception_breaks_only_its_node_until_the_undo(tmp_path: Path) -> None:
+    edits = {
+        TIMEOUT_BODY: "self.round += 1 // (self.node.rank - 1)",
+        "saved or 0": "saved.x if saved else 0",
+    }
+    with loaded(tmp_path, edits) as program:
+        lab = Lab.single(USER_CODE)
+        (*_, last) = lab.do("claim L1")
+        assert last.event.kind.startswith(f"line {line_with(program.path, '1 //')}: ZeroDivision")
+        lab.do("claim L2", "crash L2", "restart L2")
+        assert [lab.status(name) for name in ("L1", "L2", "A1")] == ["broken", "broken", "up"]
+        lab.rewind(0)
+        assert lab.status("L1") == "up"
+
+
+def test_the_same_moves_play_under_the_built_in_rules_and_back(tmp_path: Path) -> None:
+    with loaded(tmp_path, {"len(node.acceptors) // 2 + 1": "1"}):
+        lab = Lab.single(USER_CODE)
+        for move in ("claim L1", "deliver prepare L1->A1", "deliver promise A1->L1"):
+            lab.do(move)
+        lab.do("deliver accept L1->A1", "deliver accepted A1->L1")
+        assert lab.violations
+        with pytest.raises(LabError, match="cannot take over"):
+            lab.do("rules right")
+        assert (len(lab.switch_rules("")), lab.violations) == (1, [])
+        lab.switch("A")
+        assert (lab.wrong_rule, len(lab.violations)) == (USER_CODE, 1)
+        for start in (lambda: Lab(USER_CODE), lambda: Lab.single(USER_CODE, leaders=4)):
+            with pytest.raises(LabError, match="your code"):
+                start()

@@ -1,0 +1,126 @@
+"""The verdicts of the search, and its stories."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import ACCEPT_CHECK, RARE_BUGS, USUAL_BUGS, Edits
+from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch
+from paxos_engine.grader.lab import play_story
+from paxos_engine.grader.narration import narrate
+from paxos_engine.grader.stages import STAGES, Stage, grade
+from paxos_engine.grader.story import confirm
+from tests.grader.files import OTHER_STYLES, TIMEOUT_BODY, line_with, loaded
+from tests.work_budget import one_in
+
+QUICK_STAGES = (STAGES[0], Stage(3, runs=20))
+
+
+@pytest.mark.parametrize("name", one_in(9, [*USUAL_BUGS][1:]) + one_in(99, ["", *RARE_BUGS])[1:])
+def test_a_bug_gets_a_minimal_story_that_fails_in_the_lab_too(tmp_path: Path, name: str) -> None:
+    with loaded(tmp_path, (USUAL_BUGS | RARE_BUGS)[name]) as program:
+        result = grade(program)
+        story = result.story
+        assert result.verdict == "unsafe"
+        assert story is not None
+        for index in range(len(story.moves)):
+            moves = [*story.moves[:index], *story.moves[index + 1 :]]
+            shorter = confirm(program, replace(story, moves=moves))
+            assert shorter is None or shorter.fault != story.fault
+        lab = play_story(story, story.moves)
+        assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [len(story.moves)]
+        focus = narrate(program, story).focus
+        assert focus.rule
+        assert "self.node." in program.source[focus.line - 1]
+        assert not any(word in focus.detail for word in ("C1", "#", "instance", "complete"))
+
+
+@pytest.mark.parametrize("name", one_in(4, OTHER_STYLES))
+def test_a_correct_style_passes_the_first_stage(tmp_path: Path, name: str) -> None:
+    with loaded(tmp_path, OTHER_STYLES[name]) as program:
+        assert grade(program, stages=QUICK_STAGES).verdict == "passed"
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("name", OTHER_STYLES)
+def test_a_correct_style_passes_every_stage(tmp_path: Path, name: str) -> None:
+    with loaded(tmp_path, OTHER_STYLES[name]) as program:
+        result = grade(program)
+    assert result.verdict == "passed"
+    assert [each.stage for each in result.searched if each.is_complete] == [*STAGES]
+
+
+@pytest.mark.parametrize(
+    ("edits", "acceptors", "steps_before"),
+    [
+        ({ACCEPT_CHECK: ACCEPT_CHECK.replace("<", "<=")}, 3, 0),
+        ({"len(node.acceptors) // 2 + 1": "len(node.acceptors) - 1"}, 5, 0),
+        ({"self.round = saved or 0": "self.round = -100 if saved else 0"}, 0, 0),
+        ({TIMEOUT_BODY: f"if self.number:\n            return\n        {TIMEOUT_BODY}"}, 3, 1),
+    ],
+    ids=["refuses every accept", "too large a quorum of five", "fails after a crash", "tries once"],
+)
+def test_progress_is_tested(
+    tmp_path: Path, edits: Edits, acceptors: int, steps_before: int
+) -> None:
+    with loaded(tmp_path, edits) as program:
+        result = grade(program, stages=QUICK_STAGES)
+    assert result.story is not None
+    assert result.verdict == ("stuck" if acceptors else "broken")
+    if acceptors:
+        assert (result.story.acceptors, len(result.story.moves)) == (acceptors, steps_before)
+
+
+def test_an_exception_on_the_perfect_network_is_not_called_stuck(tmp_path: Path) -> None:
+    edits = {
+        ">= self.majority": "> self.majority",
+        TIMEOUT_BODY: "self.round += 1 // (self.round < 7)",
+    }
+    with loaded(tmp_path, edits) as program:
+        result = grade(program)
+        assert result.story is not None
+        assert result.verdict == "broken"
+        assert narrate(program, result.story).focus.line == line_with(program.path, "< 7")
+
+
+def test_a_late_save_is_lost_and_the_story_shows_the_crash(tmp_path: Path) -> None:
+    with loaded(tmp_path, RARE_BUGS["it saves after it promises"]) as program:
+        story = grade(program, stages=[Stage(2, Bounds(2, 2)), STAGES[4]]).story
+        assert story is not None
+        (_, node), *_ = narrate(program, story).focus.crashes
+    assert node is not None
+    assert node.disk != node.durable
+
+
+def test_symmetry_does_not_depend_on_how_acceptors_are_remembered(tmp_path: Path) -> None:
+    counts = []
+    for name in ("the example", "keeps voters in a bit mask"):
+        with loaded(tmp_path, OTHER_STYLES[name]) as program:
+            search = ExhaustiveSearch(program, Bounds(3, 1), set())
+            search.run(lambda *_: None)
+            counts.append(search.states)
+    assert counts[0] == counts[1]
+
+
+def test_a_bug_that_needs_one_particular_acceptor_is_found(tmp_path: Path) -> None:
+    edits = {"len(self.voters) >= self.majority": 'len(self.voters) > 1 or acceptor == "A3"'}
+    with loaded(tmp_path, edits) as program:
+        assert grade(program, stages=STAGES[:1]).verdict == "unsafe"
+
+
+def test_a_growing_counter_is_named_and_the_random_runs_still_happen(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paxos_engine.grader.exhaustive.MAX_STEPS_WHEN_GROWING", 500)
+    edits = {
+        "self.begin(None)": "self.begin(None)\n        self.seen = 0",
+        "if number != self.number": "self.seen += 1\n        if number != self.number",
+    }
+    with loaded(tmp_path, edits) as program:
+        result = grade(program, stages=(*STAGES[:2], Stage(3, runs=5)))
+    assert result.verdict == "incomplete"
+    assert result.limit == "self.seen of the proposer keeps taking new values"
+    assert [(s.stage.number, s.is_complete) for s in result.searched] == [(1, False), (3, True)]

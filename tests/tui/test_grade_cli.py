@@ -1,0 +1,135 @@
+"""The `grade` command, `--code`, and the user's code on the screen."""
+
+from __future__ import annotations
+
+import json
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import USUAL_BUGS
+from paxos_engine.grader.narration import narrate
+from paxos_engine.grader.stages import STAGES, Stage, grade
+from paxos_engine.lab import Lab
+from paxos_engine.roles.config import USER_CODE
+from paxos_tui.console.app import PaxosApp
+from paxos_tui.timeline.graded import story_timeline
+from paxos_tui.timeline.lab import LabTimeline
+from tests.grader.files import REPEATED_PROMISE, TIMEOUT_BODY, line_with, loaded, write
+from tests.tui.command import call
+from tests.tui.driving import lines_of
+from tests.tui.lab_driving import open_lab
+
+HALF = USUAL_BUGS["half is a quorum"]
+
+
+@pytest.fixture
+def opened(monkeypatch: pytest.MonkeyPatch) -> list[LabTimeline]:
+    """Collect the timelines that a command would show on a terminal."""
+    shown: list[LabTimeline] = []
+    for command in ("grade", "lab"):
+        monkeypatch.setattr(f"paxos_tui.commands.{command}.require_terminal", lambda instead: None)
+    monkeypatch.setattr(
+        PaxosApp, "run_on_terminal", lambda app, mouse: shown.append(app.timeline) or 0
+    )
+    return shown
+
+
+def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) -> None:
+    path = str(tmp_path / "mine.py")
+    assert call("grade", "--new", path).returncode == 0
+    again = call("grade", "--new", path)
+    assert (again.returncode, "already exists" in again.stderr) == (2, True)
+    done = call("grade", path)
+    assert done.returncode == 1
+    assert done.stdout.startswith("verdict  STUCK: L1 learns nothing in 10 timeouts")
+    assert "in on_timeout" in done.stdout
+
+
+def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: Path) -> None:
+    path = write(
+        tmp_path, {**HALF, TIMEOUT_BODY: f"print('\\x1b[2J[b]hi')\n        {TIMEOUT_BODY}"}
+    )
+    done = call("grade", str(path))
+    line = line_with(path, "node.accept(")
+    assert (done.returncode, done.stderr) == (1, "")
+    assert [" ".join(each.split()) for each in done.stdout.splitlines()[2:6]] == [
+        f"1 L1 times out sends prepare 1.L1 line {line_with(path, 'node.prepare')}",
+        "| ␛[2J[b]hi",
+        f"2 A1 gets prepare 1.L1 sends promise 1.L1 line {line_with(path, 'node.promise')}",
+        f"> 3 L1 gets promise 1.L1 from A1 sends accept 1.L1 X line {line}",
+    ]
+    assert "L1 proposes X under 1.L1 after only 1 promise, 2 needed." in done.stdout
+    assert f"{path}:{line}  self.node.accept(number, self.proposal)" in done.stdout
+    assert "L1 before   majority=1, round=1, number=(1, 1), proposal=None" in done.stdout
+
+
+def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
+    path = write(tmp_path, HALF)
+    done = call("grade", str(path), "--json")
+    data = json.loads(done.stdout)
+    assert (done.returncode, data["verdict"]) == (1, "unsafe")
+    assert data["line"] == line_with(path, "node.accept(")
+    assert (data["story"]["step"], data["story"]["after"]["proposal"]) == (3, "'X'")
+    missing = call("grade", str(tmp_path / "none.py"), "--json")
+    assert (missing.returncode, json.loads(missing.stdout)["verdict"]) == (2, "invalid")
+
+
+@pytest.mark.parametrize(("max_states", "code", "word"), [(999, 0, "PASSED"), (9, 3, "INCOMPLETE")])
+def test_without_a_fault_it_says_what_was_searched(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, max_states: int, code: int, word: str
+) -> None:
+    quick = partial(grade, stages=(STAGES[0], Stage(3, runs=2)))
+    monkeypatch.setattr("paxos_tui.commands.reports.grade.grade", quick)
+    monkeypatch.setattr("paxos_engine.grader.exhaustive.MAX_STATES", max_states)
+    done = call("grade", str(write(tmp_path, {})))
+    assert (done.returncode, done.stdout.split()[1]) == (code, f"{word}:")
+    assert "3 acceptors, 1 number" in done.stdout
+    assert "2 random runs" in done.stdout
+
+
+def test_lab_opens_at_the_marked_step_or_at_the_start(
+    tmp_path: Path, opened: list[LabTimeline]
+) -> None:
+    path = str(write(tmp_path, HALF))
+    assert call("grade", path, "--lab").returncode == 1
+    assert call("lab", "--single", "--code", path).returncode == 0
+    assert [(each.has_user_code, len(each.moves)) for each in opened] == [(True, 3), (True, 0)]
+    assert "add --single" in call("lab", "--code", path).stderr
+
+
+def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
+    with loaded(tmp_path, HALF) as program:
+        lab = Lab.single(USER_CODE)
+        lab.do("claim L1", "deliver prepare L1->A1", "deliver promise A1->L1")
+        lab.do("deliver accept L1->A1", "deliver accepted A1->L1")
+        (saved,) = lab.save(tmp_path / "branch.toml")
+    assert "mine.py" not in saved.read_text()
+    refused = call("play", str(saved), "--headless")
+    assert (refused.returncode, "--code FILE" in refused.stderr) == (2, True)
+    done = call("play", str(saved), "--headless", "--code", str(program.path))
+    assert (done.returncode, "your code in mine.py" in done.stdout) == (0, True)
+    assert "L1 learned X, which is not chosen" in " ".join(done.stdout.split())
+
+
+async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: Path) -> None:
+    with loaded(tmp_path, REPEATED_PROMISE) as program:
+        story = grade(program, stages=STAGES[2:3] + STAGES[1:2]).story
+        assert story is not None
+        async with open_lab(story_timeline(narrate(program, story), "")) as console:
+            main = console.app.main
+            summary = "\n".join(lines_of(main._code_summary))
+            assert "L1 ran on_promise" in summary
+            assert "self.node.accept(number, self.proposal)" in summary
+            assert "proposal='X'" in summary
+            assert "YOUR CODE" in main._top.text
+            assert main._top.text.endswith(" SAFE ")
+            assert lines_of(main._heads)[1].split()[:2] == ["up", "up"]
+            assert " ".join(lines_of(main.acceptors)[0].split()) == (
+                "promised 1.L1 - - what the acceptors have sent"
+            )
+            await console.keys("ctrl+r tab")
+            listed = "\n".join(lines_of(main._code))
+            assert "A1 ran on_accept" in listed
+            assert "vote='X'" in listed
