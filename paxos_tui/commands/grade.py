@@ -12,7 +12,6 @@ import click
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options
-from paxos_tui.text import visible
 
 
 @click.command()
@@ -43,6 +42,7 @@ def grade(
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
     from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
+    from paxos_tui.text import visible
 
     try:
         program = Program(file)
@@ -68,6 +68,7 @@ def grade(
 
 def _write_skeleton(file: Path) -> None:
     from paxos_engine.grader.source import write_skeleton
+    from paxos_tui.text import visible
 
     name = visible(shlex.quote(str(file)), full=True)
     try:

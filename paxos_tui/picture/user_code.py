@@ -71,19 +71,19 @@ class CodeView:
 
     def all_lines(self, width: int) -> list[Line]:
         """Return the lines that ran, then every node, beginning with the one that ran."""
-        lines = [*self._code_lines(), *self._result_lines(width)]
+        lines = [*self._code_lines(width), *self._result_lines(width)]
         for name in sorted(self.nodes, key=lambda name: name != self.node):
             lines += [[]] * bool(lines) + [*self._node_lines(name, width)]
         return lines
 
     def summary(self, width: int, height: int) -> list[Line]:
         """Return at most `height` lines: the last that ran, and the attributes of that node."""
-        code = [*self._code_lines()]
+        code = [*self._code_lines(width)]
         rest = [*[*self._result_lines(width)][:2], *self._node_lines(self.node, width)]
         code = code[-max(1, height - len(rest)) :]
         return [*code, *rest][:height]
 
-    def _code_lines(self) -> Iterator[Line]:
+    def _code_lines(self, width: int) -> Iterator[Line]:
         if self.call is None:
             return
         step = self.call.step
@@ -92,7 +92,8 @@ class CodeView:
         texts = textwrap.dedent("\n".join(self.source[n - 1].expandtabs(4) for n in numbers))
         for number, text in zip(numbers, texts.split("\n"), strict=False):
             paint = "plain" if number not in marked else "fault" if step.error else "strong"
-            yield [Part(f"{number:4}  ", "dim"), Part(visible(text or "#"), paint)]
+            for index, piece in enumerate(_wrap(text, width)):
+                yield [Part(f"{'' if index else number:4}  ", "dim"), Part(piece, paint)]
 
     def _result_lines(self, width: int) -> Iterator[Line]:
         if self.call is None:
@@ -117,7 +118,8 @@ class CodeView:
                 if used > INDENT and used + len(piece) > width:
                     yield line
                     line, used = [Part(" " * INDENT)], INDENT
-                line += [Part(piece, "accepted" if has_changed else "plain"), Part("  ")]
+                gap = "  " * (used > INDENT)
+                line += [Part(gap), Part(piece, "accepted" if has_changed else "plain")]
                 used += len(piece) + 2
         yield line
 

@@ -7,7 +7,6 @@ from pathlib import Path
 import click
 
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.text import visible
 
 code_option = click.option(
     "--code",
@@ -23,6 +22,7 @@ def load_code(path: Path) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.stages import first_error
     from paxos_engine.grader.steps import CodeError
+    from paxos_tui.text import visible
 
     context = click.get_current_context()
     try:

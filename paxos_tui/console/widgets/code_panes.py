@@ -42,7 +42,8 @@ class CodePane(LineTable):
     def fingerprint(self, view: ClusterView) -> object:
         """Return the rows, which are few."""
         if code := self.timeline and self.timeline.code:
-            self._title, self._rows = code.title, code.all_lines(self.drawable_size().width)
+            width = self.size.width - 1  # the same with and without a scroll bar
+            self._title, self._rows = code.title, code.all_lines(width)
         return self._title, self._rows
 
     def row_count(self) -> int:
