@@ -65,6 +65,10 @@ class _Justification:
     evidence: tuple[int, ...] = ()
     highest_votes: dict[int, AcceptedReport] = field(default_factory=dict)
 
+    def covering(self, instance: int) -> list[str]:
+        """Return the acceptors whose complete promise reports on `instance`."""
+        return [name for name, promise in self.complete.items() if promise.covers(instance)]
+
 
 @dataclass(slots=True)
 class _CompletePromise:
@@ -182,11 +186,11 @@ class ProposalValueCheck(InvariantCheck):
         justification = stored.justification
         if justification is None or justification.promises != event.promises:
             justification = stored.justification = self._justify(stored, event)
-        if len(justification.complete) < self._quorums.phase1 and not justification.defect:
+        has_quorum = len(justification.covering(event.instance)) >= self._quorums.phase1
+        if not has_quorum:
             justification = self._with_uncited(stored, event, justification)
-        found = self._check_quorum(entry, event, justification, stored) or _check_value(
-            entry, event, justification
-        )
+        too_few = None if has_quorum else self._check_quorum(entry, event, justification, stored)
+        found = too_few or _check_value(entry, event, justification)
         if event.instance in stored.singles:
             self._close(stored, event.instance)
             stored.justification = None
@@ -217,18 +221,20 @@ class ProposalValueCheck(InvariantCheck):
     def _with_uncited(
         self, stored: _PromiseSet, event: Proposed, cited: _Justification
     ) -> _Justification:
-        """Fill up a short quorum with the earliest promises that arrived but are not cited.
+        """Fill up a short quorum with the earliest promises of acceptors that are not cited.
 
         The leader has heard them, so they count, and their reports bind it.
         """
-        found = _Justification(event.promises, "", {**cited.complete}, cited.evidence)
+        found = _Justification(event.promises, cited.defect, {**cited.complete}, cited.evidence)
         if report := cited.highest_votes.get(event.instance):
             found.highest_votes[event.instance] = report
+        cited_pages = (stored.pages.get(message) for message in event.promises)
+        named = {page.acceptor for page in cited_pages if page is not None and page.arrived}
         arrived: dict[tuple[str, int, int | None], list[_PromisePage]] = defaultdict(list)
         for page in sorted(stored.pages.values(), key=lambda page: page.arrived):
-            if len(found.complete) >= self._quorums.phase1:
+            if len(found.covering(event.instance)) >= self._quorums.phase1:
                 break
-            if not page.arrived or page.acceptor in found.complete:
+            if not page.arrived or page.acceptor in named or page.acceptor in found.complete:
                 continue
             pages = arrived[page.acceptor, page.body.first, page.body.last]
             pages.append(page)
@@ -242,9 +248,7 @@ class ProposalValueCheck(InvariantCheck):
     def _check_quorum(
         self, entry: Entry, event: Proposed, justification: _Justification, stored: _PromiseSet
     ) -> Violation | None:
-        covering = [
-            a for a, promise in justification.complete.items() if promise.covers(event.instance)
-        ]
+        covering = justification.covering(event.instance)
         if len(covering) >= self._quorums.phase1 or stored.evicted:
             return None
         why = f": {justification.defect}" if justification.defect else ""

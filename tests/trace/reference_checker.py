@@ -89,8 +89,7 @@ class Stranger:
         node, by, first = self.nodes[name], self.by, self.by.setdefault
         if e["event"] in ("prepared", "proposed", "primary"):
             yield name == f"L{n[1]}", "a number has one owner"
-        if e["event"] == "applied":
-            yield i == node.applied + 1, "applied in order, without holes"
+        yield e["event"] != "applied" or i == node.applied + 1, "applied in order, without holes"
         match e["event"]:
             case "header":
                 self.acceptors, self.leaders = set(e["acceptors"]), e["leaders"]
@@ -101,10 +100,11 @@ class Stranger:
                 one = e["to_instance"] and e["from_instance"]
                 yield first(("prepared", n, one), e) is e, "a number is prepared once"
             case "proposed":
-                came = [by["came", name, m] for m in e["promises"] if ("came", name, m) in by]
-                ours = [p for p in came if p["kind"] == "promise" and p["number"] == n]
-                each = [[p for p in ours if p["node"] == acceptor] for acceptor in self.acceptors]
-                whole = [pages for pages in each if pages and speaks(pages, i)]
+                got, ids, all_ = by.get(("came", name, n), []), e["promises"], self.acceptors
+                each = {a: [p for p in got if p["node"] == a and p["message"] in ids] for a in all_}
+                rest = {p["node"]: [p] for p in got if each.get(p["node"]) == [] and speaks([p], i)}
+                whole = [pages for pages in each.values() if pages and speaks(pages, i)]
+                whole += [*rest.values()][: max(0, self.q1 - len(whole))]
                 told = [r for ps in whole for p in ps for r in p["reported"] if r["instance"] == i]
                 top = max(told, key=lambda r: r["number"], default=e)
                 yield first(("proposed", n, i), e) is e, "one proposal per number and instance"
@@ -153,8 +153,8 @@ class Stranger:
                     on = [r[0] for r in on if r[2] <= lo and (hi or 1e18) <= (r[3] or 1e18)]
                     yield min(on, default=1e19) <= e["after"], "an answer rests on a record"
             case "delivered":
-                yield ("sent", e["from"], name, m) in by, "every delivery has a sending"
-                first(("came", name, m), by.get(("sent", e["from"], name, m)))
+                yield (s := by.get(("sent", e["from"], name, m))), "every delivery has a sending"
+                first(("came", name, s and s["kind"] == "promise" and s["number"]), []).append(s)
             case "learned":
                 enough = e["source"] != "votes" or len(self.acceptors & {*e["voters"]}) >= self.q2
                 yield enough, "learned from a quorum of distinct acceptors"
