@@ -130,7 +130,7 @@ def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[Lab
         elif brevity is Brevity.FULL:
             text = f"{format_nodes(senders)} {fate}"
         elif senders == everyone:
-            text = f"all {fate}" if len(senders) > 1 else fate
+            text = f"all {fate}" if len(senders) > 1 and brevity is Brevity.SHORT else fate
         else:
             is_named = brevity is Brevity.SHORT and len(senders) == 1
             text = f"{min(senders) if is_named else len(senders)} {fate}"
@@ -148,7 +148,9 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
     votes = {tally.until(until) for tally in row.tallies}
     heard = _heard(row, replies)
     # Under load a row has many votes of each acceptor, and one count does not describe them.
-    is_even = heard == _senders(replies.arrived) and len(row.letters) < MAX_MESSAGES_PER_ROW
+    is_one_round = instances_of(row.letters[0].body) == row.instances
+    is_complete = is_one_round or len(row.letters) < MAX_MESSAGES_PER_ROW
+    is_even = is_complete and heard == _senders(replies.arrived)
     is_plain = is_even and _is_plain_count(row, replies, acceptors, at)
     if votes == {0}:
         yield LabelPart("not on disk yet", "why")

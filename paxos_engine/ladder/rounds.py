@@ -138,9 +138,19 @@ class Round(Struct, frozen=True, gc=False):
     def add(self, row: Row, message: RowMessage) -> Round:
         """Add a message to the row, and return the updated round."""
         row.told = message.seq
-        if len(row.letters) < MAX_MESSAGES_PER_ROW:
+        if len(row.letters) < MAX_MESSAGES_PER_ROW or _is_counted(row, message):
             row.letters.append(message)
         return Round(row.seq, _with_link(self.links, message.sender, message.to), message.t)
+
+
+def _is_counted(row: Row, message: RowMessage) -> bool:
+    """Return whether a full row needs this vote to count what its proposer has heard.
+
+    In a large cluster, the copies of one round for the other leaders already fill a row.
+    """
+    body = message.body
+    is_whole = type(body) is Accepted and body.intervals == row.instances
+    return is_whole and row.number is not None and message.to == row.number.leader
 
 
 def start_row(message: RowMessage, fault_state: FaultState) -> Row:

@@ -123,7 +123,7 @@ def move_line(move: str, effects: Sequence[str], width: int) -> list[Part]:
     title = f"{CHANGED} last move: "
     pieces = [LabelPart(f"{move[:1].lower()}{move[1:]}", "value")]
     for at, effect in enumerate(effects):
-        pieces.append(LabelPart(f"{effect[:1].upper()}{effect[1:]}.", "count", "" if at else None))
+        pieces.append(LabelPart(f"{effect}.", "count", "" if at else None))
     return [Part(title, "primary"), *fit_label(pieces, width - len(title) - MARGIN, "plain")]
 
 

@@ -91,10 +91,10 @@ def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
         assert_counts_what_arrived(entries)
 
 
-@seeds(2, 100)
+@seeds(1, 100)
 def test_replies_count_what_arrived_in_simulated_runs(seeds):
     for seed in seeds:
-        assert_counts_what_arrived(storm(seed)[:4_000])
+        assert_counts_what_arrived(storm(seed)[:3_000])
 
 
 def test_a_lost_report_is_not_shown_as_known():

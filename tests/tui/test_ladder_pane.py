@@ -85,7 +85,7 @@ async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown
     async with open_trace("gap") as console:
         everything = rows(console)
         for words, said in (
-            ("A1 promise", ["promise 5 of 5", " had accepted #1", "a promise reported"]),
+            ("A1 promise", ["promise 5 of 5", "#1 open session", "a promise reported"]),
             ("#4", [f"{said} to #7" for said in ABOUT_4]),
             ("Open Session request", ["request open session"]),
             ("fails", ["L2 fails"]),
