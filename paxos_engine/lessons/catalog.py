@@ -31,6 +31,11 @@ class Course:
     mistakes: tuple[str, ...]
     skipped: Mapping[Path, str] = field(default_factory=dict, compare=False)
 
+    @property
+    def is_built_in(self) -> bool:
+        """Whether this is the course that comes with the program."""
+        return self.folder == BUILT_IN
+
     def find(self, name: str) -> Lesson:
         """Return the lesson with this number or id; raise ScenarioError if there is none."""
         by_name = {lesson.scenario.id.lower(): lesson for lesson in self.lessons}

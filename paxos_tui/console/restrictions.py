@@ -7,7 +7,6 @@ from typing import Final
 
 from paxos_tui.console.actions import Action
 from paxos_tui.timeline.attached import AttachedTimeline
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 CHANGING_HANDLERS: Final = ("submit", "nodes", "network")
@@ -17,7 +16,6 @@ READ_ONLY: Final = "This console is read-only. Attach without --readonly to chan
 
 FOREIGN_FAULTS: Final = "Another console has set these faults. They end when it quits."
 
-ALWAYS_KNOWN_KEYS: Final = ("?", "q", "arrows")
 
 _UNAVAILABLE: Final = {
     "enter.lab": "The lab is not available when attached: these nodes record no inputs.",
@@ -47,18 +45,6 @@ def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
     if sets_faults and timeline.cluster.has_foreign_faults:
         return FOREIGN_FAULTS
     return ""
-
-
-def is_key_known(timeline: Timeline, key_label: str) -> bool:
-    """Return whether to mention a key. One that a lesson has not introduced still works."""
-    known = timeline.known_keys if isinstance(timeline, LabTimeline) else None
-    return known is None or key_label in known or key_label in ALWAYS_KNOWN_KEYS
-
-
-def is_sign_known(timeline: Timeline, sign: str) -> bool:
-    """Return whether the help explains `sign`, a key of one of the legend's tables."""
-    known = timeline.known_signs if isinstance(timeline, LabTimeline) else None
-    return known is None or sign in known
 
 
 def help_text(timeline: Timeline, action: Action) -> str:

@@ -21,7 +21,7 @@ from urllib.parse import unquote
 import msgspec
 from platformdirs import user_state_path
 
-from paxos_engine.lessons.catalog import BUILT_IN, Course
+from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.tomlfile import read_text_file
 
@@ -53,7 +53,7 @@ class CourseProgress:
         self.path = user_state_path("paxos-tui") / FILE_NAME
         self.problem = ""
         self._lessons = course.lessons
-        self._key = _BUILT_IN_KEY if course.folder == BUILT_IN else course.folder.resolve().as_uri()
+        self._key = _BUILT_IN_KEY if course.is_built_in else course.folder.resolve().as_uri()
         self._fingerprints = {each.scenario.id: _fingerprint(each) for each in course.lessons}
         self._statuses: dict[str, Status] = {}
         try:

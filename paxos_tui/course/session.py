@@ -12,6 +12,7 @@ from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.comparison import Comparison, compare_with_right_rules
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Feature, Prediction
+from paxos_tui.course.guide import TASK_KEYS, log_legend
 from paxos_tui.course.pages import Paragraph, feedback, pages_of, pseudocode, success
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.prose import readable
@@ -42,6 +43,56 @@ class LessonTimeline(LabTimeline):
     def is_reading(self) -> bool:
         """Whether the student reads a page, and cannot make moves."""
         return not self.session.can_move
+
+    @property
+    def shows_node_state(self) -> bool:
+        """Whether the lines under the nodes' names are shown."""
+        return Feature.NODE_STATE not in self.session.hidden
+
+    @property
+    def shows_log(self) -> bool:
+        """Whether the message log is shown."""
+        return Feature.MESSAGE_LOG not in self.session.hidden
+
+    @property
+    def shows_standing(self) -> bool:
+        """Whether the nodes' states are shown: in the textbook case, only while one is down."""
+        return not self.is_single or any(node.status != "up" for node in self.view.nodes.values())
+
+    @property
+    def shows_status(self) -> bool:
+        """Whether the status is shown. That of a log names keys that the course does not teach."""
+        return self.shows_log and (self.is_single or not self.session.course.is_built_in)
+
+    @property
+    def shows_verdict(self) -> bool:
+        """Whether the checker's verdict is shown."""
+        return Feature.CHECKER not in self.session.hidden
+
+    @property
+    def shows_selection(self) -> bool:
+        """Whether the selected node is marked."""
+        return Feature.POWER_CUTS not in self.session.hidden
+
+    @property
+    def shows_instances(self) -> bool:
+        """Whether the instance table and the times in the log are shown."""
+        return not self.is_single and Feature.INSTANCES not in self.session.hidden
+
+    @property
+    def log_legend(self) -> str:
+        """The signs for the heading of the message log."""
+        return log_legend(self.session.hidden)
+
+    @property
+    def mentions_branches(self) -> bool:
+        """Whether the course has introduced branches."""
+        return Feature.BRANCHES not in self.session.hidden
+
+    @property
+    def rule_name(self) -> str:
+        """The wrong rule, unless the student has to find it."""
+        return "(secret)" if self.wrong_rule and self.session.is_rule_secret else self.wrong_rule
 
     @property
     def notes(self) -> list[str]:
@@ -106,9 +157,19 @@ class LessonSession:
         return self.stage in (Stage.TASK, Stage.SOLVED)
 
     @property
+    def hidden_keys(self) -> set[str]:
+        """The keys of a task that the course has yet to introduce."""
+        return {entry.name for entry in TASK_KEYS if entry.feature in self.hidden}
+
+    @property
+    def is_solved(self) -> bool:
+        """Whether the moves so far have met the goal."""
+        return self._solved_by is not None
+
+    @property
     def is_rule_secret(self) -> bool:
         """Whether nothing may name the wrong rule yet."""
-        return self.lesson.puzzle.hide_rule and self._solved_by is None
+        return self.lesson.puzzle.hide_rule and not self.is_solved
 
     @property
     def _is_at_goal(self) -> bool:
@@ -248,7 +309,12 @@ class LessonSession:
         """Where in the lesson the student is."""
         if self.stage is Stage.INTRODUCTION:
             return f"page {self._page + 1} of {len(self._pages)}"
-        return f"move {self.timeline.move_number}" if self.can_move else ""
+        if not self.can_move:
+            return ""
+        timeline = self.timeline
+        branch = f"branch {timeline.branch}, " if timeline.mentions_branches else ""
+        total = "" if timeline.follows else f" of {len(timeline.moves)}"
+        return f"{branch}move {timeline.move_number}{total}"
 
     @property
     def next_step(self) -> str:
@@ -268,7 +334,9 @@ class LessonSession:
         for number, choice in enumerate(self.choices, 1):
             mark, paint = (">", "primary") if number == self.marked else (" ", "plain")
             yield Paragraph(f"{mark} {number}  {choice}", paint, number, is_attached=number > 1)
-        if self._page == len(self._pages) - 1:
+        if page.asks:
+            yield Paragraph(f"Answer with 1 to {len(self.choices)}.", "dim")
+        elif self._page == len(self._pages) - 1:
             yield from self._rule()
 
     def _rule(self) -> Iterator[Paragraph]:
@@ -291,7 +359,7 @@ class LessonSession:
 
     def _replay(self) -> Iterator[Paragraph]:
         assert self._comparison is not None
-        divergence, moves = self._comparison.divergence, self._attempt.moves
+        divergence, moves = self._comparison.divergence, self._solved_by or ()
         if self._is_replaying:
             yield Paragraph("The same moves, under the right rule:", "strong")
             for move in self.timeline.moves[-1:]:

@@ -37,6 +37,7 @@ class Columns:
         label_x: the x position at which labels start.
         width: the total width, in cells.
         hidden: the nodes that do not fit.
+        has_times: whether rows begin with their time.
     """
 
     positions: dict[str, int]
@@ -44,6 +45,7 @@ class Columns:
     label_x: int
     width: int
     hidden: tuple[str, ...] = ()
+    has_times: bool = True
 
     @property
     def ends(self) -> tuple[int, int]:

@@ -218,6 +218,8 @@ def _cut(text: str, width: int) -> str:
 
 
 def _time(canvas: Canvas, t: float, columns: Columns) -> None:
+    if not columns.has_times:
+        return
     width = columns.ends[0] - 3
     digits = max(0, min(3, width - len(f"{t:.0f}.")))
     canvas.write(1, f"{t:>{width}.{digits}f}", "dim")

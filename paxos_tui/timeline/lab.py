@@ -22,6 +22,7 @@ from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict, rules_label
 if TYPE_CHECKING:
     from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
     from paxos_engine.lab.instance_tracker import InstanceTracker
+    from paxos_tui.course.session import LessonTimeline
     from paxos_tui.picture.user_code import CodeView
 
 WELCOME: Final = (
@@ -71,9 +72,6 @@ class LabTimeline(Timeline):
         self.parent: Timeline | None = None  # where escape returns to
         self.on_leave: Callable[[], None] | None = None  # replaces the return to `parent`
         self.listeners: list[Callable[[], None]] = []  # called after every change
-        # A lesson can limit the footer and the help to what it has introduced; None shows all.
-        self.known_keys: Collection[str] | None = None  # by `Action.key_label`
-        self.known_signs: Collection[str] | None = None  # keys of the tables in `picture.legend`
         self.has_fixed_rules = False
         self.task_instances: Collection[int] = ()  # the instances that a lesson's task names
         self.is_busy = False  # a worker thread is changing the lab
@@ -145,9 +143,19 @@ class LabTimeline(Timeline):
         return len(self.moves) if self.follows else self._move_of(self.selected_seq)
 
     @property
+    def mentions_branches(self) -> bool:
+        """Whether messages may speak of branches."""
+        return True
+
+    @property
+    def rule_name(self) -> str:
+        """The wrong rule as the user is told it; empty under the right rules."""
+        return self.wrong_rule
+
+    @property
     def transcript(self) -> list[tuple[int, str]]:
         """Each move in words, placed before its events."""
-        rules = rules_label(self.wrong_rule)
+        rules = rules_label(self.rule_name)
         from paxos_engine.lab.narration import describe_move  # noqa: PLC0415 - slow to import
 
         moves = map(describe_move, self.moves[: self.move_number])
@@ -308,6 +316,15 @@ class LabTimeline(Timeline):
     def _moment_of(self, rows: list[Row], at: int) -> int:
         """Return the row's cursor `seq`, within its first move, while its messages are held."""
         return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
+
+
+def as_lesson(timeline: Timeline) -> LessonTimeline | None:
+    """Return `timeline` if it belongs to a lesson. Other runs do not import the course."""
+    if not isinstance(timeline, LabTimeline):
+        return None
+    from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
+
+    return timeline if isinstance(timeline, LessonTimeline) else None
 
 
 def welcome(lab: Lab) -> str:

@@ -23,7 +23,7 @@ from tests.work_budget import one_in
 
 SOLUTIONS = {
     "two-phases": (". . . . . . . . . . . .", ""),
-    "majority": ("1 > > >", ""),
+    "majority": ("l > > l >", ""),
     "overlap": ("right right . up . down . up up .", "keeps waiting"),
     "adopt": ("> T > > >", "L2 proposes X in #1"),
     "replace": ("l > > >", ""),
@@ -60,8 +60,11 @@ def text(console: LabDriver) -> str:
 
 async def read_introduction(console: LabDriver) -> None:
     """Turn the pages and answer the questions, up to the task."""
-    while "Task:" not in text(console):
-        await console.keys("1" if "answer with" in text(console) else "enter")
+    for _ in range(20):
+        if "Task:" in text(console):
+            return
+        await console.keys("1" if "Answer with" in text(console) else "enter")
+    pytest.fail(f"the task does not begin:\n{console.screen()}")
 
 
 @pytest.mark.parametrize("name", one_in(5, [each.scenario.id for each in COURSE.lessons]))

@@ -12,6 +12,7 @@ from paxos_tui.picture.parts import text_of
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline, Timeline
 from tests.tui.driving import timeline_of
+from tests.tui.test_lesson_session import at_task
 
 LIVE = " s submit  w load  1-5 fail acceptor  p primary  a adversary  ? help  q quit"
 
@@ -65,7 +66,6 @@ def test_every_footer_fits_and_ends_with_help_and_quit() -> None:
             assert "   " not in text
 
 
-def test_the_footer_of_a_lab_can_be_limited_to_known_keys() -> None:
-    lab = LabTimeline(Lab())
-    lab.known_keys = {".", "backspace"}
-    assert footer(lab) == " . deliver  bksp undo  ? help  q quit"
+def test_the_footer_of_a_lesson_has_only_the_keys_that_are_introduced() -> None:
+    expected = " . deliver  H hint  V solution  U all lessons  ? help  q quit"
+    assert footer(at_task("1").timeline) == expected

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.lab import Lab
 from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.screens.footer_actions import Mode
@@ -13,9 +12,9 @@ from paxos_tui.console.widgets.paint import COLOURS, PAINTS
 from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from tests.tui.driving import open_run, timeline_of
+from tests.tui.test_lesson_session import at_task
 
 
 def rows(timeline: Timeline, page: str, glyphs: Glyphs = GLYPHS) -> list[tuple[str, str]]:
@@ -62,11 +61,10 @@ def test_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
     assert {*COLOURS.values()} <= {meaning for _, meaning in found}
 
 
-def test_the_help_of_a_lab_can_be_limited_to_known_keys_and_signs() -> None:
-    lab = LabTimeline(Lab())
-    lab.known_keys, lab.known_signs = {".", "l"}, {"lost", "X?"}
-    assert [key for key, _ in rows(lab, "start")] == ["arrows", ".", "l"]
-    assert [sign for sign, _ in rows(lab, "signs")] == [GLYPHS.lost, "X?"]
+def test_the_help_of_a_lesson_has_only_the_keys_and_signs_that_are_introduced() -> None:
+    first, second = at_task("1").timeline, at_task("2").timeline
+    assert [key for key, _ in rows(first, "keys")][:3] == [".", "H", "V"]
+    assert {sign for sign, _ in {*rows(second, "signs")} - {*rows(first, "signs")}} == {GLYPHS.lost}
 
 
 def test_no_sign_and_no_colour_is_left_out() -> None:

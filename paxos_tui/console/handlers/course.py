@@ -123,8 +123,6 @@ class CourseHandler(Handler):
         if self.main.lesson.has_more:
             self.main.lesson.show_more()
             self.main.redraw()
-        elif session.stage is Stage.TASK:
-            self.hint()  # only a click on the heading gets here
         elif session.is_finished:
             self.skip()
         elif session.choices and not session.marked:

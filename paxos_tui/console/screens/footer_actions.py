@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from enum import Enum, auto
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
-from paxos_tui.console.restrictions import FOREIGN_FAULTS, is_key_known, refusal
+from paxos_tui.console.restrictions import FOREIGN_FAULTS, refusal
 from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.picture.status import failed_primary
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lesson
 from paxos_tui.timeline.timeline import Timeline
+
+if TYPE_CHECKING:
+    from paxos_tui.course.session import LessonSession
 
 # Each table maps keys to labels, most important first: a narrow footer drops the last ones.
 _CLUSTER: Final = {
@@ -61,8 +65,9 @@ _LAB: Final = {
 _LESSON_TASK: Final = {
     **{key: _LAB[key] for key in (".", ">", "l", "T", "backspace")},
     "H": "hint",
+    "V": "solution",
     "U": "all lessons",
-    **{key: label for key, label in _LAB.items() if key != "S"},
+    **{key: _LAB[key] for key in ("L", "s", "p", "enter")},
 }
 _LESSON_PAGE: Final = {"enter": "continue", "backspace": "back", "U": "all lessons"}
 
@@ -79,37 +84,31 @@ class Mode(Enum):
     CLUSTER = auto()
     RECORDING = auto()
     LAB = auto()
-    LESSON_TASK = auto()
-    LESSON_PAGE = auto()
 
 
 _TABLES: Final = {
     Mode.CLUSTER: (_CLUSTER, _USUAL_ACTIONS),
     Mode.RECORDING: (_RECORDING, _USUAL_ACTIONS),
     Mode.LAB: (_LAB, _LAB_ACTIONS),
-    Mode.LESSON_TASK: (_LESSON_TASK, _LAB_ACTIONS),
-    Mode.LESSON_PAGE: (_LESSON_PAGE, _PAGE_ACTIONS),
 }
 
 
 def mode_of(timeline: Timeline) -> Mode:
     """Return which keys apply to `timeline`."""
     if isinstance(timeline, LabTimeline):
-        from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
-
-        if not isinstance(timeline, LessonTimeline):
-            return Mode.LAB
-        return Mode.LESSON_PAGE if timeline.is_reading else Mode.LESSON_TASK
+        return Mode.LAB
     can_change = timeline.is_live and not refusal(timeline, "submit.one")
     return Mode.CLUSTER if can_change else Mode.RECORDING
 
 
 def footer_actions(timeline: Timeline) -> list[FooterEntry]:
     """Return the footer's entries from left to right."""
-    mode = mode_of(timeline)
-    labels, actions = _TABLES[mode]
+    lesson = as_lesson(timeline)
+    labels, actions = (
+        _TABLES[mode_of(timeline)] if lesson is None else _lesson_tables(lesson.session)
+    )
     last = {"?": "help", "q": "quit"}
-    if timeline.violation and mode is not Mode.LESSON_PAGE:
+    if timeline.violation and lesson is None:
         last = {"!": "violation", **last}
     switched_on = _switched_on(timeline)
     return [
@@ -122,7 +121,7 @@ def footer_actions(timeline: Timeline) -> list[FooterEntry]:
             is_pinned=key in last,
         )
         for key, label in (*labels.items(), *last.items())
-        if is_offered(timeline, mode, key)
+        if is_offered(timeline, key)
     ]
 
 
@@ -132,17 +131,29 @@ def shown_key(timeline: Timeline, key: str) -> str:
     return f"1-{count}" if key == "1" and count > 1 else key
 
 
-def is_offered(timeline: Timeline, mode: Mode, key: str) -> bool:
+def is_offered(timeline: Timeline, key: str) -> bool:
     """Return whether the footer and the first page of the help may name `key` in this run."""
     if isinstance(timeline, LabTimeline):
         is_unused = (timeline.is_single and key in ("s", "p")) or (
             timeline.has_fixed_rules and key in ("R", "B")
         )
-        return mode is Mode.LESSON_PAGE or (not is_unused and is_key_known(timeline, key))
+        return not is_unused
     if key == "R":
         return timeline.story is not None and bool(timeline.story.scenario.wrong_rule)
     action = _USUAL_ACTIONS.get(key)
     return action is None or refusal(timeline, action.name) in ("", FOREIGN_FAULTS)
+
+
+def _lesson_tables(session: LessonSession) -> tuple[Mapping[str, str], Mapping[str, Action]]:
+    if session.choices:
+        return {key: label for key, label in _LESSON_PAGE.items() if key != "enter"}, _PAGE_ACTIONS
+    if not session.can_move:
+        return _LESSON_PAGE | {"enter": session.next_step}, _PAGE_ACTIONS
+    omitted = session.hidden_keys | ({"H", "V", "enter"} if session.is_solved else set())
+    labels = {key: label for key, label in _LESSON_TASK.items() if key not in omitted}
+    if session.is_solved:
+        return {"enter": session.next_step, **labels}, _LAB_ACTIONS | {"enter": PROCEED}
+    return labels, _LAB_ACTIONS
 
 
 def _switched_on(timeline: Timeline) -> set[str]:

@@ -8,12 +8,14 @@ from typing import Final, NamedTuple
 
 from paxos_tui.console.actions import ACTIONS, CHART, NAVIGATION_KEYS, SECTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
-from paxos_tui.console.restrictions import help_text, is_sign_known
+from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.footer_actions import Mode, is_offered, mode_of, shown_key
 from paxos_tui.console.widgets.paint import COLOURS
+from paxos_tui.course import guide
+from paxos_tui.course.session import LessonSession
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import Glyphs, Part
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lesson
 from paxos_tui.timeline.timeline import Timeline
 
 INTRO: Final = (
@@ -42,11 +44,6 @@ _MOVES: Final = {
     "T": "Make another leader take over",
     "backspace": "Undo the last move",
     "space": "Deliver everything until all commands are answered",
-}
-_LESSON: Final = {
-    "H": "Show the next hint",
-    "V": "Play the solution",
-    "U": "List all lessons",
 }
 MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
     Mode.CLUSTER: {
@@ -84,14 +81,6 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         "escape": "Leave the lab",
         ":": _LOOKING[":"],
     },
-    Mode.LESSON_TASK: {**_MOVES, "enter": "Explain the selected message", **_LESSON},
-    Mode.LESSON_PAGE: {
-        "enter": "Go to the next page",
-        "backspace": "Go to the previous page",
-        "digits": "Answer a question",
-        "J": "Jump to the next lesson",
-        "U": _LESSON["U"],
-    },
 }
 """The keys of the first page, most important first. It shows the first twelve that apply."""
 
@@ -99,8 +88,6 @@ _PLACES: Final = {
     Mode.CLUSTER: "a running cluster",
     Mode.RECORDING: "looking at a run",
     Mode.LAB: "the lab",
-    Mode.LESSON_TASK: "this task",
-    Mode.LESSON_PAGE: "a lesson",
 }
 
 
@@ -118,7 +105,24 @@ def help_pages(timeline: Timeline, glyphs: Glyphs) -> dict[str, list[Section]]:
         "all keys": _all_keys(timeline),
         "signs": _signs(timeline, glyphs),
     }
+    if (lesson := as_lesson(timeline)) is not None:
+        own = _lesson_pages(lesson.session)
+        pages = own if lesson.session.hidden else own | {"all keys": pages["all keys"]}
     return {name: [each for each in sections if each.rows] for name, sections in pages.items()}
+
+
+def _lesson_pages(session: LessonSession) -> dict[str, Iterator[Section]]:
+    """Return the keys and signs that the course has introduced, those of this page first."""
+    reading, task, signs = (
+        _key_section(title, (each[:2] for each in guide.introduced(entries, session.hidden)))
+        for title, entries in (
+            ("keys while you read", guide.PAGE_KEYS),
+            ("keys in a task", guide.TASK_KEYS),
+            ("signs and words so far", guide.SIGNS),
+        )
+    )
+    keys = (task, reading) if session.can_move else (reading, task)
+    return {"keys": iter(keys), "signs": iter([signs])}
 
 
 def _start(timeline: Timeline) -> Iterator[Section]:
@@ -127,7 +131,7 @@ def _start(timeline: Timeline) -> Iterator[Section]:
     keys = [
         (shown_key(timeline, key), text)
         for key, text in MAIN_KEYS[mode].items()
-        if is_offered(timeline, mode, key)
+        if is_offered(timeline, key)
     ]
     yield _key_section(f"keys for {_PLACES[mode]}", keys[:MAX_MAIN_KEYS])
 
@@ -160,17 +164,13 @@ def _key_section(title: str, keys: Iterable[tuple[str, str]]) -> Section:
 
 def _signs(timeline: Timeline, glyphs: Glyphs) -> Iterator[Section]:
     drawn = [
-        (Part(getattr(glyphs, name), paint), meaning)
-        for name, (paint, meaning) in LEGEND.items()
-        if is_sign_known(timeline, name)
+        (Part(getattr(glyphs, name), paint), meaning) for name, (paint, meaning) in LEGEND.items()
     ]
     yield Section("signs", drawn)
     heads = {**HEADINGS["heads"], **{word: status(word) for word in STATUS}}
     for title, table in (("words", NOTATION), ("under the name of a node", heads)):
-        known = [word for word in table if is_sign_known(timeline, word)]
-        yield Section(title, [(Part(word, "strong"), table[word]) for word in known])
+        yield Section(title, [(Part(word, "strong"), text) for word, text in table.items()])
     if not isinstance(timeline, LabTimeline):
         yield Section("activity", activity_legend(glyphs))
-    if is_sign_known(timeline, "colours"):
-        sample = 3 * glyphs.knows
-        yield Section("colours", [(Part(sample, paint), text) for paint, text in COLOURS.items()])
+    sample = 3 * glyphs.knows
+    yield Section("colours", [(Part(sample, paint), text) for paint, text in COLOURS.items()])

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import ClassVar, Final
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import events, on
 from textual.app import ComposeResult
@@ -29,7 +30,7 @@ from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import Instances, NodeTable
 from paxos_tui.console.widgets.lab_panes import AcceptorPane, BranchPane, MovePane, RemarkPane
 from paxos_tui.console.widgets.ladder import LadderPane
-from paxos_tui.console.widgets.lesson_pane import LessonPane
+from paxos_tui.console.widgets.lesson_pane import CastPane, LessonPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
 from paxos_tui.console.widgets.message_log import MessageLogPane
@@ -43,8 +44,11 @@ from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, lay_out_overview, ordered
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lesson
 from paxos_tui.timeline.timeline import Timeline
+
+if TYPE_CHECKING:
+    from paxos_tui.course.session import LessonTimeline
 
 MIN_SIZE: Final = (60, 16)
 """Minimum usable terminal size, as (columns, rows)."""
@@ -114,6 +118,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
+        self._lesson_classes: set[str] = set()
         self._columns: Columns | None = None
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top, self._heads, self._instances = (
@@ -128,7 +133,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         )
         self.acceptors, self.choices, self.remark = AcceptorPane(), ChoicePane(), RemarkPane()
         self.last_move = MovePane()
-        self.lesson = LessonPane()
+        self.lesson, self._cast = LessonPane(), CastPane()
         self.branches = BranchPane("branches")
         self._code, self._code_summary = CodePane("code"), CodeSummary()
         self._lists: dict[str, LineTable] = {
@@ -156,6 +161,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         yield self._top
         with Vertical(id="body"):
             with Vertical(id="picture"):
+                yield self._cast
                 with Horizontal(id="overview"):
                     yield self._heads
                     yield self._activity
@@ -241,14 +247,20 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """
         self._timeline, self._notes = timeline, notes
         view = timeline.view
-        columns = self._columns = self._lay_out_columns(timeline)
+        lesson, columns = as_lesson(timeline), self._lay_out_columns(timeline)
+        if lesson is not None and not lesson.shows_instances:
+            columns = replace(columns, has_times=False)
+        self._columns = columns
         view_changed = (timeline.follows, view) != self._seen
         self._seen = (timeline.follows, view)
         lab = timeline if isinstance(timeline, LabTimeline) else None
         self.ladder.shows_elections = self._heads.shows_elections = not timeline.is_single
         self._show_lab(lab, columns)
-        self._top.show(timeline, columns.hidden)
-        self._heads.show(view, columns, self.selected_node, self.glyphs)
+        if lesson is None:
+            self._top.show(timeline, columns.hidden)
+        self._show_lesson(lesson, columns)
+        is_selecting = lesson is None or lesson.shows_selection or self.selected_node != "L1"
+        self._heads.show(view, columns, self.selected_node if is_selecting else "", self.glyphs)
         self._activity.show(timeline)
         self._gap_summary.show(timeline)
         self._instances.columns = columns
@@ -301,23 +313,48 @@ class MainScreen(UsesLatestSize, Screen[None]):
             if self._active == "code" and not has_code:
                 self.activate("ladder")
             self.call_after_refresh(self.redraw)
-        lesson = None
         if lab is not None:
-            from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
-
             picked = self._instances.instance_at_cursor if self._active == "instances" else None
             self.acceptors.show(lab, columns, picked)
             self.last_move.show(lab, columns)
             self.choices.show(lab, columns)
             self.remark.show(lab.remark)
             self._code_summary.show(lab)
-            lesson = lab if isinstance(lab, LessonTimeline) else None
-        self.set_class(lesson is not None, "-lesson")
-        if self.has_class("-reading") != (lesson is not None and lesson.is_reading):
-            self.toggle_class("-reading")
-            self.call_after_refresh(self.redraw)
+
+    def _show_lesson(self, lesson: LessonTimeline | None, columns: Columns) -> None:
+        """Hide what the course has not introduced, and give a page the room that it needs."""
+        classes: set[str] = set()
+        self.ladder.legend = lesson.log_legend if lesson is not None else None
+        self._status.shows_cluster = lesson is None or lesson.shows_status
         if lesson is not None:
-            self.lesson.show(lesson.session)
+            self._top.show_lesson(lesson)
+            self._cast.show(lesson, columns)
+            has_log = lesson.shows_log
+            if lesson.is_reading and self.is_ladder_active:
+                rows = len(self.ladder.rows(lesson)) if has_log else 0
+                has_log = self.lesson.show_page(lesson.session, self._page_room(), rows)
+            else:
+                self.lesson.show_task(lesson.session)
+            states = {
+                "-lesson": True,
+                "-reading" if lesson.is_reading else "-task": True,
+                "-no-log": not has_log,
+                "-no-state": not lesson.shows_node_state,
+                "-no-standing": not lesson.shows_standing,
+                "-no-table": not lesson.shows_instances,
+            }
+            classes = {name for name, holds in states.items() if holds}
+        if classes != self._lesson_classes:
+            self.update_classes({name: name in classes for name in classes | self._lesson_classes})
+            self._lesson_classes = classes
+            self.call_after_refresh(self.redraw)
+
+    def _page_room(self) -> int:
+        """Return the lines that a lesson's page shares with the message log."""
+        panes = (*self.query_one("#picture").children, *self.children)
+        shared = (self.ladder, self.lesson, self.query_one("#body"))
+        fixed = (pane for pane in panes if pane.display and pane not in shared)
+        return self.size.height - sum(pane.outer_size.height for pane in fixed)
 
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
         nodes = ordered(timeline.header, timeline.senders)

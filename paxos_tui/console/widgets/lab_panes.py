@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from textual import events
@@ -94,6 +95,8 @@ class BranchPane(LineTable):
     def fingerprint(self, view: ClusterView) -> object:
         """Return the rows, which are few."""
         branches = self.timeline.branches if self.timeline else ()
+        if self.timeline and self.timeline.has_fixed_rules and self.timeline.wrong_rule:
+            branches = [replace(each, wrong_rule=self.timeline.rule_name) for each in branches]
         self._rows = [(branch.name, line) for branch in branches for line in _describe(branch)]
         if len(branches) == 1:
             hint = Part("  Undo a move and make another to start a second branch.", "dim")

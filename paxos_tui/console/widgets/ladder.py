@@ -53,6 +53,7 @@ class LadderPane(Drawn, can_focus=True):
 
     in_lab = False
     shows_elections = True
+    legend: str | None = None  # replaces the usual signs and keys in the heading
     filter_text = ""
     cleared_seq = 0  # rows up to this event are hidden
     glyphs: Glyphs = GLYPHS
@@ -133,6 +134,7 @@ class LadderPane(Drawn, can_focus=True):
             columns,
             self.size,
             wanted,
+            self.legend,
         )
 
     def on_resize(self) -> None:
@@ -274,13 +276,13 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         legend, hint = f"only rows with: {visible(pane.filter_text, 30)}", "escape shows all"
     elif pane.cleared_seq:
         legend, hint = "cleared", "escape shows all"
+    elif pane.legend is not None:
+        legend, hint = pane.legend, ""
     else:
         panes = ["branches"] if pane.in_lab else []
-        # Lessons on a single instance come before those that explain these panes.
-        if pane.shows_elections or not pane.screen.has_class("-lesson"):
-            if pane.screen.has_class("-single", "-low"):
-                panes.append("instance table")
-            panes += ["gap filling", "heartbeats"] if pane.in_lab else []
+        if pane.screen.has_class("-single", "-low"):
+            panes.append("instance table")
+        panes += ["gap filling", "heartbeats"] if pane.in_lab else []
         for parts in (
             (legend, hint),
             (legend, "enter explains"),

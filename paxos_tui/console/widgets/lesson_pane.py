@@ -1,46 +1,49 @@
-"""The pane with a lesson's text, its question or its task."""
+"""The panes of a lesson: its text, and the nodes before their state is introduced."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from textual import events
 
+from paxos_engine.scenarios.single import VALUES
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
-from paxos_tui.picture.parts import Part
-from paxos_tui.prose import prose_width, readable, wrap_prose
+from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.parts import Canvas, Part
+from paxos_tui.prose import wrap_prose
 from paxos_tui.text import Quoted
 
 if TYPE_CHECKING:
     from paxos_tui.course.pages import Paragraph
     from paxos_tui.course.session import LessonSession
+    from paxos_tui.timeline.timeline import Timeline
 
 MAX_TEXT_WIDTH: Final = 100
 """Longer lines are hard to read."""
 
-RESERVED_LINES: Final = 10
-"""The lines of the screen that a long text leaves to the rest."""
+PAGE_MARGIN: Final = 3
+"""The cells on each side of a page that is only read."""
 
+RESERVED_LINES: Final = 12
+"""The lines of the screen that a long text leaves to the rest during a task."""
 
-def _prompt(session: LessonSession) -> str:
-    if session.choices:
-        return f"answer with 1 to {len(session.choices)}"
-    return "H hint  V solution" if session.stage.name == "TASK" else f"enter: {session.next_step}"
+MIN_LOG_LINES: Final = 3
+"""With less room than this, a page is shown without the message log."""
+
+MORE: Final = "Press Enter for more."
 
 
 class LessonPane(Drawn):
-    """Shows the title, what to press, and the text. A long text comes in several parts."""
+    """Shows the text of a page or a task. A long text comes in several parts."""
 
-    _heading: tuple[Part, ...] = ()
     _lines: Sequence[Paragraph] = ()
     _content: object = None
     _top = 0
-
-    @property
-    def _max_lines(self) -> int:
-        return max(1, self.screen.size.height - RESERVED_LINES)
+    _max_lines = 1
+    _margin = Part("")
+    _is_quoted = True
 
     @property
     def has_more(self) -> bool:
@@ -48,42 +51,99 @@ class LessonPane(Drawn):
         return self._top + self._max_lines < len(self._lines)
 
     def show_more(self) -> None:
-        """Go to the next part of a long text."""
-        self._top += self._max_lines
+        """Go to the next part of a long text; its last line was covered by the prompt."""
+        self._top += self._max_lines - 1
 
-    def show(self, session: LessonSession) -> None:
-        """Paint the current page."""
-        width = max(20, min(MAX_TEXT_WIDTH, self.screen.size.width - 3))
-        paragraphs = [*session.paragraphs()]
-        if (paragraphs, width) != self._content:
-            self._content, self._top = (paragraphs, width), 0
-            self._lines = [
-                paragraph._replace(text=line)
-                for paragraph in paragraphs
-                for line in wrap_prose(paragraph.text, width)
-            ]
-        prompt = f" {'enter: more' if self.has_more else _prompt(session)} "
-        title = readable(session.lesson.scenario.title, width - len(prompt) - 1)
-        gap = " " * (width - prose_width(title) - len(prompt))
-        self._heading = (Part(title, "primary"), Part(gap), Part(prompt, "title"))
-        self.styles.height = 1 + min(self._max_lines, len(self._lines))
+    def show_task(self, session: LessonSession) -> None:
+        """Paint the text in as few lines as possible, below the picture."""
+        self._margin = Part("┃ ", "primary")
+        self._lay_out(session, self.screen.size.height - RESERVED_LINES, is_page=False)
+        self.styles.height = min(self._max_lines, len(self._lines))
         self.refresh_changed()
 
-    def _line_at(self, y: int) -> tuple[str, str, int]:
-        """Return the text, paint and answer number of a line."""
-        index = self._top + y - 1
-        return self._lines[index][:3] if y > 0 and index < len(self._lines) else ("", "plain", 0)
+    def show_page(self, session: LessonSession, room: int, log_rows: int) -> bool:
+        """Paint a page to read, and return whether it leaves lines for the message log.
+
+        Args:
+            session: the lesson.
+            room: the lines that the text shares with the log. The text comes first.
+            log_rows: the rows of the log, without its heading.
+        """
+        self._margin = Part(" " * PAGE_MARGIN)
+        self._lay_out(session, room, is_page=True)
+        left = min(log_rows + 1, room - len(self._lines))
+        has_log = log_rows > 0 and left >= min(log_rows + 1, MIN_LOG_LINES)
+        self.styles.height = max(self._max_lines - left * has_log, 1)
+        self.refresh_changed()
+        return has_log
+
+    def _lay_out(self, session: LessonSession, max_lines: int, *, is_page: bool) -> None:
+        margins = 2 * PAGE_MARGIN if is_page else 3
+        width = max(20, min(MAX_TEXT_WIDTH, self.screen.size.width - margins))
+        paragraphs = [*session.paragraphs()]
+        self._max_lines = max(2, max_lines)
+        # The signs in the built-in text have to follow those of the picture into ASCII.
+        self._is_quoted = not session.course.is_built_in
+        if (paragraphs, width, max_lines) != self._content:
+            self._content, self._top = (paragraphs, width, max_lines), 0
+            self._lines = [*_wrapped(paragraphs, width, is_spaced=is_page)]
+            if len(self._lines) > self._max_lines:
+                self._lines = [line for line in self._lines if line.text]
+
+    def _line_at(self, y: int) -> Paragraph | None:
+        index = self._top + y
+        return self._lines[index] if index < len(self._lines) else None
+
+    def _is_prompt(self, y: int) -> bool:
+        return self.has_more and y == self._max_lines - 1
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return one line."""
-        text, paint, _ = self._line_at(y)
-        parts = (Part(Quoted(text), paint),) if y else self._heading
-        return DrawnLine((Part("┃ ", "primary"), *parts))
+        if self._is_prompt(y):
+            return DrawnLine((self._margin, Part(MORE, "key")))
+        if (line := self._line_at(y)) is None:
+            return DrawnLine()
+        text = Quoted(line.text) if self._is_quoted else line.text
+        return DrawnLine((self._margin, Part(text, line.paint)))
 
     def on_click(self, event: events.Click) -> None:
-        """Give the answer under the mouse; a click on the heading continues."""
-        _, _, answer = self._line_at(event.y)
-        if answer:
-            self.post_message(Do("lesson.answer", answer))
-        elif event.y == 0:
+        """Give the answer under the mouse, or show more of a long text."""
+        if self._is_prompt(event.y):
             self.post_message(Do("lesson.proceed"))
+        elif (line := self._line_at(event.y)) is not None and line.answer:
+            self.post_message(Do("lesson.answer", line.answer))
+
+
+def _wrapped(
+    paragraphs: Sequence[Paragraph], width: int, *, is_spaced: bool
+) -> Iterator[Paragraph]:
+    for paragraph in paragraphs:
+        if is_spaced and not paragraph.is_attached:
+            yield paragraph._replace(text="", answer=0)
+        yield from (paragraph._replace(text=line) for line in wrap_prose(paragraph.text, width))
+
+
+class CastPane(Drawn):
+    """Shows only the names of the nodes, their roles, and what each leader wants."""
+
+    _lines: Sequence[Canvas] = ()
+
+    def show(self, timeline: Timeline, columns: Columns) -> None:
+        """Paint the nodes in their columns."""
+        header, positions = timeline.header, columns.positions
+        _, roles, names, wants = self._lines = [Canvas(columns.width) for _ in range(4)]
+        for role, nodes in (("leaders", header.leaders), ("acceptors", header.acceptors)):
+            if xs := [positions[node] for node in nodes if node in positions]:
+                roles.centre((xs[0] + xs[-1] + 1) // 2, role, "dim")
+        for node, x in positions.items():
+            names.centre(x, node, "strong")
+        if timeline.is_single:
+            wants.write(1, "wants", "dim")
+            for leader, value in zip(header.leaders, VALUES, strict=False):
+                if leader in positions:
+                    wants.centre(positions[leader], value, "accepted")
+        self.refresh_changed()
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one line."""
+        return DrawnLine(tuple(self._lines[y].parts())) if y < len(self._lines) else DrawnLine()

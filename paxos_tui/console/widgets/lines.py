@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from rich.cells import cell_len
 from rich.text import Text
@@ -13,10 +13,14 @@ from paxos_engine.roles.config import USER_CODE
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import active_faults, is_routine, names, standing, status_sentences
+from paxos_tui.prose import readable
 from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 from paxos_tui.timeline.verdict import SafetyVerdict
+
+if TYPE_CHECKING:
+    from paxos_tui.course.session import LessonTimeline
 
 MAX_MESSAGE_LINES: Final = 5
 
@@ -75,10 +79,31 @@ class TopLine(Line):
         parts = [title, *(piece for part in items for piece in (Part("  "), part))]
         self.set_parts([*parts, Part(" " * (max_width - width_of(parts))), verdict])
 
+    def show_lesson(self, lesson: LessonTimeline) -> None:
+        """Show the lesson's number and title, the page or move, and perhaps the verdict."""
+        width, session = self.size.width, lesson.session
+        number = Part(Quoted(f" {lesson.title} "), "title")
+        title = Part(readable(f"  {session.lesson.scenario.title}"), "strong")
+        position = Part(f"  {session.position} ", "dim" if lesson.follows else "doubt")
+        faults = [Part(f" {text} ", "doubt") for text in active_faults(lesson.view)]
+        warning = Part(" WRONG RULE " if lesson.wrong_rule else "", "alarm")
+        right = [*faults, position, warning, Part(" ")]
+        if lesson.shows_verdict and lesson.verdict.violation:
+            right.append(Part(" NOT SAFE ", "alarm"))  # the log has the details
+        elif lesson.shows_verdict:
+            right.append(title_and_verdict("", lesson.verdict, width)[1])
+        for optional in (position, warning, *faults):
+            if width_of([number, *right]) + width_of([title]) > width:
+                right.remove(optional)
+        free = width - width_of([number, *right])
+        title = title._replace(text=readable(title.text, free))
+        self.set_parts([number, title, Part(" " * (free - width_of([title]))), *right])
+
 
 class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
 
+    shows_cluster = True
     _wrapped: Sequence[Sequence[Part]] = ()  # the lines of a message that does not fit in one
 
     def line(self, y: int, width: int) -> DrawnLine:
@@ -121,6 +146,8 @@ class StatusLine(Line):
             message: a transient message that replaces the notes, unless it is empty.
         """
         width = self.screen.size.width - 2  # its own is 0 while the progress line covers it
+        is_moving = isinstance(timeline, LabTimeline) and bool(_lab_advice(timeline))
+        self.set_class(not (self.shows_cluster or message.text or notes or is_moving), "-blank")
         if message.text:
             self._show_message(message, timeline, width)
             return
@@ -136,6 +163,8 @@ class StatusLine(Line):
             first += _lab_advice(timeline)
         if timeline.is_single:
             redundant, others = [], [_single_status(timeline)]
+        if not self.shows_cluster:
+            redundant, others = [], []
         for sentence in [*filter(is_routine, others)]:
             if _width([*first, *redundant, *others]) > width:
                 others.remove(sentence)
@@ -179,7 +208,8 @@ def _lab_position(lab: LabTimeline) -> Part:
 
 def _lab_advice(lab: LabTimeline) -> list[Part]:
     if not lab.follows:
-        return [Part("This is the past: a new move starts a branch. End returns.", "strong")]
+        branch = ": a new move starts a branch" if lab.mentions_branches else ""
+        return [Part(f"This is the past{branch}. End returns.", "strong")]
     if lab.queued_moves:
         left = counted(len(lab.queued_moves), "more move")
         return [Part(f"Playing {left}. Space skips ahead, escape stops.", "strong")]

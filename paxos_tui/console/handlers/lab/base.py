@@ -92,7 +92,7 @@ class LabHandler(JobHandler):
             self.main.close_explanation()
             timeline.sync()
             timeline.remark = timeline.remark or lab.outcome
-            if timeline.branch != branch:
+            if timeline.branch != branch and timeline.mentions_branches:
                 self.dialogs.show_status(f"This is branch {timeline.branch}. Tab lists them all.")
             if then is not None:
                 then(result)

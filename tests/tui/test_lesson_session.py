@@ -1,0 +1,176 @@
+"""What a lesson says: replies, pseudocode, harm, asides and goals, without a screen."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from paxos_engine.lessons.catalog import Course, read_course
+from paxos_engine.scenarios import WRONG_RULES
+from paxos_engine.scenarios.model import Feature
+from paxos_engine.scenarios.wrong_rules.pseudocode import PSEUDOCODE
+from paxos_tui.course.pages import feedback, pseudocode
+from paxos_tui.course.progress import CourseProgress
+from paxos_tui.course.session import LessonSession, Stage
+from tests.tui.command import call
+from tests.tui.test_course import attempt
+from tests.tui.test_learn_cli import COURSE, EXAMPLE
+
+
+def at_task(name: str, course: Course = COURSE) -> LessonSession:
+    session = LessonSession(course, course.find(name), CourseProgress(course))
+    while session.stage is Stage.INTRODUCTION:
+        session.marked = 1
+        session.proceed()
+    return session
+
+
+def play(session: LessonSession, *moves: str) -> None:
+    """Make the moves; by default those of the solution."""
+    for move in moves or [move for _, move in session.lesson.puzzle.solution]:
+        session.timeline.lab.do(move)
+    session.timeline.sync()
+
+
+def said(session: LessonSession) -> str:
+    return " ".join(" ".join(each.text for each in session.paragraphs()).split())
+
+
+def test_every_choice_of_the_course_has_its_own_reply() -> None:
+    steps = [step for lesson in COURSE.lessons for step in lesson.scenario.steps]
+    for prediction in (step.prediction for step in steps if step.prediction):
+        assert len(set(prediction.replies)) == len(prediction.choices)
+        for choice, reply in zip(prediction.choices, prediction.replies, strict=True):
+            shown = {each.text for each in feedback(prediction, choice)}
+            assert shown & set(prediction.replies) == {reply, prediction.replies[0]}
+
+
+def test_every_wrong_rule_has_pseudocode_that_fits_80_columns() -> None:
+    assert PSEUDOCODE.keys() == WRONG_RULES.keys()
+    lesson = COURSE.find("adopt")
+    for name in WRONG_RULES:
+        other = replace(lesson, scenario=replace(lesson.scenario, wrong_rule=name))
+        assert max(len(each.text) for each in pseudocode(other, "wrong", "right")) <= 74, name
+
+
+def test_a_lecturers_lesson_without_the_optional_keys_shows_rule_and_harm() -> None:
+    course = read_course(Path(__file__).parents[1] / "released" / "985a6ea" / "lessons")
+    session, code = at_task("adopt", course), PSEUDOCODE["own-value"]
+    assert not session.hidden
+    assert f"WRONG {code.wrong}" in said(session)
+    assert code.right not in said(session)
+    play(session)
+    assert "The harm: " in said(session)
+    session.proceed()
+    session.proceed()
+    assert "stops you at move 4 of 5" in said(session)
+    assert f"RIGHT {code.right}" in said(session)
+
+
+def test_moves_after_the_goal_keep_the_success_and_are_not_replayed() -> None:
+    session = at_task("adopt")
+    play(session)
+    assert "sold twice" in said(session)
+    play(session, "deliver accepted *->*")
+    assert (session.stage, session.can_move) == (Stage.SOLVED, True)
+    session.proceed()
+    session.proceed()
+    assert "move 4 of 5" in said(session)
+    session.go_back()
+    assert len(session.timeline.moves) == 6
+    session.timeline.lab.rewind(4)
+    session.timeline.sync()
+    assert not session.is_solved
+
+
+def test_a_forbidden_event_after_the_goal_keeps_the_success() -> None:
+    session = at_task("log")
+    play(session)
+    play(session, "run-on")
+    assert session.is_solved
+
+
+def test_a_hidden_rule_is_named_only_after_the_solution() -> None:
+    session = at_task("mystery")
+
+    def names_it() -> list[bool]:
+        exported = " ".join(text for _, text in session.timeline.transcript)
+        listed = call("learn", "--list", "--json").stdout
+        return ["most often" in said(session), "most-common" in exported, "most-common" in listed]
+
+    assert not any(names_it())
+    play(session)
+    assert all(names_it())
+
+
+def test_the_course_ends_by_offering_the_grader() -> None:
+    assert "harder puzzles" in COURSE.find("13").puzzle.outlook
+    session = at_task(COURSE.lessons[-1].scenario.id)
+    play(session)
+    while not session.is_finished:
+        session.proceed()
+    assert "paxos-tui grade --new mine.py" in said(session)
+
+
+def test_a_feature_is_hidden_until_its_step() -> None:
+    first, fifth = COURSE.find("1"), COURSE.find("5")
+    assert COURSE.hidden_at(first, 1) == set(Feature)
+    assert COURSE.hidden_at(fifth, 2) - COURSE.hidden_at(fifth, 3) == {Feature.BRANCHES}
+    assert not COURSE.hidden_at(COURSE.lessons[-1], 0)
+
+
+def test_a_violation_in_another_instance_does_not_meet_the_goal() -> None:
+    lab = attempt(
+        "no-op",
+        "deliver accept L1->*; deliver accepted *->*; submit Z at L1; deliver accept L1->*; "
+        "lose accepted *->*; submit W at L1; deliver accept L1->*; deliver accepted *->*; "
+        "fail L1; claim L2; deliver prepare L2->*; deliver promise *->L2; deliver accept L2->*",
+    )
+    assert [*lab.checker.agreement.disputed] == [4]
+    assert [check.text for check in COURSE.find("no-op").unmet(lab)] == [
+        "the violation is in instance 2"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("name", "dead_end", "way_out"),
+    [
+        (
+            "replace",
+            "deliver prepare L2->*; deliver promise *->L2",
+            "claim L2; deliver prepare L2->A2,A3; deliver promise *->L2",
+        ),
+        (
+            "highest",
+            "deliver promise *->L1",
+            "claim L1; deliver prepare L1->*; deliver promise A3->L1; deliver promise *->L1",
+        ),
+    ],
+)
+def test_an_aside_is_withdrawn_once_it_is_untrue(name: str, dead_end: str, way_out: str) -> None:
+    assert "Go back" in COURSE.find(name).aside(attempt(name, dead_end))
+    assert not COURSE.find(name).aside(attempt(name, f"{dead_end}; {way_out}"))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "complaint"),
+    [
+        ("replies = [", 'replies = ["One more.", ', "one for each of the 2 choices"),
+        ("ask = ", 'introduces = ["mesage log"]\nask = ', "message log"),
+        ("hints = ", 'rule = ["a"]\nhints = ', "brings its own pseudocode"),
+        ("hints = ", 'rule = ["a", "b", "c", "d"]\nunder = "right"\nhints = ', "at most 3 lines"),
+        ("hints = ", 'hide_rule = true\nunder = "right"\nhints = ', "under a wrong rule"),
+        ("goal = {", "goal = { in_instance = 1,", "needs violates"),
+    ],
+)
+def test_a_mistake_in_an_optional_key_names_its_line(
+    tmp_path: Path, old: str, new: str, complaint: str
+) -> None:
+    file, line = tmp_path / "a.toml", EXAMPLE.partition(old)[0].count("\n") + 1
+    file.write_text(EXAMPLE.replace(old, new))
+    code, output, _ = call("learn", str(file), "--check")
+    assert code == 2
+    assert f"{file}:{line}: " in output
+    assert complaint in output
