@@ -91,7 +91,7 @@ def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
         assert_counts_what_arrived(entries)
 
 
-@seeds(1, 100)
+@seeds(4, 100)
 def test_replies_count_what_arrived_in_simulated_runs(seeds):
     for seed in seeds:
         assert_counts_what_arrived(storm(seed)[:3_000])

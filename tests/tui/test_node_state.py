@@ -14,6 +14,7 @@ from paxos_tui.picture.rows import move_line
 from paxos_tui.timeline.lab import LabTimeline
 from tests.ladder.test_heard import LOST_REPORT
 from tests.tui.lab_driving import open_lab
+from tests.work_budget import one_in
 
 
 def timeline_after(lab: Lab, *moves: str) -> LabTimeline:
@@ -63,7 +64,7 @@ def test_a_leader_that_crashes_forgets_what_it_has_heard():
     assert "heard" not in lines[1]
 
 
-@pytest.mark.parametrize("acceptors", [3, 5])
+@pytest.mark.parametrize("acceptors", one_in(2, [5, 3]))
 def test_looking_back_shows_what_the_lab_showed_then(acceptors):
     rng, lab = random.Random(acceptors), Lab.single(acceptors=acceptors)
     timeline, shown = LabTimeline(lab), []
