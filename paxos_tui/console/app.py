@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any, ClassVar, Final
 
@@ -124,7 +125,7 @@ class PaxosApp(PaintingApp):
             run_frame=self.tick,
             index_slice=self._index_new_events,
             is_index_behind=self._is_index_behind,
-            call_later=self.call_later,
+            call_later=self._call_after_others,
         )
         self._garbage = garbage.GarbageCollector()
         self._last_frame = time.monotonic()
@@ -387,6 +388,14 @@ class PaxosApp(PaintingApp):
             home.postpone_checkpoints(self._scheduler.key_waits or self._frame_rate.expects_key)
         if home.is_live:
             home.index_for(INDEX_SECONDS, interrupted=lambda: self._scheduler.key_waits)
+
+    def _call_after_others(self, callback: Callable[[], None]) -> None:
+        """Queue `callback` after a round of the event loop.
+
+        Textual does not return to the loop while a queue has messages, so a chain of `call_later`
+        would keep timers and painting waiting until it ends.
+        """
+        asyncio.get_running_loop().call_soon(self.call_later, callback)
 
     def _is_index_behind(self) -> bool:
         return self.viewer.home.is_live and not self.viewer.home.is_indexed

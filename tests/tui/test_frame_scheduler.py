@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import deque
 from collections.abc import Callable
 
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_tui.console.frame_rate import FrameScheduler
+from tests.tui.driving import open_run
 
 
 class Loop(UiPriority):
@@ -80,3 +82,19 @@ def test_no_slice_is_queued_until_the_key_is_painted() -> None:
     assert loop.drain() == ["pause", "index"]
     loop.scheduler.on_key_painted()
     assert loop.drain() == ["pause", "index", "resume", "index"]
+
+
+async def test_the_event_loop_runs_between_the_slices_of_an_index_that_lags() -> None:
+    async with open_run("fresh") as console:
+        scheduler, loop = console.app._scheduler, asyncio.get_running_loop()
+        order: list[str] = []
+
+        def index_slice() -> None:
+            order.append("slice")
+            loop.call_soon(order.append, "other")
+
+        scheduler._index_slice = index_slice
+        scheduler._is_index_behind = lambda: order.count("slice") < 3
+        scheduler.catch_up()
+        await console.until(lambda: len(order) == 6)
+        assert order == ["slice", "other"] * 3
