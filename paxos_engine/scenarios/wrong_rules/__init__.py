@@ -241,7 +241,7 @@ _ALL: Final = (
     WrongRule(
         "quorum-of-nacks",
         "a leader keeps its number until a majority has refused it",
-        "one refusal is reason enough to try a higher number (S22)",
+        "one nack is reason enough to try a higher number (S22)",
         "liveness",
         Rules(leader=progress.WaitsForAQuorumOfNacks),
     ),
