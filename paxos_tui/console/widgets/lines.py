@@ -70,7 +70,7 @@ class TopLine(Line):
                 signals.append(_rules_badge(timeline.wrong_rule))
         max_width = width - width_of([verdict])
         items = [summary, *signals, *hints]
-        more = Part("…", "doubt")
+        more = Part("…", "fault")
         for optional in (summary, *hints, *signals, more):
             if optional in items and width_of([title, *items]) + 2 * len(items) >= max_width:
                 items.remove(optional)

@@ -59,6 +59,8 @@ class NarrationPane(Drawn):
                     MAX_LINES if height >= TALL_SCREEN else DEFAULT_LINES,
                 )
             outcome = f"{story.outcome} Press i for more."
+            if cell_len(outcome) > width:
+                outcome = story.outcome
         lines = wrap_prose(text, width, max_lines - 1 - bool(outcome))
         body = [Part(line, paint) for line in lines]
         if outcome:
