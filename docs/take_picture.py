@@ -44,7 +44,7 @@ async def leave_gaps(cluster: Cluster, app: PaxosApp) -> None:
     for other in others:
         cluster.faults.cut(leader, other)
     lost = cluster.submit("incr x")
-    await asyncio.sleep(0.02)
+    await asyncio.sleep(0.06)
     cluster.faults.heal()
     for acceptor in cluster.acceptors:
         for other in cluster.leaders:
