@@ -125,6 +125,7 @@ async def test_a_wiped_node_stays_down_and_says_why() -> None:
         assert not console.cluster.is_failed("A5")
 
 
+@pytest.mark.soak
 async def test_without_a_quorum_commands_wait_and_say_why_or_are_given_up(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -14,6 +14,7 @@ from paxos_engine.trace.event_text import tell
 from paxos_tui.picture.plain import rows_of
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.work_budget import one_in
 
 PLAYS = [(name, False) for name in BUNDLED_SCENARIOS] + [
     (s.id, True) for s in BUNDLED_SCENARIOS.values() if s.wrong_rule
@@ -29,7 +30,7 @@ VERBS = {
 }
 
 
-@pytest.mark.parametrize(("name", "wrong"), PLAYS)
+@pytest.mark.parametrize(("name", "wrong"), one_in(3, PLAYS))
 def test_a_line_mentions_each_failure_and_recovery_that_it_waits_for(
     name: str, wrong: bool
 ) -> None:

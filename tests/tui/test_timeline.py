@@ -88,6 +88,7 @@ def under_cursor(console: ConsoleDriver) -> str:
     return row
 
 
+@pytest.mark.soak
 async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text() -> None:
     async with open_run("fresh") as console:
         last = console.app.timeline.cursor.count
