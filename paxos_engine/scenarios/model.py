@@ -34,6 +34,7 @@ class Feature(StrEnum):
     BRANCHES = "branches"
     POWER_CUTS = "power cuts"
     INSTANCES = "instances"
+    INSTANCE_TABLE = "instance table"
     SUBMITTING = "submitting"
     FAILURES = "failures"
 

@@ -67,12 +67,12 @@ SIGNS: Final = (
     Entry("▼ ╎", "A node goes down; it is down", Feature.POWER_CUTS),
     Entry("C1", "A client: it submits commands", Feature.INSTANCES),
     Entry("★", "The primary", Feature.INSTANCES),
-    Entry("◌", "The leader has proposed a value", Feature.INSTANCES),
-    Entry("□", "The acceptor has voted", Feature.INSTANCES),
-    Entry("■", "The leader knows what is chosen", Feature.INSTANCES),
-    Entry("◇", "The leader does not know this instance yet, but a later one", Feature.INSTANCES),
-    Entry("△", "The node holds another value", Feature.INSTANCES),
-    Entry("X?", "X has votes, but no majority under one number", Feature.INSTANCES),
+    Entry("◌", "The leader has proposed a value", Feature.INSTANCE_TABLE),
+    Entry("□", "The acceptor has voted", Feature.INSTANCE_TABLE),
+    Entry("■", "The leader knows what is chosen", Feature.INSTANCE_TABLE),
+    Entry("◇", "The leader knows a later instance, but not this one", Feature.INSTANCE_TABLE),
+    Entry("△", "The node holds another value", Feature.INSTANCE_TABLE),
+    Entry("X?", "X has votes, but no majority under one number", Feature.INSTANCE_TABLE),
 )
 
 

@@ -75,8 +75,13 @@ class LessonTimeline(LabTimeline):
         return Feature.POWER_CUTS not in self.session.hidden
 
     @property
-    def shows_instances(self) -> bool:
-        """Whether the instance table and the times in the log are shown."""
+    def shows_table(self) -> bool:
+        """Whether the instance table is shown."""
+        return not self.is_single and Feature.INSTANCE_TABLE not in self.session.hidden
+
+    @property
+    def shows_times(self) -> bool:
+        """Whether the rows of the log have their times."""
         return not self.is_single and Feature.INSTANCES not in self.session.hidden
 
     @property

@@ -9,6 +9,7 @@ from typing import Final
 import pytest
 
 from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.scenarios.model import Feature
 from paxos_tui.course.session import LessonSession, Stage
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.test_course import SOLUTIONS, lesson
@@ -50,9 +51,9 @@ TERMS: Final = {
 DETOURS: Final = {
     "two-phases": "down . . . . . down down . . . . . . . .",
     "adopt": "T > down > > > >",
-    "disk": "n n n K > r",
+    "disk": "K > r",
     "log": "down . . . . . .",
-    "gap": "p T > > > > down . .",
+    "gap": "p T > > L L .",
 }
 """Moves off the main path. Other lessons deliver and lose whatever is marked."""
 
@@ -82,6 +83,10 @@ async def screens(console: LabDriver, session: LessonSession) -> AsyncIterator[s
     name = session.lesson.scenario.id
     for key in DETOURS.get(name, ". l > > > >").split():
         yield await press(key)
+    for feature, key in ((Feature.EXPLANATIONS, "enter"), (Feature.BRANCHES, "tab")):
+        if feature not in session.hidden:
+            yield await press(key)
+            await press("escape")
     await console.keys("backspace " * len(session.timeline.moves))
     for _ in session.lesson.puzzle.hints:
         yield await press("H")

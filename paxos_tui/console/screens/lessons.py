@@ -10,7 +10,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 from textual.screen import ModalScreen
-from textual.widgets import OptionList
+from textual.widgets import OptionList, Static
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
@@ -24,8 +24,10 @@ TITLE_WIDTH: Final = 36
 MAX_QUESTION_WIDTH: Final = 300
 
 FINISHED: Final = (
-    "You have finished the course. Now write Paxos yourself: paxos-tui grade --new mine.py."
-    " Or try paxos-tui lab for your own experiments, and paxos-tui for a running cluster."
+    "You have finished the course. Next:\n"
+    "  paxos-tui grade --new mine.py   write Paxos yourself, and have it tested\n"
+    "  paxos-tui lab                   make your own experiments\n"
+    "  paxos-tui                       watch a running cluster"
 )
 
 
@@ -59,7 +61,7 @@ class LessonsScreen(ClosesOnce, ModalScreen[Lesson | None]):
             yield self._list
             yield self._question
             if done == len(self._lessons):
-                yield QuotedText(FINISHED)
+                yield Static(FINISHED, id="finished", markup=False)
 
     @on(OptionList.OptionHighlighted)
     def _show_question(self) -> None:

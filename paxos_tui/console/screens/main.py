@@ -86,6 +86,7 @@ PANES: Final = ("ladder", "instances", *SIDE)
 """All panes, in tab order."""
 
 LAB_SIDE: Final = {"branches": "branches", **SIDE}
+COURSE_SIDE: Final = {"branches": "branches"}
 LAB_PANES: Final = ("ladder", "branches", *PANES[1:])
 
 CODE_SIDE: Final = {"code": "your code", **LAB_SIDE}
@@ -221,6 +222,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
         return LAB_PANES if self.has_class("-lab") else PANES
 
     @property
+    def _is_in_course(self) -> bool:
+        """Whether the built-in course is shown, which does not introduce the other lists."""
+        lesson = as_lesson(self._timeline) if self._timeline is not None else None
+        return lesson is not None and lesson.session.course.is_built_in
+
+    @property
     def is_ladder_active(self) -> bool:
         """Whether the arrow keys belong to the ladder, and in the lab to the choices below it."""
         return self._active == "ladder" and not self.why.has_focus
@@ -248,7 +255,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline, self._notes = timeline, notes
         view = timeline.view
         lesson, columns = as_lesson(timeline), self._lay_out_columns(timeline)
-        if lesson is not None and not lesson.shows_instances:
+        if lesson is not None and not lesson.shows_times:
             columns = replace(columns, has_times=False)
         self._columns = columns
         view_changed = (timeline.follows, view) != self._seen
@@ -308,7 +315,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self._heads.shows_phases = not has_code
             self.set_class(lab is not None, "-lab")
             self.ladder.in_lab = lab is not None
-            self._tabs.set_names(CODE_SIDE if has_code else LAB_SIDE if lab else SIDE)
+            side = CODE_SIDE if has_code else LAB_SIDE if lab else SIDE
+            self._tabs.set_names(COURSE_SIDE if self._is_in_course else side)
             self._bring_to_front("code" if has_code else "branches" if lab else "node")
             if self._active == "code" and not has_code:
                 self.activate("ladder")
@@ -341,7 +349,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 "-no-log": not has_log,
                 "-no-state": not lesson.shows_node_state,
                 "-no-standing": not lesson.shows_standing,
-                "-no-table": not lesson.shows_instances,
+                "-no-table": not lesson.shows_table,
             }
             classes = {name for name, holds in states.items() if holds}
         if classes != self._lesson_classes:
@@ -440,6 +448,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def action_pane(self, step: int) -> None:
         """Activate the next or previous pane."""
         panes = self.panes
+        if self._is_in_course and self._active in (short := ("ladder", *COURSE_SIDE)):
+            panes = short
         self.activate(panes[(panes.index(self._active) + step) % len(panes)])
 
     def activate(self, name: str) -> None:
