@@ -60,7 +60,8 @@ class Bounds:
         numbers: how many proposal numbers both proposers may use together.
         progress: whether to test in each state that a proposer can still learn a value.
         lost_attempt: whether L1 begins with an attempt of which everything is lost.
-        drops_stale: whether to drop the kinds of stale answer that have had no effect so far.
+        drops_stale: whether to drop the kinds of stale answer that have had no effect so far,
+            and the nacks that their acceptor would not send again.
     """
 
     acceptors: int
@@ -311,6 +312,8 @@ class ExhaustiveSearch:
     def _with_echoes(self, acceptor: int, inbox: int) -> int:
         state, sent = self._nodes[acceptor]
         echoes = ((to, m) for (to, _), answers in self._echoes(state, inbox) for m in answers)
+        if self._bounds.drops_stale:  # or the nacks would record each acceptor's whole history
+            sent = frozenset(each for each in sent if each[1][0] != "nack")
         kept = (each for each in sent.union(echoes) if self._matters(each, inbox))
         return self._node(state, frozenset(kept))
 

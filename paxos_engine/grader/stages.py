@@ -73,7 +73,7 @@ class Grade:
         story: the shortened story of the fault, if there is one.
         error: a failure of the code without a story, such as one in the first `__init__`.
         limit: why the search is incomplete, or empty.
-        dropped: the kinds of stale answer that the last stage left out.
+        dropped: the answers that the last stage left out.
     """
 
     searched: list[Searched] = field(default_factory=list)
@@ -131,7 +131,9 @@ def _search(
     if stage.bounds.drops_stale and not result.dropped:
         kinds = [k for k in STALE_ANSWERS if program.has_on_nack or "nack" not in k]
         dropped = [STALE_ANSWERS[kind] for kind in kinds if kind not in heeded]
-        result.dropped = listed(dropped) if dropped else ""
+        reasons = [f"{listed(dropped)}, which had no effect with 2"] if dropped else []
+        reasons += ["nacks that an acceptor would no longer send"] * program.has_on_nack
+        result.dropped = ", and ".join(reasons)
     search, story = ExhaustiveSearch(program, stage.bounds, heeded), None
     try:
         search.run(lambda done, known: report(stage, done, known))

@@ -131,9 +131,7 @@ class GradeReport:
             " crashes, and with lost, late and repeated messages."
         )
         if self.grade.dropped:
-            text += (
-                f" With 3 numbers, {self.grade.dropped} were left out: they had no effect with 2."
-            )
+            text += f" With 3 numbers, it left out {self.grade.dropped}."
         yield from _wrapped("", f"{text} This is no proof for larger clusters or longer runs.")
 
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
