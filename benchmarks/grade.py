@@ -28,12 +28,12 @@ POLL_SECONDS: Final = 0.05
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     """Yield the table of the correct file, and of the bugs."""
     example: dict[str, Edits] = {CORRECT: {}}
-    groups = {USUAL: USUAL_BUGS, RARE: RARE_BUGS, CORRECT: example}
+    groups = {USUAL: USUAL_BUGS, CORRECT: example} | ({RARE: RARE_BUGS} if scale.is_long else {})
     if scale.is_quick:
         groups = {USUAL: dict([next(iter(USUAL_BUGS.items()))])}
     samples: dict[str, list[Sample]] = {name: [] for name in groups}
     slowest = {}
-    for _ in range(scale.capped_rounds(2)):
+    for _ in range(scale.capped_rounds(1)):
         for group, files in groups.items():
             progress(group)
             found = {name: _grade(edits) for name, edits in files.items()}

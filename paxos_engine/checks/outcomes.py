@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import ClassVar
 
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
@@ -73,3 +74,8 @@ class OutcomeCheck(InvariantCheck):
             f" and {value_text(vote.value)} under {vote.number}"
         )
         return Violation(ONE_VALUE, tuple(sorted((*votes, *voters.values()))), text)
+
+
+def without_clients(text: str) -> str:
+    """Write `C1#1 'X'` as `X`: a user's proposer has its value from no client."""
+    return re.sub(r"C1#\d '(\w)'", r"\1", text)

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
+from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.roles import UserAcceptor, UserProposer, user_message
@@ -28,11 +29,10 @@ _MESSAGE_KINDS: Final = {
 }
 
 _ONE_INSTANCE: Final = (
-    (r"C1#\d '(\w)'", r"\1"),
     (r"^instance 1: |,? (for|in) (instance 1|#1( and later)?)\b| instance 1\b| there\b", ""),
     (r"\bno-op\b", "None"),
 )
-"""Rewrites the checker's words for a cluster that has neither instances nor clients."""
+"""Rewrites the checker's words for a cluster with only one instance."""
 
 
 class BrokenRule(NamedTuple):
@@ -97,7 +97,7 @@ def first_broken_rule(lab: Lab) -> BrokenRule | None:
     checker = SafetyChecker.of(header)
     for entry in (*lab.history(), *lab.entries):
         if violation := checker.observe(entry):
-            text = violation.text
+            text = without_clients(violation.text)
             for pattern, replacement in _ONE_INSTANCE:
                 text = re.sub(pattern, replacement, text)
             kind = _MESSAGE_KINDS.get(type(entry.event), "")

@@ -262,7 +262,8 @@ class Runner:
     def _line_of(self, error: BaseException) -> int:
         """Return the innermost line of the user's file in a traceback, or else the last to run."""
         line, traceback = self._position[0], error.__traceback__
-        while traceback is not None and error is not self._misuse:
+        is_exact = error is not self._misuse and not isinstance(error, RecursionError)
+        while traceback is not None and is_exact:
             if traceback.tb_frame.f_code.co_filename == self._path:
                 line = traceback.tb_lineno or line
             traceback = traceback.tb_next

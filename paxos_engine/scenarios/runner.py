@@ -15,6 +15,7 @@ from typing import Final
 
 from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.config import RIGHT, USER_CODE
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
@@ -321,7 +322,7 @@ class _ScenarioRunner:
             begins,
             tuple(self._narration),
             violations,
-            self._explanation or self._explain_at_end(violations),
+            self._reworded(self._explanation or self._explain_at_end(violations)),
             stopped,
             () if stopped else tuple(found),
             None if self._origin else turns,
@@ -465,6 +466,9 @@ class _ScenarioRunner:
         except NotDecided as error:
             return found, f"whether what clients saw is linearizable is {error}"
         return (found if violation is None else (*found, violation)), ""
+
+    def _reworded(self, lines: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(map(without_clients, lines)) if self._wrong_rule == USER_CODE else lines
 
     def _explain_at_end(self, violations: tuple[Violation, ...]) -> tuple[str, ...]:
         """Explain a violation that was unexpected, or found only in the complete trace."""

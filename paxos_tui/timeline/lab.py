@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.config import USER_CODE
@@ -128,6 +129,8 @@ class LabTimeline(Timeline):
         if worst != index.violation:
             index.violation = worst
             index.explanation = explain(worst, checker.recent) if worst else []
+            if self.lab.wrong_rule == USER_CODE:
+                index.explanation = [*map(without_clients, index.explanation)]
 
     def play_moves(self, moves: Iterable[str]) -> None:
         """Have the console make `moves` one by one, slowly enough to follow."""

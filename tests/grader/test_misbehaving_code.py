@@ -57,7 +57,7 @@ def _in_timeout(statement: str) -> Edits:
     return {FIRST_LINE: PRELUDE, TIMEOUT_BODY: f"{statement}  # here\n        {TIMEOUT_BODY}"}
 
 
-@pytest.mark.parametrize("statement", [*STATEMENTS][:9] + one_in(99, [*STATEMENTS][8:])[1:])
+@pytest.mark.parametrize("statement", one_in(3, STATEMENTS))
 def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
     with loaded(tmp_path, _in_timeout(statement)) as program:
         line, text = _failure(program)

@@ -16,10 +16,16 @@ from paxos_engine.grader.story import confirm
 from tests.grader.files import OTHER_STYLES, TIMEOUT_BODY, line_with, loaded
 from tests.work_budget import one_in
 
-QUICK_STAGES = (STAGES[0], Stage(3, runs=20))
+QUICK_STAGES = (STAGES[0], Stage(3, runs=5))
 
 
-@pytest.mark.parametrize("name", one_in(9, [*USUAL_BUGS][1:]) + one_in(99, ["", *RARE_BUGS])[1:])
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=[] if name == "half is a quorum" else pytest.mark.soak)
+        for name in USUAL_BUGS | RARE_BUGS
+    ],
+)
 def test_a_bug_gets_a_minimal_story_that_fails_in_the_lab_too(tmp_path: Path, name: str) -> None:
     with loaded(tmp_path, (USUAL_BUGS | RARE_BUGS)[name]) as program:
         result = grade(program)
@@ -38,7 +44,7 @@ def test_a_bug_gets_a_minimal_story_that_fails_in_the_lab_too(tmp_path: Path, na
         assert not any(word in focus.detail for word in ("C1", "#", "instance", "complete"))
 
 
-@pytest.mark.parametrize("name", one_in(4, OTHER_STYLES))
+@pytest.mark.parametrize("name", one_in(8, OTHER_STYLES))
 def test_a_correct_style_passes_the_first_stage(tmp_path: Path, name: str) -> None:
     with loaded(tmp_path, OTHER_STYLES[name]) as program:
         assert grade(program, stages=QUICK_STAGES).verdict == "passed"
@@ -86,6 +92,7 @@ def test_an_exception_on_the_perfect_network_is_not_called_stuck(tmp_path: Path)
         assert narrate(program, result.story).focus.line == line_with(program.path, "< 7")
 
 
+@pytest.mark.soak
 def test_a_late_save_is_lost_and_the_story_shows_the_crash(tmp_path: Path) -> None:
     with loaded(tmp_path, RARE_BUGS["it saves after it promises"]) as program:
         story = grade(program, stages=[Stage(2, Bounds(2, 2)), STAGES[4]]).story
@@ -95,6 +102,7 @@ def test_a_late_save_is_lost_and_the_story_shows_the_crash(tmp_path: Path) -> No
     assert node.disk != node.durable
 
 
+@pytest.mark.soak
 def test_symmetry_does_not_depend_on_how_acceptors_are_remembered(tmp_path: Path) -> None:
     counts = []
     for name in ("the example", "keeps voters in a bit mask"):

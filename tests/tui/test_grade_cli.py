@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.paxos_variants import USUAL_BUGS
+from benchmarks.paxos_variants import USUAL_BUGS, Edits
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.lab import Lab
@@ -16,10 +16,11 @@ from paxos_engine.roles.config import USER_CODE
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.graded import story_timeline
 from paxos_tui.timeline.lab import LabTimeline
-from tests.grader.files import REPEATED_PROMISE, TIMEOUT_BODY, line_with, loaded, write
+from tests.grader.files import TIMEOUT_BODY, line_with, loaded, write
 from tests.tui.command import call
 from tests.tui.driving import lines_of
 from tests.tui.lab_driving import open_lab
+from tests.tui.test_random_input import make_app, use_at_random  # noqa: F401 - a fixture
 
 HALF = USUAL_BUGS["half is a quorum"]
 
@@ -110,12 +111,13 @@ def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
     assert (refused.returncode, "--code FILE" in refused.stderr) == (2, True)
     done = call("play", str(saved), "--headless", "--code", str(program.path))
     assert (done.returncode, "your code in mine.py" in done.stdout) == (0, True)
+    assert "C1#" not in done.stdout
     assert "L1 learned X, which is not chosen" in " ".join(done.stdout.split())
 
 
 async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: Path) -> None:
-    with loaded(tmp_path, REPEATED_PROMISE) as program:
-        story = grade(program, stages=STAGES[2:3] + STAGES[1:2]).story
+    with loaded(tmp_path, HALF) as program:
+        story = grade(program, stages=STAGES[:1]).story
         assert story is not None
         async with open_lab(story_timeline(narrate(program, story), "")) as console:
             main = console.app.main
@@ -133,3 +135,22 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
             listed = "\n".join(lines_of(main._code))
             assert "A1 ran on_accept" in listed
             assert "vote='X'" in listed
+
+
+@pytest.mark.soak
+@pytest.mark.usefixtures("make_app")  # it ignores quitting, and keeps saved files in `tmp_path`
+@pytest.mark.parametrize(
+    "edits",
+    [
+        HALF,
+        {"self.round, self.node.rank": "self.round - 1, 0"},
+        {"value or self": "value[0] or self"},
+    ],
+    ids=["unsafe", "numbers without an owner", "raises"],
+)
+async def test_the_console_survives_random_input(tmp_path: Path, edits: Edits) -> None:
+    with loaded(tmp_path, edits):
+        lab = Lab.single(USER_CODE)
+        lab.do("claim L1", "run-on")
+        lab.do("claim L2")
+        await use_at_random(PaxosApp(timeline=LabTimeline(lab)), "code", bursts=30)
