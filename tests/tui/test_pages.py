@@ -61,8 +61,9 @@ def test_no_word_of_a_page_is_cut_off_on_a_narrow_terminal(
     page: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    text = render_markdown((DOCS / f"{page}.md").read_text(encoding="utf-8"))
-    assert "…" not in text
+    source = (DOCS / f"{page}.md").read_text(encoding="utf-8")
+    text = render_markdown(source)
+    assert text.count("…") == source.count("…")
     assert max(map(len, text.splitlines())) <= 80
 
 
