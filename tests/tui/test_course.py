@@ -114,6 +114,16 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
 
 
 @pytest.mark.soak
+async def test_the_next_lesson_opens_from_an_explanation() -> None:
+    async with open_lab(lesson("replace"), fps=0) as console:
+        await read_introduction(console)
+        await console.keys("enter")
+        await console.until(lambda: console.app.main.why.has_focus)
+        await console.keys("J enter")
+        assert "lesson 6 of 16" in console.top()
+        assert "Answer with" in text(console)
+
+
 async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
     tmp_path: Path,
 ) -> None:

@@ -46,7 +46,7 @@ class CourseHandler(Handler):
         """Return whether a "lesson" action applies now, overriding its key's usual binding."""
         session = self.session
         if session is None or not self.main.is_ladder_active:
-            return False
+            return session is not None and name == "lesson.skip"
         if name in ("lesson.answer", "lesson.mark"):
             return bool(session.choices)
         if name == "lesson.proceed":
