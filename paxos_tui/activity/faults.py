@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from paxos_engine.ladder.network import describe_change
+from paxos_engine.ladder.network import count_links, describe_change, sides
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.wording import listed
 from paxos_tui.activity.intervals import Mark, MarkKind
@@ -38,6 +39,7 @@ class FaultTracker:
         self._down: dict[str, float] = {}  # node -> since when
         self._has_yielded = False
         self._has_missed_events = False
+        self._misdirected: tuple[float, str] | None = None  # the last retry to a failed leader
 
     def forget(self) -> None:
         """Forget what missing events may have changed."""
@@ -69,6 +71,11 @@ class FaultTracker:
                 return self._change_plan(t, plan)
         return None
 
+    def note_retry(self, leader: str, t: float) -> None:
+        """Record that a client has sent a command to `leader` again."""
+        if leader in self._down:
+            self._misdirected = t, leader
+
     def _change_plan(self, t: float, plan: dict[str, Any]) -> Mark | None:
         before, self._plan = self._plan, plan
         text = describe_change(before, plan, self._nodes).replace("  ", ": ")
@@ -96,18 +103,38 @@ class FaultTracker:
         elif not has_primary and (self.primary or not self._has_missed_events):
             found.append("No leader was primary.")
         found += [f"The client {name} was down." for name in self._down if name not in self._nodes]
-        faults = {name: value for name, value in self._plan.items() if value and value != "calm"}
-        if network := describe_change({}, faults, self._nodes).replace("  ", ": "):
-            found.append(f"A fault was on: {network}.")
-        return found
+        return [*found, *_describe_plan(self._plan, self._nodes)]
 
-    def fallback_cause(self) -> str:
-        """Return what can be said about an outage without `obstacles`."""
-        if down := [name for name in self._header.leaders if name in self._down]:
-            return f"The primary was up, but the client may have asked {listed(down)} (down) first."
+    def fallback_cause(self, since: float) -> str:
+        """Return what the events show about an outage without `obstacles` that began at `since`."""
+        if self._misdirected is not None and self._misdirected[0] > since:
+            return f"The client asked {self._misdirected[1]}, which was down."
         if self._has_missed_events:
             return "The cause may be among the missing events."
         return "No recorded fault explains it."
+
+
+def _describe_plan(plan: dict[str, Any], nodes: Sequence[str]) -> Iterator[str]:
+    """Yield a sentence for each fault of a plan."""
+    parts = sides(plan, nodes)
+    if len(parts) == 2:
+        yield f"A partition cut off {listed(min(parts, key=len))} from the other nodes."
+    elif len(parts) > 2:
+        yield f"A partition split the nodes into {len(parts)} groups."
+    cuts = plan.get("cuts") or ()
+    if len(cuts) == 1:
+        yield f"{cuts[0][0]} could not reach {cuts[0][1]}."
+    elif count_links(cuts) == 1:
+        yield f"The link between {listed(cuts[0])} was cut."
+    elif cuts:
+        yield f"{count_links(cuts)} links were cut."
+    if (profile := plan.get("profile") or "calm") != "calm":
+        yield f"The network was {profile}."
+    if seconds := plan.get("disk_delay"):
+        yield f"Every disk took {seconds:g} s to sync."
+    for name, seconds in (plan.get("disk_delays") or {}).items():
+        if seconds:
+            yield f"The disk of {name} took {seconds:g} s to sync."
 
 
 def _barriers(plan: dict[str, Any]) -> tuple[Any, Any]:

@@ -132,7 +132,7 @@ class ActivitySeries:
         return [*dict.fromkeys([*stall.causes, *self._faults.obstacles()])][:MAX_CAUSES]
 
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
-        causes = self._causes(stall) or [self._faults.fallback_cause()]
+        causes = self._causes(stall) or [self._faults.fallback_cause(stall.start)]
         return replace(stall, end=end, ending=ending, waiting=len(self._pending), causes=causes)
 
     def _end_stall(self, ending: OutageEnd) -> None:
@@ -168,6 +168,7 @@ class ActivitySeries:
             self._add_pending((entry.node, event.client, event.sequence))
 
     def _on_retried(self, entry: ev.Entry, event: ev.Retried) -> None:
+        self._faults.note_retry(event.to, self.end)
         key = (entry.node, event.client, event.sequence)
         if event.sequence and key not in self._pending and len(self._pending) < MAX_PENDING:
             self._current().is_incomplete = True

@@ -64,9 +64,22 @@ def describe_outage(outage: Outage) -> tuple[str, str]:
         f" {outage.end:,.3f} s; {counted(outage.waiting, 'command')} waited."
     ) + _ENDINGS[outage.ending]
     why = [str(visible(cause)) for cause in outage.causes]
-    if outage.marks:
-        why.append(f"Meanwhile: {describe_marks(outage.marks)}.")
+    if outage.ending == "answered" and outage.marks and (relief := _relief(outage.marks[-1])):
+        why.append(f"It ended after {relief} at {outage.marks[-1].t:,.3f} s.")
     return length, " ".join(why)
+
+
+def _relief(mark: Mark) -> str:
+    """Return what happened at a mark that can end an outage; empty for other marks."""
+    match mark.kind:
+        case "takeover":
+            return f"{visible(mark.node)} took over"
+        case "recovery":
+            return f"{visible(mark.node)} came back" if mark.node else "the network healed"
+        case "network" | "partition":
+            return "the faults changed"
+        case "failure":
+            return ""
 
 
 def explain_interval(window: ActivityWindow, index: int) -> tuple[str, str]:

@@ -145,8 +145,13 @@ def test_a_failover_is_one_outage_with_its_cause() -> None:
         ("A1 A3", {}, "There was no quorum: 1 of 3 acceptors up, 2 needed (A1 and A3 down)."),
         ("L1 L2", {}, "Every leader was down."),
         ("C1", {}, "The client C1 was down."),
-        ("A1", {"disk_delay": 0.5}, "A fault was on: every disk takes 0.5 s to sync."),
-        ("", {"groups": [["L2"]]}, "A fault was on: network splits: L2 | L1 A1 A2 A3."),
+        ("A1", {"disk_delay": 0.5}, "Every disk took 0.5 s to sync."),
+        ("", {"groups": [["L2"]]}, "A partition cut off L2 from the other nodes."),
+        ("", {"groups": [["L2"], ["A1"]]}, "A partition split the nodes into 3 groups."),
+        ("", {"cuts": [["L2", "A1"]]}, "L2 could not reach A1."),
+        ("", {"cuts": [["L2", "A1"], ["A1", "L2"]]}, "The link between L2 and A1 was cut."),
+        ("", {"cuts": [["L2", "A1"], ["L2", "A2"]]}, "2 links were cut."),
+        ("", {"disk_delays": {"A1": 2, "A2": 0}}, "The disk of A1 took 2 s to sync."),
         ("A1", {}, "No recorded fault explains it."),
     ],
 )
@@ -157,6 +162,16 @@ def test_an_outage_names_the_faults_in_force(
     for node in down.split():
         run.add(0.5, node, ev.Failed()).add(2.9, node, ev.Recovered())
     assert [outage.causes for outage in by_second(run).outages] == [[cause]]
+
+
+def test_a_failed_leader_is_blamed_only_if_the_client_asked_it() -> None:
+    run = RunBuilder().add(0.1, "L2", ev.Failed()).leads(0.5, "L1")
+    run.command(1, 0.5).add(1.3, "C1", ev.Retried("C1", 3, "L2", "no answer"))
+    run.command(3, 0.5).add(3.3, "C1", ev.Retried("C1", 6, "L1", "no answer"))
+    assert [outage.causes for outage in by_second(run).outages] == [
+        ["The client asked L2, which was down."],
+        ["No recorded fault explains it."],
+    ]
 
 
 def test_commands_of_a_crashed_client_stop_waiting() -> None:

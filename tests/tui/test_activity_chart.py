@@ -135,7 +135,7 @@ async def test_the_chart_moves_the_cursor_and_explains_an_outage() -> None:
         await console.press("down", "right", "right", "enter")
         text = " ".join(" ".join(lines_of(chart)).split())
         assert f"No answer for {outage.seconds * 1000:.0f} ms, from {outage.start:.3f} to" in text
-        assert "A fault was on: network is hostile." in text
+        assert "The network was hostile." in text
         await console.close()
         await console.until(lambda: outage.start < app.timeline.view.now < outage.end)
 
@@ -160,6 +160,20 @@ def test_replay_prints_the_chart_with_axes_and_outages(tmp_path: Path) -> None:
     for words in ("100 answers in 12 s, 1 outage", "20/s +", "100 ms +", "vL2", "10 s", "% p99"):
         assert words in done.stdout
     assert "No answer for 2.5 s" in done.stdout
+
+
+def test_replay_names_each_cause_once_and_says_how_outages_are_ordered(tmp_path: Path) -> None:
+    run = RunBuilder().leads(0.1, "L1").command(1, 3).plan(1.1, groups=[["L1"]]).plan(2)
+    run.plan(2.5, groups=[["L1"]]).plan(3, groups=[["L1"]], profile="lossy").plan(3.9)
+    for second in range(5, 16):
+        run.command(second, 0.3)
+    text = call("replay", saved(tmp_path, run.entries), "--chart", "--width=200").stdout
+    assert (
+        "The 10 longest outages, in time order:\n\n"
+        "No answer for 3 s, from 1.000 to 4.000 s; 1 command waited.\n"
+        "A partition cut off L1 from the other nodes. The network was lossy."
+        " It ended after the network healed at 3.900 s.\n"
+    ) in text
 
 
 def test_the_json_series_agrees_with_the_lines_of_the_file() -> None:

@@ -69,8 +69,9 @@ def _text_lines(window: ActivityWindow, width: int, glyphs: Glyphs) -> Iterator[
     yield ""
     yield from map(text_of, (*picture.lines(HEIGHT), *picture.legend()))
     longest = sorted(window.outages, key=lambda outage: -outage.seconds)[:MAX_LISTED_OUTAGES]
-    if len(longest) < len(window.outages):
-        yield from ("", f"The {len(longest)} longest outages:")
+    if len(longest) > 1:
+        which = f"{len(longest)} longest " if len(longest) < len(window.outages) else ""
+        yield from ("", f"The {which}outages, in time order:")
     for outage in sorted(longest, key=lambda outage: outage.start):
         yield ""
         for paragraph in describe_outage(outage):
