@@ -16,6 +16,9 @@ RECENT_WIDTH_MS: Final = 1_000
 SMOOTH_WIDTH_MS, SMOOTH_FROM_MS = 500, 5_000
 """The narrowest interval of a longer run. In narrower ones, a steady load looks like noise."""
 
+LONG_OUTAGE_SECONDS: Final = 1.0
+"""Shorter outages are no stops: a busy machine or a lossy network causes dozens of them."""
+
 
 def round_widths() -> Iterator[int]:
     """Yield 1, 2, 5, 10, 20, 50 and so on."""
@@ -51,6 +54,14 @@ class ActivityWindow:
         window.is_recent = True
         return window
 
+    @staticmethod
+    def second_at(series: ActivitySeries, seconds: float) -> Interval:
+        """Return the second that contains a time, or the wider interval that it was merged into."""
+        ms = int(min(seconds, MAX_SECONDS) * 1000)
+        width = max(RECENT_WIDTH_MS, series.store.resolution_ms(ms))
+        start = ms - ms % width
+        return series.resample(start, start + width, width)[0]
+
     @cached_property
     def total(self) -> Interval:
         """All intervals as one."""
@@ -58,6 +69,21 @@ class ActivityWindow:
         for interval in self.intervals:
             total.merge(interval)
         return total
+
+    @property
+    def longest_outage(self) -> Outage | None:
+        """The longest outage, if there is one."""
+        return max(self.outages, key=lambda outage: outage.seconds, default=None)
+
+    def stops(self) -> set[int]:
+        """Return the indexes of the intervals where a mark is, or a long or the longest outage."""
+        longest = self.longest_outage
+        found = {at for at, interval in enumerate(self.intervals) if interval.marks}
+        return found | {
+            self.index_at(each.start)
+            for each in self.outages
+            if each is longest or each.seconds >= LONG_OUTAGE_SECONDS
+        }
 
     def index_at(self, seconds: float) -> int:
         """Return the index of the interval that contains a time, or of the nearest."""

@@ -8,12 +8,14 @@ from itertools import count
 from typing import Final
 
 from paxos_tui.activity.intervals import Interval
+from paxos_tui.activity.series import MIN_OUTAGE_SECONDS
 from paxos_tui.activity.window import ActivityWindow, round_widths
 from paxos_tui.picture.activity_parts import (
     TimeAxis,
     baseline_sign,
     format_duration,
     format_rate,
+    is_long,
     mark_signs,
     primary_paint,
     signs_for,
@@ -91,6 +93,10 @@ class ActivityChartPicture:
         signs, intervals = self._signs, self._window.intervals
         kinds = {mark.kind for mark in self._window.total.marks}
         entries = [(sign, kind) for kind, sign in mark_signs(self._glyphs).items() if kind in kinds]
+        if self._cursor is not None and is_long(self._window.total.longest or 0.0):
+            # Only the console has a cursor, and colours.
+            limit = format_duration(MIN_OUTAGE_SECONDS)
+            entries += [(Part(signs.bars[-1], "fault"), f"wait of {limit} or more")]
         drawn = {part.text for each in intervals if (part := baseline_sign(each, signs))}
         meanings = (
             (Part(signs.stalled, "down"), "no answers"),
@@ -205,15 +211,12 @@ class ActivityChartPicture:
         return canvas.parts()
 
     def _node_names(self, placed: dict[int, Part]) -> Iterator[tuple[int, str]]:
-        """Yield the node of each mark that stands for one node, if there is room behind it."""
-        signs = mark_signs(self._glyphs)
-        for x, part in placed.items():
-            interval = self.axis.interval_at(x)
-            marks = interval.marks if interval is not None else ()
-            nodes = {mark.node for mark in marks if signs[mark.kind].text == part.text}
-            name = nodes.pop() if len(nodes) == 1 else ""
+        """Yield the nodes of each mark, if there is room behind it."""
+        for x, kind, interval in self.axis.placed_marks:
+            name = ",".join(dict.fromkeys(m.node for m in interval.marks if m.kind == kind))
             is_free = not any(each in placed for each in range(x + 1, x + len(name) + 2))
-            if name.isascii() and name.isalnum() and is_free and x + len(name) < self._cells:
+            is_plain = name.isascii() and name.replace(",", "").isalnum()
+            if is_plain and is_free and x + len(name) < self._cells:
                 yield x + 1, name
 
     def _time_rows(self) -> list[list[Part]]:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cached_property
+from itertools import accumulate
 from typing import Final, NamedTuple
 
 from paxos_tui.activity.intervals import Interval, MarkKind
@@ -14,7 +16,9 @@ PRIMARY_PAINTS: Final = ("other-primary", "primary", "chosen", "plain")
 """The colours of the leaders' answers, in the order of the leaders."""
 
 MAX_MARK_SHIFT: Final = 2
-"""Cells by which a mark may move to the right, if another has taken its place."""
+"""Cells by which a mark may move, if another has taken its place."""
+
+_BY_IMPORTANCE: Final = ("failure", "takeover", "partition", "network", "recovery")
 
 
 class ChartSigns(NamedTuple):
@@ -31,7 +35,7 @@ class ChartSigns(NamedTuple):
 
 
 _UNICODE_SIGNS: Final = ChartSigns()
-_ASCII_SIGNS: Final = ChartSigns("---===##", ".", "_", "?", "%", ":", "^", "|")
+_ASCII_SIGNS: Final = ChartSigns("---===##", ".", "_", "?", "%", ":", "^", "/")
 
 
 def signs_for(glyphs: Glyphs) -> ChartSigns:
@@ -50,14 +54,23 @@ def mark_signs(glyphs: Glyphs) -> dict[MarkKind, Part]:
     }
 
 
+class PlacedMark(NamedTuple):
+    """The marks of one kind in one interval, and the cell of their sign."""
+
+    x: int
+    kind: MarkKind
+    interval: Interval
+
+
 class TimeAxis:
     """Assigns the intervals of a window to cells.
 
     A whole run is stretched to fill the cells. The recent past has a cell for each interval, and
-    ends at the right edge.
+    ends at the right edge. Marks stand at least `mark_pitch` cells apart.
     """
 
-    def __init__(self, window: ActivityWindow, cells: int) -> None:
+    def __init__(self, window: ActivityWindow, cells: int, mark_pitch: int = 1) -> None:
+        self._mark_pitch = mark_pitch
         self._intervals = window.intervals
         count = len(window.intervals)
         self.indexes: list[int | None] = (
@@ -71,18 +84,38 @@ class TimeAxis:
         index = self.indexes[x] if 0 <= x < len(self.indexes) else None
         return None if index is None else self._intervals[index]
 
+    @cached_property
+    def placed_marks(self) -> list[PlacedMark]:
+        """The marks in time order. Where they crowd, the newest and the most important stay."""
+        wanted = [
+            PlacedMark(self.indexes.index(at), kind, interval)
+            for at, interval in enumerate(self._intervals)
+            for kind in dict.fromkeys(mark.kind for mark in interval.marks)
+        ]
+        older = sorted(
+            range(len(wanted) - 1), key=lambda n: (_BY_IMPORTANCE.index(wanted[n].kind), -n)
+        )
+        kept: list[int] = []
+        cells: list[int] = []
+        for n in [len(wanted) - 1, *older] if wanted else ():
+            tried = sorted([*kept, n])
+            if spread := self._spread([wanted[each].x for each in tried]):
+                kept, cells = tried, spread
+        return [wanted[n]._replace(x=x) for n, x in zip(kept, cells, strict=True)]
+
+    def _spread(self, wanted: Sequence[int]) -> list[int]:
+        """Move ascending cells apart; return nothing if one would move too far."""
+        pitch, end = self._mark_pitch, len(self.indexes) - 1
+        cells = accumulate(wanted, lambda before, x: max(x, before + pitch))
+        moved = [min(x, end - pitch * (len(wanted) - n)) for n, x in enumerate(cells, 1)]
+        limit = MAX_MARK_SHIFT + self.indexes.count(0) - 1  # an interval may have several cells
+        fits = all(x >= 0 and abs(x - home) <= limit for x, home in zip(moved, wanted, strict=True))
+        return moved if fits else []
+
     def marks(self, glyphs: Glyphs, cursor: int | None) -> dict[int, Part]:
         """Return the signs of the marks by cell, and that of the cursor at interval `cursor`."""
-        signs, placed, free = mark_signs(glyphs), {}, 0
-        for at, interval in enumerate(self._intervals):
-            if not interval.marks:
-                continue
-            first = self.indexes.index(at)
-            limit = min(len(self.indexes), first + self.indexes.count(at) + MAX_MARK_SHIFT)
-            kinds = [*dict.fromkeys(mark.kind for mark in interval.marks)]
-            first = max(free, min(first, len(self.indexes) - len(kinds)))
-            for x, kind in zip(range(first, limit), kinds, strict=False):
-                placed[x], free = signs[kind], x + 1
+        signs = mark_signs(glyphs)
+        placed = {mark.x: signs[mark.kind] for mark in self.placed_marks}
         if cursor is not None and cursor in self.indexes:
             x = self.indexes.index(cursor)
             pointer = Part(signs_for(glyphs).cursor, "key")

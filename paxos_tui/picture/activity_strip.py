@@ -27,6 +27,7 @@ WAIT_STEPS: Final = (0.01, 0.03, 0.1, 0.25, 0.5, 1.0, 2.0)
 RATE_HEADROOM: Final = 0.85
 """The height of the highest bar of answers, which then does not touch the line above."""
 
+TITLE: Final = "activity chart"
 MIN_CELLS, MAX_CELLS = 6, 120
 SHORT_LABEL, LONG_LABEL = 13, 16
 LONG_LABELS_FROM: Final = 42
@@ -46,14 +47,21 @@ class ActivityStripPicture:
         width: the cells for the axis and the labels.
         cursor: the index of the interval under the cursor; None at the present.
         glyphs: the glyph set to draw with.
+        reading: the interval whose values are printed, if not the one under the cursor.
     """
 
     def __init__(
-        self, window: ActivityWindow, width: int, cursor: int | None, glyphs: Glyphs
+        self,
+        window: ActivityWindow,
+        width: int,
+        cursor: int | None,
+        glyphs: Glyphs,
+        reading: Interval | None = None,
     ) -> None:
+        self._reading = reading
         self._window, self._width, self._cursor, self._glyphs = window, width, cursor, glyphs
         self._cells = strip_cells(width)
-        self.axis = TimeAxis(window, self._cells)
+        self.axis = TimeAxis(window, self._cells, mark_pitch=2)
 
     def lines(self, height: int, key: str) -> list[list[Part]]:
         """Return three lines, or four with a title; `key` enlarges the chart."""
@@ -79,18 +87,21 @@ class ActivityStripPicture:
         self._write_values(answers, waits)
         span = self._cells if window.is_recent else window.end_ms / 1000
         scope = f"{'last' if window.is_recent else 'all'} {format_duration(span)}"
-        title.write(0, "activity", "strong")
-        if len("activity  ") + len(scope) <= self._cells:
-            title.write(self._cells - len(scope), scope, "dim")
+        title.write(0, TITLE, "strong")
+        label = "chart"
+        if height > 3 and len(TITLE) + 2 + len(scope) <= self._width:
+            title.write(max(len(TITLE) + 2, self._cells - len(scope)), scope, "dim")
+        else:
+            label += f" {_short_span(span)}"
         marks.write(self._cells + 1, key, "key")
-        marks.write(self._cells + 2 + len(key), "chart", "dim")
+        marks.write(self._cells + 2 + len(key), label, "dim")
         rows = (title, answers, waits, marks) if height > 3 else (answers, waits, marks)
         return [row.parts() for row in rows]
 
     def _write_values(self, answers: Canvas, waits: Canvas) -> None:
         window, is_wide = self._window, self._width >= LONG_LABELS_FROM
         at = len(window.intervals) - 1 if self._cursor is None else self._cursor
-        interval = window.intervals[at] if window.intervals else Interval(0, 0)
+        interval = self._reading or (window.intervals[at] if window.intervals else Interval(0, 0))
         rate = Part(format_rate(interval.rate), "strong")
         wait = Part("no", "dim")
         if interval.longest is not None:
@@ -101,10 +112,16 @@ class ActivityStripPicture:
         if interval.is_incomplete:
             rate = wait = Part("?", "strong")
         rate_unit = " answers/s" if is_wide or len(rate.text) < 3 else "/s"
-        wait_unit = " longest" if is_wide and wait.text != "no" else " wait"
-        for canvas, value, unit in ((answers, rate, rate_unit), (waits, wait, wait_unit)):
+        for canvas, value, unit in ((answers, rate, rate_unit), (waits, wait, " wait")):
             canvas.write(self._cells + 1, *value)
             canvas.write(self._cells + 1 + len(value.text), unit, "dim")
+
+
+def _short_span(seconds: float) -> str:
+    """Format the length of the time axis in about five cells."""
+    if seconds < 9.95:
+        return f"{max(0.1, round(seconds, 1)):g} s"
+    return f"{seconds:.0f} s" if seconds < 999.5 else format_duration(seconds).replace(" min", "m")
 
 
 def _wait_bar(interval: Interval, signs: ChartSigns) -> Part:

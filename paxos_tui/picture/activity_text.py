@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import groupby
 from typing import Final
 
+from paxos_engine.trace.wording import listed
 from paxos_tui.activity.intervals import Interval, Mark
 from paxos_tui.activity.series import Outage, OutageEnd
 from paxos_tui.activity.window import ActivityWindow
@@ -16,6 +18,14 @@ _ENDINGS: Final[dict[OutageEnd, str]] = {
     "given up": " Then the client gave up.",
     "events missing": " Then events are missing, so its end is unknown.",
     "not over": " It is not over.",
+}
+
+_PLURALS: Final = {
+    "fails": "fail",
+    "crashes": "crash",
+    "is paused": "are paused",
+    "loses power": "lose power",
+    "is back": "are back",
 }
 
 
@@ -40,19 +50,32 @@ def interval_summary(window: ActivityWindow, index: int) -> list[str]:
         phrases.append(f"{format_rate(interval.rate)} answers/s{primary}")
     else:
         phrases.append("no commands" if interval.longest is None else "no answers")
-    phrases += _waits(interval)
+    goes_on = any(outage.end > interval.end for outage in window.outages_in(interval))
+    phrases += _waits(interval, " so far" if goes_on else "")
     return phrases + ([f"{interval.given_up:,} given up"] if interval.given_up else [])
 
 
-def _waits(interval: Interval) -> list[str]:
+def _waits(interval: Interval, note: str = "") -> list[str]:
+    if interval.longest is None:
+        return []
     waits = {f"p{percent}": interval.latencies.percentile(percent) for percent in (50, 99)}
-    waits["longest"] = interval.longest
-    return [f"{name} {format_duration(wait)}" for name, wait in waits.items() if wait is not None]
+    return [
+        f"longest wait {format_duration(interval.longest)}{note}",
+        *(f"{name} {format_duration(wait)}" for name, wait in waits.items() if wait is not None),
+    ]
 
 
 def describe_marks(marks: Sequence[Mark], omitted: int = 0) -> str:
-    """List marks with their times."""
-    texts = [f"{visible(mark.text)} at {mark.t:,.3f} s" for mark in marks]
+    """List marks with their times; nodes to which the same happens in a row share a phrase."""
+    texts = []
+    for verb, run in groupby(marks, key=lambda mark: mark.text.removeprefix(f"{mark.node} ")):
+        group = [*run]
+        if len(group) > 1 and verb in _PLURALS:
+            nodes = listed(str(visible(mark.node)) for mark in group)
+            times = dict.fromkeys(f"{mark.t:,.3f}" for mark in (group[0], group[-1]))
+            texts.append(f"{nodes} {_PLURALS[verb]} at {'-'.join(times)} s")
+        else:
+            texts += [f"{visible(mark.text)} at {mark.t:,.3f} s" for mark in group]
     return "; ".join([*texts, *([f"{omitted:,} more"] if omitted else [])])
 
 
@@ -89,13 +112,10 @@ def explain_interval(window: ActivityWindow, index: int) -> tuple[str, str]:
         length, why = describe_outage(max(outages, key=lambda outage: outage.seconds))
         more = f" This is the longest of {len(outages):,} outages here." if len(outages) > 1 else ""
         return length, why + more
-    marks = describe_marks(interval.marks, interval.omitted_marks)
-    details = f"{marks[:1].upper()}{marks[1:]}." if marks else ""
     if interval.is_incomplete:
-        return "Events are missing here, so an outage would not be seen.", details
+        return "Events are missing here, so an outage would not be seen.", ""
     if interval.longest is None:
-        return "There was no outage here: no command was waiting.", details
+        return "There was no outage here: no command was waiting.", ""
     if window.dropped_outages and is_long(interval.longest):
-        return "Commands waited here, but the details of short, old outages are not kept.", details
-    longest = format_duration(interval.longest)
-    return f"There was no outage here. The longest wait was {longest}.", details
+        return "Commands waited here, but the details of short, old outages are not kept.", ""
+    return "There was no outage here.", f"The longest wait was {format_duration(interval.longest)}."

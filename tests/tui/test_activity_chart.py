@@ -20,8 +20,9 @@ from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.console.screens.chart import ActivityChart, ChartScreen
 from paxos_tui.console.widgets.activity_strip import ActivityStrip
 from paxos_tui.picture.activity_chart import ActivityChartPicture, plot_cells
+from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.activity_strip import ActivityStripPicture, strip_cells
-from paxos_tui.picture.activity_text import explain_interval, interval_summary
+from paxos_tui.picture.activity_text import describe_marks, explain_interval, interval_summary
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of, width_of
 from tests.tui.activity_runs import HEADER, RunBuilder, failover, series_of
 from tests.tui.command import call
@@ -43,12 +44,12 @@ def test_the_strip_shows_a_failover_without_colour() -> None:
     assert strip(failover()) == [
         "··▃▃▃▃__▇▃▃▃ 10 answers/s",
         "··▁▁▁▁▆▇█▁▁▁ 2 ms wait",
-        "★     ▼ ★    T chart",
+        "★     ▼ ★    T chart 12 s",
     ]
     assert strip(failover(), ASCII, cursor=7) == [
         "..----__#--- 0 answers/s",
         "..----=##--- 2 s wait",
-        "*     v^*    T chart",
+        "*     v^*    T chart 12 s",
     ]
 
 
@@ -58,10 +59,54 @@ def test_the_strip_shows_missing_events_as_neither_quiet_nor_an_outage() -> None
     assert (answers, waits) == ("·▇·__▇···??? ? answers/s", "·▁·▆▇█···??? ? wait")
 
 
-def test_marks_of_one_interval_stand_side_by_side() -> None:
+def test_marks_of_one_interval_stand_apart() -> None:
     run = RunBuilder().add(2.1, "L2", ev.Failed()).leads(2.6, "L1")
     run.plan(11.1, profile="lossy").add(11.2, "L2", ev.Recovered())
-    assert strip(run)[2] == "  ▼★      ~+ T chart"
+    assert strip(run)[2] == "  ▼ ★    ~ + T chart 12 s"
+
+
+def test_of_crowded_marks_the_newest_and_the_most_important_stay() -> None:
+    run = RunBuilder().plan(3.1, profile="lossy").add(3.2, "L2", ev.Failed()).leads(3.3, "L1")
+    run.plan(4.1).add(5.1, "L2", ev.Recovered())
+    assert strip(run)[2][:12] == "   ▼ ★ +    "
+
+
+def test_in_ascii_no_mark_looks_like_the_cursor() -> None:
+    assert not {sign.text for sign in mark_signs(ASCII).values()} & {ASCII.alive, "^"}
+
+
+def test_the_arrows_skip_short_outages_but_not_the_longest() -> None:
+    run = RunBuilder().command(2.1, 0.8).add(4.1, "A1", ev.Failed())
+    for second in range(5, 12):
+        run.command(second, 0.3)
+    assert ActivityWindow.recent(series_of(run.entries), 12, 12).stops() == {2, 4}
+    assert ActivityWindow.recent(series_of(run.command(0.1, 1).entries), 12, 12).stops() == {0, 4}
+
+
+def test_nodes_that_fail_together_are_all_named() -> None:
+    run = failover().add(3.1, "A1", ev.Failed()).add(3.2, "A2", ev.Failed())
+    window = ActivityWindow.whole_run(series_of(run.entries), 0, plot_cells(80))
+    marks = window.intervals[window.index_at(3.1)].marks
+    assert describe_marks(marks) == "A1 and A2 fail at 3.100-3.200 s"
+    assert "▼A1,A2" in text_of(ActivityChartPicture(window, 80, GLYPHS).lines(19)[-3])
+
+
+def test_a_wait_that_outlasts_its_interval_says_so() -> None:
+    window = ActivityWindow.recent(series_of(RunBuilder().command(0.7, 0.4).entries), 2, 2)
+    assert "longest wait 300 ms so far" in interval_summary(window, 0)
+    assert "longest wait 400 ms" in interval_summary(window, 1)
+
+
+def test_zooming_out_keeps_the_numbers_at_the_cursor(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ActivityStrip, "size", Size(26, 3))
+    monkeypatch.setattr(ActivityStrip, "refresh_changed", Mock())
+    entries = RunBuilder().command(1.1, 0.002).command(1.2, 0.002).command(60, 0.002).entries
+    timeline = Mock(activity=series_of(entries), is_live=True, follows=False)
+    timeline.view.now, timeline.latest.now = 1.5, 60.002
+    widget = ActivityStrip(GLYPHS)
+    widget.show(timeline)
+    labels = [text_of(widget.line(y, 26).parts)[13:] for y in range(3)]
+    assert labels == ["2 answers/s", "2 ms wait", "T chart 60 s"]
 
 
 def test_answers_have_the_colour_of_their_primary() -> None:
@@ -136,6 +181,11 @@ async def test_the_chart_moves_the_cursor_and_explains_an_outage() -> None:
         text = " ".join(" ".join(lines_of(chart)).split())
         assert f"No answer for {outage.seconds * 1000:.0f} ms, from {outage.start:.3f} to" in text
         assert "The network was hostile." in text
+        longest = chart.window.longest_outage
+        assert longest is not None
+        await console.press("home", "enter", "l")
+        assert f"from {longest.start:.3f} to" in " ".join(lines_of(chart))
+        chart.move_to(chart.window.index_at(outage.start) + 1)
         await console.close()
         await console.until(lambda: outage.start < app.timeline.view.now < outage.end)
 

@@ -107,20 +107,25 @@ class ActivityChart(Drawn):
             phrases.insert(0, "still reading")
         elif self._timeline.is_damaged:
             phrases.insert(0, "the rest is damaged")
-        return _fitting([Part(" activity ", "title")], [[Part(each)] for each in phrases], width)
+        return _fitting(
+            [Part(" activity chart ", "title")], [[Part(each)] for each in phrases], width
+        )
 
     def _details(self, width: int, max_lines: int) -> list[list[Part]]:
         window, cursor = self.window, self.cursor
         interval = window.intervals[cursor]
         when, *values = interval_summary(window, cursor)
         summary = _fitting([Part(f" {when}", "key")], [[Part(each)] for each in values], width)
+        marks = describe_marks(interval.marks, interval.omitted_marks)
         if self.explains:
             headline, details = explain_interval(window, cursor)
-            lines = [Part(each, "strong") for each in wrap_prose(headline, width - 2)]
-            lines += map(Part, wrap_prose(details, width - 2, max(1, max_lines - len(lines))))
+            lines = [Part(readable(marks, width - 2))] if marks else []
+            lines += [Part(each, "strong") for each in wrap_prose(headline, width - 2)]
+            if details:
+                lines += map(Part, wrap_prose(details, width - 2, max(1, max_lines - len(lines))))
             return [summary, *([Part(" "), line] for line in lines)]
-        marks = describe_marks(interval.marks, interval.omitted_marks)
         hint = "Outage: enter says why.  " if window.outages_in(interval) else ""
+        hint = hint if len(hint) + len(marks) <= width - 2 else ""  # the names matter more
         return [summary, [Part(f" {hint}", "fault"), Part(readable(marks, width - 2 - len(hint)))]]
 
     def _keys(self, width: int) -> list[Part]:
@@ -129,7 +134,8 @@ class ActivityChart(Drawn):
             sideways: "move",
             "enter": "explain",
             "esc": "back" if self.moment in (None, PRESENT) else "go there",
-            upright: "fault or outage",
+            upright: "faults",
+            **({"l": "longest outage"} if self.window.outages else {}),
             "end": "now" if self._timeline.is_growing else "last",
         }
         first, *rest = ([Part(key, "key"), Part(f" {label}")] for key, label in keys.items())
@@ -158,8 +164,9 @@ class ChartScreen(ClosesOnce, ModalScreen[int]):
         Binding("right,full_stop", "move(1)", "Later"),
         Binding("pageup", f"move(-{PAGE})", "Much earlier"),
         Binding("pagedown", f"move({PAGE})", "Much later"),
-        Binding("up,k,less_than_sign,shift+tab", "jump(-1)", "Previous fault or outage"),
-        Binding("down,j,greater_than_sign,tab", "jump(1)", "Next fault or outage"),
+        Binding("up,k,less_than_sign,shift+tab", "jump(-1)", "Previous fault or long outage"),
+        Binding("down,j,greater_than_sign,tab", "jump(1)", "Next fault or long outage"),
+        Binding("l", "longest", "Longest outage"),
         Binding("home", "start", "Start"),
         Binding("end", "present", "Now"),
         Binding("enter", "explain", "Explain"),
@@ -179,13 +186,17 @@ class ChartScreen(ClosesOnce, ModalScreen[int]):
         self.chart.move_to(self.chart.cursor + step)
 
     def action_jump(self, step: int) -> None:
-        """Move to the next or previous interval with a mark or the start of an outage."""
+        """Move to the next or previous fault, takeover or long outage."""
         window, cursor = self.chart.window, self.chart.cursor
-        stops = {at for at, interval in enumerate(window.intervals) if interval.marks}
-        stops.update(window.index_at(outage.start) for outage in window.outages)
-        ahead = [at for at in stops if (at - cursor) * step > 0]
+        ahead = [at for at in window.stops() if (at - cursor) * step > 0]
         end = len(window.intervals) if step > 0 else 0
         self.chart.move_to(min(ahead, key=lambda at: at * step, default=end))
+
+    def action_longest(self) -> None:
+        """Move to the longest outage, and explain it."""
+        if (outage := self.chart.window.longest_outage) is not None:
+            self.chart.explains = True
+            self.chart.move_to(self.chart.window.index_at(outage.start))
 
     def action_start(self) -> None:
         """Move to the start."""

@@ -40,9 +40,13 @@ class ActivityStrip(Drawn):
         window = self._window_for(timeline, cells)
         is_present = timeline.follows or not window.intervals
         cursor = None if is_present else window.index_at(timeline.view.now)
-        if (key := (window, cursor, width, height)) != self._picture_key:
+        # A live strip zooms out as the cursor falls behind, which must not change the numbers.
+        is_zoomed_out = timeline.is_live and not window.is_recent
+        second = int(timeline.view.now) if is_zoomed_out else None
+        if (key := (window, cursor, second, width, height)) != self._picture_key:
             self._picture_key = key
-            self._picture = ActivityStripPicture(window, width, cursor, self._glyphs)
+            reading = None if second is None else window.second_at(timeline.activity, second)
+            self._picture = ActivityStripPicture(window, width, cursor, self._glyphs, reading)
             lines = self._picture.lines(height, CHART.key_label)
             self._lines = [DrawnLine(tuple(parts)) for parts in lines]
             self.refresh_changed()
@@ -70,7 +74,9 @@ class ActivityStrip(Drawn):
         """Move the cursor to the time that was clicked; a click on the labels enlarges."""
         if self._picture is None:
             return
-        if (interval := self._picture.axis.interval_at(event.x)) is not None:
+        axis = self._picture.axis
+        marked = (mark.interval for mark in axis.placed_marks if mark.x == event.x)
+        if (interval := next(marked, axis.interval_at(event.x))) is not None:
             self.post_message(Do("time.moment", ActivityWindow.moment_of(interval)))
         elif event.x >= strip_cells(self.size.width):
             self.post_message(Do(CHART.name))
