@@ -118,10 +118,11 @@ def _describe_plan(plan: dict[str, Any], nodes: Sequence[str]) -> Iterator[str]:
     """Yield a sentence for each fault of a plan."""
     parts = sides(plan, nodes)
     if len(parts) == 2:
-        yield f"A partition cut off {listed(min(parts, key=len))} from the other nodes."
+        smaller = min(parts, key=len)
+        yield f"A partition cut off {listed(smaller)} from the other nodes."
     elif len(parts) > 2:
         yield f"A partition split the nodes into {len(parts)} groups."
-    cuts = plan.get("cuts") or ()
+    cuts: Sequence[Sequence[str]] = plan.get("cuts") or ()
     if len(cuts) == 1:
         yield f"{cuts[0][0]} could not reach {cuts[0][1]}."
     elif count_links(cuts) == 1:

@@ -92,7 +92,9 @@ class ActivityChartPicture:
         """Return the meanings of the signs that occur, in as many lines as they need."""
         signs, intervals = self._signs, self._window.intervals
         kinds = {mark.kind for mark in self._window.total.marks}
-        entries = [(sign, kind) for kind, sign in mark_signs(self._glyphs).items() if kind in kinds]
+        entries: list[tuple[Part, str]] = [
+            (sign, kind) for kind, sign in mark_signs(self._glyphs).items() if kind in kinds
+        ]
         if self._cursor is not None and is_long(self._window.total.longest or 0.0):
             # Only the console has a cursor, and colours.
             limit = format_duration(MIN_OUTAGE_SECONDS)
@@ -213,7 +215,7 @@ class ActivityChartPicture:
     def _node_names(self, placed: dict[int, Part]) -> Iterator[tuple[int, str]]:
         """Yield the nodes of each mark, if there is room behind it."""
         for x, kind, interval in self.axis.placed_marks:
-            name = ",".join(dict.fromkeys(m.node for m in interval.marks if m.kind == kind))
+            name = ",".join(sorted({mark.node for mark in interval.marks if mark.kind == kind}))
             is_free = not any(each in placed for each in range(x + 1, x + len(name) + 2))
             is_plain = name.isascii() and name.replace(",", "").isalnum()
             if is_plain and is_free and x + len(name) < self._cells:

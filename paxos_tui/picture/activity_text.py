@@ -71,7 +71,7 @@ def describe_marks(marks: Sequence[Mark], omitted: int = 0) -> str:
     for verb, run in groupby(marks, key=lambda mark: mark.text.removeprefix(f"{mark.node} ")):
         group = [*run]
         if len(group) > 1 and verb in _PLURALS:
-            nodes = listed(str(visible(mark.node)) for mark in group)
+            nodes = listed(sorted(str(visible(mark.node)) for mark in group))
             times = dict.fromkeys(f"{mark.t:,.3f}" for mark in (group[0], group[-1]))
             texts.append(f"{nodes} {_PLURALS[verb]} at {'-'.join(times)} s")
         else:
@@ -88,7 +88,7 @@ def describe_outage(outage: Outage) -> tuple[str, str]:
     ) + _ENDINGS[outage.ending]
     why = [str(visible(cause)) for cause in outage.causes]
     if outage.ending == "answered" and outage.marks and (relief := _relief(outage.marks[-1])):
-        why.append(f"It ended after {relief} at {outage.marks[-1].t:,.3f} s.")
+        why.append(f"It ended after {relief}.")
     return length, " ".join(why)
 
 
@@ -118,4 +118,4 @@ def explain_interval(window: ActivityWindow, index: int) -> tuple[str, str]:
         return "There was no outage here: no command was waiting.", ""
     if window.dropped_outages and is_long(interval.longest):
         return "Commands waited here, but the details of short, old outages are not kept.", ""
-    return "There was no outage here.", f"The longest wait was {format_duration(interval.longest)}."
+    return "There was no outage here.", ""

@@ -105,7 +105,7 @@ def test_zooming_out_keeps_the_numbers_at_the_cursor(monkeypatch: pytest.MonkeyP
     timeline.view.now, timeline.latest.now = 1.5, 60.002
     widget = ActivityStrip(GLYPHS)
     widget.show(timeline)
-    labels = [text_of(widget.line(y, 26).parts)[13:] for y in range(3)]
+    labels = [text_of([*widget.line(y, 26).parts])[13:] for y in range(3)]
     assert labels == ["2 answers/s", "2 ms wait", "T chart 60 s"]
 
 
@@ -222,7 +222,7 @@ def test_replay_names_each_cause_once_and_says_how_outages_are_ordered(tmp_path:
         "The 10 longest outages, in time order:\n\n"
         "No answer for 3 s, from 1.000 to 4.000 s; 1 command waited.\n"
         "A partition cut off L1 from the other nodes. The network was lossy."
-        " It ended after the network healed at 3.900 s.\n"
+        " It ended after the network healed.\n"
     ) in text
 
 
