@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import re
 import reprlib
 from collections.abc import Callable
 from types import ModuleType
@@ -27,6 +28,13 @@ METHODS: Final = {
 """The parameters of each method, after `self`. Only `on_nack` is optional."""
 
 MAX_NUMBER: Final = 2**62
+
+_VALUE_ADVICE: Final = {
+    "promise": "report the one that on_accept has brought, or None",
+    "accept": "propose one that a promise has reported, or else node.value",
+    "learn": "learn only the one that a majority has accepted under one number",
+}
+"""Where each method of `node` has to take its value from."""
 
 
 class Misuse(BaseException):
@@ -66,16 +74,17 @@ class AcceptorNode(_Node):
 
     def promise(self, number: object, accepted_number: object, accepted_value: object) -> None:
         """Promise `number`, and report the latest vote."""
-        value = None if accepted_value is None else _value(accepted_value)
-        self._send(("promise", _number(number), _number(accepted_number), value))
+        value = None if accepted_value is None else _value(accepted_value, "promise")
+        voted = _number(accepted_number, "promise", "accepted_number")
+        self._send(("promise", _number(number, "promise"), voted, value))
 
     def nack(self, number: object, promised: object) -> None:
         """Refuse `number`."""
-        self._send(("nack", _number(number), _number(promised)))
+        self._send(("nack", _number(number, "nack"), _number(promised, "nack", "promised")))
 
     def accepted(self, number: object) -> None:
         """Vote for the value of the accept that is being handled."""
-        self._send(("accepted", _number(number)))
+        self._send(("accepted", _number(number, "accepted")))
 
 
 class ProposerNode(_Node):
@@ -89,34 +98,56 @@ class ProposerNode(_Node):
 
     def prepare(self, number: object) -> None:
         """Ask for promises."""
-        self._send(("prepare", _number(number)))
+        self._send(("prepare", _number(number, "prepare")))
 
     def accept(self, number: object, value: object) -> None:
         """Propose `value`."""
-        self._send(("accept", _number(number), _value(value)))
+        self._send(("accept", _number(number, "accept"), _value(value, "accept")))
 
     def learn(self, value: object) -> None:
         """Announce that `value` is chosen."""
-        self._send(("learn", _value(value)))
+        self._send(("learn", _value(value, "learn")))
 
 
-def _number(number: object) -> tuple[int, int]:
+def _number(number: object, method: str, parameter: str = "number") -> tuple[int, int]:
     if isinstance(number, tuple) and len(number) == 2:
         first, second = number
         is_pair = isinstance(first, int) and isinstance(second, int)
         if is_pair and 0 <= first < MAX_NUMBER and 0 <= second < MAX_NUMBER:
             return int(first), int(second)
     raise Misuse(
-        f"{reprlib.repr(number)} is not a proposal number: use (round, rank), or (0, 0) for none"
+        f"{reprlib.repr(number)} is not a proposal number: use (round, rank), or (0, 0) for none."
+        f" It was passed as `{parameter}` in {_call_form(method)}"
     )
 
 
-def _value(value: object) -> str:
+def _value(value: object, method: str) -> str:
     if isinstance(value, str) and value in VALUES:
         return VALUES[VALUES.index(value)]
+    parameter = "accepted_value" if method == "promise" else "value"
     raise Misuse(
-        f"{reprlib.repr(value)} is not a value: use node.value, or one that a message has brought"
+        f"{reprlib.repr(value)} is not a value: {_VALUE_ADVICE[method]}."
+        f" It was passed as `{parameter}` in {_call_form(method)}"
     )
+
+
+def _call_form(method: str) -> str:
+    """Return a call of a method of `node`, with the names of its parameters."""
+    function = getattr(AcceptorNode, method, None) or getattr(ProposerNode, method)
+    _, *parameters = inspect.signature(function).parameters
+    return f"node.{method}({', '.join(parameters)})"
+
+
+def with_hint(error: BaseException, text: str) -> str:
+    """Return the text of an exception, with advice if it comes from mistaking the interface."""
+    if isinstance(error, AttributeError) and type(error.obj) is tuple:
+        if [type(part) for part in error.obj] == [int, int]:
+            return f"{text}. Numbers arrive as plain tuples: use [0] and [1], or convert them first"
+    elif call := re.match(r"(?:Acceptor|Proposer|_)Node\.([a-z]+)\(\) (.*)", text):
+        # Python's own count of the arguments includes `self`.
+        fault = "got too many arguments" if call[2].startswith("takes ") else call[2]
+        return f"node.{call[1]}() {fault}. The call is {_call_form(call[1])}"
+    return text
 
 
 def check_classes(module: ModuleType) -> None:

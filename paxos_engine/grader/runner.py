@@ -11,7 +11,13 @@ from itertools import zip_longest
 from types import FrameType, ModuleType
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.grader.interface import AcceptorNode, Misuse, ProposerNode, check_classes
+from paxos_engine.grader.interface import (
+    AcceptorNode,
+    Misuse,
+    ProposerNode,
+    check_classes,
+    with_hint,
+)
 from paxos_engine.grader.objects import ObjectCodec, SharedState, attributes
 from paxos_engine.grader.steps import (
     ACCEPTOR,
@@ -331,7 +337,7 @@ def _describe(error: BaseException) -> str:
         text = ""
     if isinstance(error, Misuse):
         return text
-    text = re.sub(r"\b(Acceptor|Proposer|_)Node\.", "node.", text)
+    text = with_hint(error, text)
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 

@@ -8,12 +8,15 @@ import signal
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import psutil
 import pytest
 
 from benchmarks.paxos_variants import Edits, variant
+from paxos_engine.grader.interface import AcceptorNode, Misuse, ProposerNode, with_hint
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import MAX_FILE_BYTES, read_source
@@ -63,6 +66,31 @@ def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
         line, text = _failure(program)
     assert text.startswith(STATEMENTS[statement])
     assert line == line_with(program.path, "# here")
+
+
+@pytest.mark.parametrize(
+    ("mistake", "advice"),
+    [
+        (
+            lambda acceptor, _: acceptor.promise((1, 1), None, (0, 0)),
+            "as `accepted_value` in node.promise(number, accepted_number, accepted_value)",
+        ),
+        (lambda acceptor, _: acceptor.nack((1, 1), 3), "`promised` in node.nack(number, promised)"),
+        (
+            lambda acceptor, _: acceptor.accepted((1, 1), "X"),
+            "got too many arguments. The call is node.accepted(number)",
+        ),
+        (lambda acceptor, _: acceptor.save(), "'data'. The call is node.save(data)"),
+        (lambda _, proposer: proposer.learn(None), "only the one that a majority has accepted"),
+        (lambda *_: (1, 2).round, "Numbers arrive as plain tuples"),  # type: ignore[attr-defined]
+    ],
+)
+def test_a_mistaken_interface_gets_advice(mistake: Callable[..., Any], advice: str) -> None:
+    with pytest.raises((Misuse, TypeError, AttributeError)) as caught:
+        mistake(AcceptorNode(print, print), ProposerNode(print, print, 1, 3))
+    text = with_hint(caught.value, str(caught.value))
+    assert advice in text
+    assert "node.value" not in text
 
 
 @pytest.mark.parametrize(
