@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
+from paxos_engine.grader.diagnosis import first_stall, rule_detail
 from paxos_engine.grader.lab import first_broken_rule, play_story
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import CRASH, NO_NUMBER, TIMEOUT, Message, Step, method_name
@@ -46,7 +47,7 @@ class Focus:
         method: the method that was called.
         line: the line at which it failed or sent the wrong message; else the last that ran, or 0.
         rule: the first rule that is broken, if the story is unsafe.
-        detail: how the rule is broken, or how the code fails.
+        detail: how the rule is broken, how the code fails, or what is missing if it is stuck.
         before: the node before the step, unless the child has ended.
         after: the node after the step.
         crashes: each earlier crash of the node, as its step and the node before it.
@@ -127,10 +128,12 @@ def message_text(message: Message) -> str:
 def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:
     number, rule, detail, kind = len(played), "", played[-1].step.error, ""
     if story.fault is Fault.STUCK:
-        number = max((n for n, each in enumerate(played, 1) if each.step.lines), default=number)
-    elif story.fault is not Fault.ERROR:
-        broken = first_broken_rule(play_story(story, story.moves))
-        number, rule, detail, kind = broken or (number, "", "", "")
+        number, _, detail = first_stall(story, played)
+    elif story.fault is not Fault.ERROR and (
+        broken := first_broken_rule(play_story(story, story.moves))
+    ):
+        number, rule, _, kind = broken
+        detail = rule_detail(story, played, broken)
     move, before, step, _ = played[number - 1]
     blamed = [line for message, line in step.sent if message[0] == kind]
     others = (*step.lines, *(line for _, line in step.sent))

@@ -11,13 +11,13 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.random_runs import random_run
 from paxos_engine.grader.steps import ACCEPTOR, CRASH, VALUES, Step, acceptor_names
 from paxos_engine.grader.story import Fault, Story, confirm, shorten
-from paxos_engine.trace.wording import counted, listed
+from paxos_engine.trace.wording import counted
 
 Verdict: TypeAlias = Literal["passed", "unsafe", "stuck", "broken", "incomplete"]
 
 STALE_ANSWERS: Final = {
     "old promise": "promises for an earlier number",
-    "late promise": "promises after the proposal",
+    "late promise": "promises that come after the accept",
     "old nack": "nacks for an earlier number",
 }
 """The kinds of answer that a search may drop, with their names in the report."""
@@ -73,14 +73,14 @@ class Grade:
         story: the shortened story of the fault, if there is one.
         error: a failure of the code without a story, such as one in the first `__init__`.
         limit: why the search is incomplete, or empty.
-        dropped: the answers that the last stage left out.
+        dropped: the kinds of answer that the last stage left out.
     """
 
     searched: list[Searched] = field(default_factory=list)
     story: Story | None = None
     error: Step | None = None
     limit: str = ""
-    dropped: str = ""
+    dropped: list[str] = field(default_factory=list)
 
     @property
     def verdict(self) -> Verdict:
@@ -130,10 +130,9 @@ def _search(
     assert stage.bounds is not None
     if stage.bounds.drops_stale and not result.dropped:
         kinds = [k for k in STALE_ANSWERS if program.has_on_nack or "nack" not in k]
-        dropped = [STALE_ANSWERS[kind] for kind in kinds if kind not in heeded]
-        reasons = [f"{listed(dropped)}, which had no effect with 2"] if dropped else []
-        reasons += ["nacks that an acceptor would no longer send"] * program.has_on_nack
-        result.dropped = ", and ".join(reasons)
+        ignored = [STALE_ANSWERS[kind] for kind in kinds if kind not in heeded]
+        result.dropped = [f"{name}, which your code ignored with 2 numbers" for name in ignored]
+        result.dropped += ["nacks that an acceptor would no longer send"] * program.has_on_nack
     search, story = ExhaustiveSearch(program, stage.bounds, heeded), None
     try:
         search.run(lambda done, known: report(stage, done, known))

@@ -19,7 +19,10 @@ def story_timeline(narration: Narration, summary: str) -> LabTimeline:
     lab.rewind(min(len(story.moves) if story.alone else focus.step, len(lab.moves)))
     timeline = LabTimeline(lab)
     if story.alone:
-        timeline.remark = f"From here, {summary}. Ctrl-R makes the next step."
+        timeline.remark = (
+            f"From here, {summary}. In step {focus.step}, {focus.detail}."
+            " Ctrl-R makes the next step."
+        )
     elif focus.rule:
         timeline.remark = (
             f"Step {focus.step} of {len(story.moves)} is the first to break a rule: {focus.rule}."

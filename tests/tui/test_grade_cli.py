@@ -7,12 +7,14 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from rich.cells import cell_len
 
 from benchmarks.paxos_variants import USUAL_BUGS, Edits
 from paxos_engine.grader.narration import narrate
-from paxos_engine.grader.stages import STAGES, Stage, grade
+from paxos_engine.grader.stages import STAGES, STALE_ANSWERS, Grade, Searched, Stage, grade
 from paxos_engine.lab import Lab
 from paxos_engine.roles.config import USER_CODE
+from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.graded import story_timeline
 from paxos_tui.timeline.lab import LabTimeline
@@ -45,7 +47,7 @@ def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) ->
     done = call("grade", path)
     assert done.returncode == 1
     assert done.stdout.startswith("verdict  STUCK: L1 learns nothing in 10 timeouts")
-    assert "in on_timeout" in done.stdout
+    assert "in on_timeout.\n  L1 sends nothing when it times out." in done.stdout
 
 
 def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: Path) -> None:
@@ -62,8 +64,33 @@ def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: 
         f"> 3 L1 gets promise 1.L1 from A1 sends accept 1.L1 X line {line}",
     ]
     assert "L1 proposes X under 1.L1 after only 1 promise, 2 needed." in done.stdout
-    assert f"{path}:{line}  self.node.accept(number, self.proposal)" in done.stdout
+    assert f"{path}:{line} self.node.accept(number, self.proposal)" in " ".join(done.stdout.split())
     assert "L1 before   majority=1, round=1, number=(1, 1), proposal=None" in done.stdout
+
+
+def test_a_report_with_long_texts_fits_80_columns(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    edits = {
+        "saved or 0": "saved or 10**9; self.notes = ['漢字' * 50, *range(40)]; print('word ' * 40)",
+        TIMEOUT_BODY: f"print('word ' * 40)\n        {TIMEOUT_BODY}",
+        "learn(self.proposal)": f"learn(None)  # {'long ' * 20}",
+    }
+    write(tmp_path, edits)
+    lines = call("grade", "mine.py").stdout.splitlines()
+    assert max(map(cell_len, lines)) <= 80
+    assert "".join(lines).count("漢") == 50
+    assert "sends accepted 1000000001.L1" in "".join(lines)
+
+
+def test_a_pass_lists_what_was_not_delivered(tmp_path: Path) -> None:
+    kinds = [f"{name}, which your code ignored with 2 numbers" for name in STALE_ANSWERS.values()]
+    result = Grade([Searched(stage, 123_456, True) for stage in STAGES[5:]], dropped=kinds)
+    with loaded(tmp_path, {}) as program:
+        lines = [*GradeReport(program, result, None).lines()]
+    assert max(map(len, lines)) <= 80
+    assert lines[-4:-1] == [f"  - {kind}" for kind in kinds]
 
 
 def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
@@ -88,6 +115,7 @@ def test_without_a_fault_it_says_what_was_searched(
     assert (done.returncode, done.stdout.split()[1]) == (code, f"{word}:")
     assert "3 acceptors, 1 number" in done.stdout
     assert "2 random runs" in done.stdout
+    assert max(map(len, done.stdout.splitlines())) <= 80
 
 
 def test_lab_opens_at_the_marked_step_or_at_the_start(

@@ -6,10 +6,14 @@ import contextlib
 import shlex
 import shutil
 import sys
-import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass
+from itertools import pairwise
 from typing import Any, Final
+
+from rich.cells import cell_len
+from rich.console import Console
+from rich.text import Text
 
 from paxos_engine.grader.narration import Focus, Narration, StepText, line_ranges, narrate
 from paxos_engine.grader.program import NodeText, Program
@@ -29,12 +33,11 @@ HEADLINES: Final = {
     "incomplete": "INCOMPLETE",
 }
 
-MAX_WIDTH: Final = 100
-USUAL_WIDTHS: Final = (29, 19)
-"""The columns of a step in a narrow terminal. Longer texts push the next column aside."""
+MAX_WIDTH: Final = 80
+MIN_EVENT_WIDTH: Final = 20
 
 MAX_STEPS_OF_ATTEMPT: Final = 20
-"""The steps that are shown of the first and of the last attempt on a perfect network."""
+"""The steps that are shown of an attempt on a perfect network."""
 
 
 def grade_with_progress(program: Program) -> GradeReport:
@@ -49,7 +52,6 @@ def _progress() -> Iterator[Report]:
     if sys.stderr is None or not sys.stderr.isatty():
         yield lambda *_: None
         return
-    from rich.console import Console
     from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
 
     columns = (BarColumn(12), TimeElapsedColumn(), TextColumn("{task.description}"))
@@ -101,7 +103,7 @@ class GradeReport:
             "summary": self.summary,
             "line": (narration.focus.line if narration else error and error.error_line) or None,
             "searched": [_search_data(each) for each in self.grade.searched],
-            "left_out": self.grade.dropped or None,
+            "left_out": "; ".join(self.grade.dropped) or None,
             "story": narration and _story_data(narration),
         }
 
@@ -120,24 +122,34 @@ class GradeReport:
     def _search_lines(self) -> Iterator[str]:
         for index, (stage, size, is_complete) in enumerate(self.grade.searched):
             amount = counted(size, "state" if stage.bounds else "random run")
-            ending = "" if is_complete else ", not finished"
-            yield f"{'' if index else 'searched':9}{stage.title:53}{amount}{ending}"
+            row = f"{'' if index else 'searched':9}{stage.title:53}{amount}"
+            yield from [row] if _fits(row) else _wrapped(row[:9], f"{stage.title}: {amount}")
+            if not is_complete:
+                yield f"{'':9}(not finished)"
         if self.grade.limit:
-            yield "The other searches were left out, since they have to visit every state."
-            yield "Remove counters and logs that only grow. To watch your code, use print()."
+            yield from _wrapped(
+                "",
+                "The other searches were left out, since they have to visit every state."
+                " Remove counters and logs that only grow. To watch your code, use print().",
+            )
             return
-        text = (
-            "That is every state of 2 proposers that use so many proposal numbers in all, with"
-            " crashes, and with lost, late and repeated messages."
+        yield from _wrapped(
+            "",
+            "Each search that counts states tried every order of events for 2 proposers, with"
+            ' crashes and with lost, late and repeated messages. "3 numbers" means that the two'
+            " proposers together use up to 3 proposal numbers.",
         )
         if self.grade.dropped:
-            text += f" With 3 numbers, it left out {self.grade.dropped}."
-        yield from _wrapped("", f"{text} This is no proof for larger clusters or longer runs.")
+            yield from _wrapped("", "To save time, the searches with 3 numbers did not deliver:")
+            for kind in self.grade.dropped:
+                yield from _wrapped("  - ", kind)
+        yield from _wrapped("", "This is no proof for larger clusters or longer runs.")
 
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
         focus, fault = narration.focus, narration.story.fault
         if fault is Fault.STUCK:
-            yield f"Step {focus.step} is the last that runs your code, in {focus.method}."
+            yield f"Step {focus.step} is where it stops short, in {focus.method}."
+            yield from _wrapped("  ", f"{focus.detail}.")
         elif fault is Fault.ERROR:
             yield f"Step {focus.step} fails, in {focus.method}."
         elif focus.rule:
@@ -150,35 +162,43 @@ class GradeReport:
             yield from _wrapped("  lines run   ", line_ranges(lines))
         yield from _node_lines(focus)
         if focus.rule:
-            yield "The cause may be an earlier step, or a line that is missing elsewhere."
+            advice = "The cause may be an earlier step, or a line that is missing elsewhere."
+            yield from _wrapped("", advice)
         name = visible(shlex.quote(str(self.program.path)), full=True)
-        yield f"To step through it: paxos-tui grade {name} --lab"
+        label, command = "To step through it:", f"paxos-tui grade {name} --lab"
+        # A command that is wrapped cannot be copied.
+        yield from [line] if _fits(line := f"{label} {command}") else [label, f"  {command}"]
 
     def _source_line(self, line: int) -> Iterator[str]:
         if 0 < line <= len(self.program.source):
             code = self.program.source[line - 1].expandtabs().strip()
-            yield f"  {visible(str(self.program.path), full=True)}:{line}  {visible(code)}"
+            place = f"  {visible(str(self.program.path), full=True)}:{line}"
+            if _fits(text := f"{place}  {visible(code, full=True)}"):
+                yield text
+            else:
+                yield place
+                yield from _wrapped("    ", visible(code))
 
 
 def _story_lines(narration: Narration) -> Iterator[str]:
     story, steps = narration.story, narration.steps
     nodes = f"{story.proposers} proposers, {story.acceptors} acceptors"
-    yield f"cluster  {nodes}; 2.L1 stands for the number (2, 1)"
+    yield from _wrapped("cluster  ", f"{nodes}; 2.L1 stands for the number (2, 1)")
     if any("(" in text for step in steps for text, _ in step.sends):
-        yield "         A promise has the vote that it reports in brackets."
+        yield from _wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
     shown = _shown_steps(narration)
-    widths = (
-        max(len(step.event) for step in shown),
-        max((len(text) for step in shown for text, _ in step.sends), default=0),
-    )
-    if sum(widths) + len(" 12  L1     line 123") > _width():
-        widths = (min(widths[0], USUAL_WIDTHS[0]), min(widths[1], USUAL_WIDTHS[1]))
+    sends = max((len(text) for step in shown for text, _ in step.sends), default=0)
+    digits = max((len(str(line)) for step in shown for _, line in step.sends), default=0)
+    room = max(MIN_EVENT_WIDTH, _width() - sends - digits - len(" 12  L1     line "))
+    events = max((len(step.event) for step in shown if len(step.event) <= room), default=room)
+    widths = (events, sends)
     previous = 0
     for step in shown:
         if step.step > previous + 1:
             yield f"     (steps {previous + 1} to {step.step - 1} learn nothing either)"
         if story.alone and step.step == len(story.moves) + 1:
-            yield f"     From here on, only {listed(story.alone)} run, on a perfect network."
+            text = f"From here on, only {listed(story.alone)} run, on a perfect network."
+            yield from _wrapped(" " * 5, text)
         yield from _step_lines(step, step.step == narration.focus.step, widths)
         previous = step.step
     if previous < len(steps):
@@ -186,40 +206,52 @@ def _story_lines(narration: Narration) -> Iterator[str]:
 
 
 def _shown_steps(narration: Narration) -> Sequence[StepText]:
-    """Return all steps; of those on a perfect network, only the first and the last attempt."""
+    """Return all steps; on a perfect network, only the first, the marked and the last attempt."""
     steps, begin = narration.steps, len(narration.story.moves)
+    marked = narration.focus.step - 1
     timeouts = [
         n for n, move in enumerate(narration.moves) if n >= begin and move.message == TIMEOUT
     ]
-    if len(timeouts) < 2:
-        return steps
-    first = steps[: min(timeouts[1], begin + MAX_STEPS_OF_ATTEMPT)]
-    return [*first, *steps[timeouts[-1] :][:MAX_STEPS_OF_ATTEMPT]]
+    shown = {*range(begin), marked}
+    for first, end in pairwise([*timeouts, len(steps)]):
+        if first in (timeouts[0], timeouts[-1]) or first <= marked < end:
+            shown.update(range(first, end)[:MAX_STEPS_OF_ATTEMPT])
+    return [steps[n] for n in sorted(shown)]
 
 
 def _step_lines(step: StepText, is_focus: bool, widths: tuple[int, int]) -> Iterator[str]:
-    head = f"{'>' if is_focus else ' '}{step.step:2}  {step.node} {step.event:{widths[0]}}  "
-    rows = [f"{text:{widths[1]}}  {f'line {line}' if line else ''}" for text, line in step.sends]
-    if step.note and rows and len(head + rows[-1] + step.note) + 2 < _width():
-        rows[-1] += f"  {step.note}"
+    """Yield a step as rows of the table. What has no room in a row moves to the next."""
+    label = f"{'>' if is_focus else ' '}{step.step:2}".ljust(4) + f" {step.node} "
+    head = f"{label}{step.event:{widths[0]}}  "
+    indent = " " * (len(label) + widths[0] + 2)
+    cells = [f"{text:{widths[1]}}  {f'line {line}' if line else ''}" for text, line in step.sends]
+    if step.note and cells and _fits(f"{indent}{cells[-1]}  {step.note}"):
+        cells[-1] += f"  {step.note}"
     elif step.note:
-        rows.append(step.note)
-    for row in rows or [""]:
-        yield (head + row).rstrip()
-        head = " " * len(head)
+        cells.append(step.note)
+    if cells and len(head) == len(indent) and _fits(head + cells[0]):
+        yield (head + cells.pop(0)).rstrip()
+    else:
+        yield from _wrapped(label, step.event)
+    for cell in map(str.rstrip, cells):
+        if _fits(indent + cell):
+            yield indent + cell
+        else:
+            yield from _wrapped(" " * (len(label) + 2), " ".join(cell.split()))
     yield from _printed(step.printed)
 
 
 def _printed(lines: Sequence[str]) -> Iterator[str]:
-    return (f"        | {visible(line.expandtabs(), full=True)}" for line in lines if line.strip())
+    for line in filter(str.strip, lines):
+        yield from _wrapped("        | ", line.expandtabs())
 
 
 def _node_lines(focus: Focus) -> Iterator[str]:
     before, after = focus.before, focus.after
     if before is not None:
-        yield from _wrapped(f"  {focus.node} before   ", _attribute_text(before.attributes))
+        yield from _attribute_lines(f"  {focus.node} before   ", before.attributes)
         if after and (changed := [a for a in after.attributes if a not in before.attributes]):
-            yield from _wrapped("  changed     ", _attribute_text(changed))
+            yield from _attribute_lines("  changed     ", changed)
         if focus.method == "__init__":
             yield from _wrapped("  saved       ", before.durable)
     for step, node in focus.crashes:
@@ -230,21 +262,34 @@ def _node_lines(focus: Focus) -> Iterator[str]:
         yield from _wrapped("  earlier     ", f"{text}.")
 
 
-def _attribute_text(attributes: Sequence[tuple[str, str]]) -> str:
-    return ", ".join(f"{name}={value}" for name, value in attributes) or "no attributes"
+def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Iterator[str]:
+    """Yield attributes in rows that break between them, unless one is longer than a row."""
+    rows: list[str] = []
+    for name, value in attributes:
+        text = visible(f"{name}={value}", full=True)
+        if rows and _fits(f"{label}{rows[-1]}, {text},"):
+            rows[-1] += f", {text}"
+        else:
+            rows.append(text)
+    for index, row in enumerate(rows or ["no attributes"], 1):
+        yield from _wrapped(label, row + "," * (index < len(rows)))
+        label = " " * len(label)
 
 
 def _width() -> int:
-    return max(40, min(MAX_WIDTH, shutil.get_terminal_size((MAX_WIDTH, 24)).columns))
+    columns = shutil.get_terminal_size().columns if sys.stdout.isatty() else MAX_WIDTH
+    return max(40, min(MAX_WIDTH, columns))
 
 
-def _wrapped(label: str, text: str) -> list[str]:
-    """Wrap text for a terminal. Otherwise it stays on one line, for `grep`."""
-    text = visible(text, full=True)
-    if not sys.stdout.isatty():
-        return [label + text]
-    indent = " " * len(label)
-    return textwrap.wrap(text, _width() - 1, initial_indent=label, subsequent_indent=indent)
+def _fits(line: str) -> bool:
+    return cell_len(line) <= _width()
+
+
+def _wrapped(label: str, text: str) -> Iterator[str]:
+    """Yield escaped text beside a label, in rows that fit."""
+    for row in Text(visible(text, full=True)).wrap(Console(), _width() - len(label)):
+        yield (label + row.plain).rstrip()
+        label = " " * len(label)
 
 
 def _search_data(searched: Searched) -> dict[str, Any]:
@@ -266,6 +311,7 @@ def _story_data(narration: Narration) -> dict[str, Any]:
         "step": focus.step,
         "node": focus.node,
         "rule": focus.rule or None,
+        "detail": focus.detail or None,
         "before": _attribute_data(focus.before),
         "after": _attribute_data(focus.after),
         "crashes": [step for step, _ in focus.crashes],
