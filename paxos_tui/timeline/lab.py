@@ -23,7 +23,6 @@ from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict, rules_label
 if TYPE_CHECKING:
     from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
     from paxos_engine.lab.instance_tracker import InstanceTracker
-    from paxos_tui.course.session import LessonTimeline
     from paxos_tui.picture.user_code import CodeView
 
 WELCOME: Final = (
@@ -319,15 +318,6 @@ class LabTimeline(Timeline):
     def _moment_of(self, rows: list[Row], at: int) -> int:
         """Return the row's cursor `seq`, within its first move, while its messages are held."""
         return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
-
-
-def as_lesson(timeline: Timeline) -> LessonTimeline | None:
-    """Return `timeline` if it belongs to a lesson. Other runs do not import the course."""
-    if not isinstance(timeline, LabTimeline):
-        return None
-    from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
-
-    return timeline if isinstance(timeline, LessonTimeline) else None
 
 
 def welcome(lab: Lab) -> str:

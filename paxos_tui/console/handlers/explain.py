@@ -162,7 +162,7 @@ class ExplainHandler(Handler):
 
 def has_wrong_rule(timeline: Timeline) -> bool:
     """Return whether any part of the run is known to depart from the right rules."""
-    if timeline.violation is not None or timeline.cursor.index.view.has_wrong_rule:
+    if timeline.violation is not None or timeline.latest.has_wrong_rule:
         return True
     if timeline.story is not None:
         return bool(timeline.story.performance.wrong_rule)

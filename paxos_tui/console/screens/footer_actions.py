@@ -11,8 +11,9 @@ from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
 from paxos_tui.console.restrictions import FOREIGN_FAULTS, refusal
 from paxos_tui.console.widgets.footer import FooterEntry
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.status import failed_primary
-from paxos_tui.timeline.lab import LabTimeline, as_lesson
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:

@@ -12,10 +12,11 @@ from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.footer_actions import Mode, is_offered, mode_of, shown_key
 from paxos_tui.console.widgets.paint import COLOURS
 from paxos_tui.course import guide
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.session import LessonSession
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import Glyphs, Part
-from paxos_tui.timeline.lab import LabTimeline, as_lesson
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 INTRO: Final = (

@@ -41,10 +41,11 @@ from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
 from paxos_tui.console.widgets.why_pane import WhyPane
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, lay_out_overview, ordered
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
-from paxos_tui.timeline.lab import LabTimeline, as_lesson
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
