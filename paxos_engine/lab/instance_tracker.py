@@ -94,7 +94,8 @@ class InstanceTracker:
             if event.from_instance <= self.instance <= (event.to_instance or self.instance):
                 self._set(entry, "promised", event.number)
         elif isinstance(event, ev.AcceptedValue) and event.instance == self.instance:
-            self._set(entry, "promised", event.number)
+            if not self._keeps_higher_promise(entry.node, event.number):
+                self._set(entry, "promised", event.number)
             self._set(entry, "accepted", event.number)
             self._set(entry, "value", event.value)
         elif isinstance(event, ev.Proposed | ev.Learned) and event.instance == self.instance:
@@ -102,6 +103,13 @@ class InstanceTracker:
             if isinstance(event, ev.Proposed):
                 self.has_all_votes = True
                 self.acted_at.setdefault((entry.node, event.number), entry.seq)
+
+    def _keeps_higher_promise(self, node: str, number: ProposalNumber) -> bool:
+        """Return whether a vote breaks a promise that no restart can have erased."""
+        promised = self.latest.get((node, "promised"))
+        if not isinstance(promised, ProposalNumber) or promised <= number:
+            return False
+        return self.restarted_at.get(node, 0) < self.changed_at[node, "promised"]
 
     def _set(self, entry: ev.Entry, field: Field, value: ProposalNumber | Value) -> None:
         if self.latest.get((entry.node, field)) != value:
