@@ -73,9 +73,17 @@ def _can_still_succeed(lesson: Lesson, right: Lab, remaining: Iterable[str]) -> 
 def _outcome(lesson: Lesson, lab: Lab) -> str:
     if not lesson.unmet(lab):
         return "The same moves meet the goal under the right rules too."
-    chosen = ", ".join(f"{value} in #{instance}" for instance, value in lab.chosen().items())
     verdict = "are still not safe" if lab.violations else "do no harm"
-    return f"Now the same moves {verdict}. Chosen: {chosen or 'nothing'}."
+    return f"Now the same moves {verdict}. {_chosen_text(lab)}."
+
+
+def _chosen_text(lab: Lab) -> str:
+    chosen = lab.chosen()
+    if not chosen:
+        return "Nothing is chosen"
+    if lab.is_single:
+        return f"{chosen[1]} is chosen"
+    return "Chosen: " + ", ".join(f"{value} in #{instance}" for instance, value in chosen.items())
 
 
 def _first_difference(

@@ -61,6 +61,8 @@ SIGNS: Final = (
     Entry("▷ ◁", "The message is in flight", Feature.MESSAGE_LOG),
     Entry("▶ ◀", "The message has arrived", Feature.MESSAGE_LOG),
     Entry("*", "The last move has changed this", Feature.MESSAGE_LOG),
+    Entry("!", "An event at one node", Feature.MESSAGE_LOG),
+    Entry("…", "The line is too long to show in full", Feature.MESSAGE_LOG),
     Entry("SAFE", "The checker has seen no rule of Paxos broken", Feature.CHECKER),
     Entry("✗", "The message is lost", Feature.LOSING),
     Entry("▸", "The selected node", Feature.POWER_CUTS),

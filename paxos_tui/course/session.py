@@ -281,7 +281,7 @@ class LessonSession:
         elif aside := lesson.aside(lab):
             self._advice = Paragraph(aside)
         elif lab.violations and self._hint is None:
-            self._advice = Paragraph("The checker has noticed the wrong rule. Now finish the task.")
+            self._advice = Paragraph("The checker has noticed the wrong rule. The task needs more.")
         else:
             self._advice = self._hint
 
@@ -375,7 +375,8 @@ class LessonSession:
         else:
             where = f"move {divergence.move} of {len(moves)}"
             yield Paragraph(f"The right rule stops you at {where}.", "strong")
-            yield Paragraph(describe_move(moves[divergence.move - 1]), is_attached=True)
+            move = describe_move(moves[divergence.move - 1])
+            yield Paragraph(f"That move was: {move[:1].lower()}{move[1:]}", is_attached=True)
             yield from pseudocode(self.lesson, "wrong", "right")
             yield Paragraph(f"Wrong rule: {divergence.wrong}.", "lost")
             yield Paragraph(f"Right rule: {divergence.right}.", "chosen", is_attached=True)

@@ -85,6 +85,30 @@ def test_moves_after_the_goal_keep_the_success_and_are_not_replayed() -> None:
     assert not session.is_solved
 
 
+@pytest.mark.parametrize(
+    ("name", "moves"),
+    [
+        ("overlap", ["deliver accept L2->*", "deliver accepted *->L2"]),
+        ("stale-accept", ["deliver accept L1->*"]),
+    ],
+)
+def test_a_dead_end_sends_the_student_back(name: str, moves: list[str]) -> None:
+    session = at_task(name)
+    play(session, *moves)
+    assert "Go back with Backspace" in said(session)
+
+
+def test_the_replay_names_the_move_and_keeps_the_answer_of_a_later_lesson() -> None:
+    session = at_task("adopt")
+    play(session)
+    session.proceed()
+    session.proceed()
+    assert "That move was: deliver promise" in said(session)
+    assert "highest" not in said(session)
+    session.proceed()
+    assert "do no harm. X is chosen." in said(session)
+
+
 def test_a_forbidden_event_after_the_goal_keeps_the_success() -> None:
     session = at_task("log")
     play(session)

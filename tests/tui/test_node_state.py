@@ -106,6 +106,18 @@ def test_the_last_move_is_told_with_its_most_important_effect():
     assert LabTimeline(Lab.single()).last_move() == ("", [])
 
 
+def test_a_vote_below_the_promise_does_not_mark_the_promise():
+    moves = ("rules accept-below", *LOST_REPORT[:3], "claim L2", "deliver prepare L2->*")
+    lines = state(timeline_after(Lab.single(), *moves, "deliver accept L1->A1"))
+    assert ["*" in line for line in lines[1:3]] == [False, True]
+
+
+def test_a_long_delivery_leaves_out_its_receivers_instead_of_cutting_them():
+    move = "Deliver accept #1 1.L2 from L2 to A1, A2 and A3."
+    told = text_of(move_line(move, ["A1, A2, A3 accept Y"], 80))
+    assert told == "* last move: deliver accept #1 1.L2 from L2. A1, A2, A3 accept Y."
+
+
 async def test_a_delivery_marks_the_old_row_that_it_changes():
     async with open_lab(Lab.single()) as console:
         await console.press("T", ">", ">", ".")

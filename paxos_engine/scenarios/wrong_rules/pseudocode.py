@@ -43,7 +43,10 @@ PSEUDOCODE: Final[dict[str, Pseudocode]] = {
     "first-reply": _value_choice("propose the value that was reported first"),
     "most-common": _value_choice("propose the value that was reported most often"),
     "majority-reports": _value_choice("ignore a report, unless a majority makes the same one"),
-    "own-value": _value_choice("ignore the reports, and propose your own value"),
+    # Which of several reports to take is a later lesson's question.
+    "own-value": _value_choice("ignore the reports, and propose your own value")._replace(
+        right="propose a reported value instead of your own"
+    ),
     "count-messages": _quorum("go on after enough answers, even from one acceptor"),
     "small-quorum": _quorum("go on with one acceptor fewer than a majority"),
     "half-is-enough": _quorum("go on once half of the acceptors have answered"),
