@@ -214,6 +214,12 @@ SCREENS = {
 }
 
 
+async def test_one_enter_too_many_points_to_the_first_move() -> None:
+    async with open_lab(lesson("two-phases"), fps=0) as console:
+        await console.keys("enter 2 enter enter enter enter enter enter")
+        await console.wait_for_status("Press the . key to make the first move.")
+
+
 @pytest.mark.parametrize("screen", SCREENS)
 def test_snapshot(snap_compare: Any, screen: str) -> None:
     app = PaxosApp(timeline=lesson("highest"), fps=0)

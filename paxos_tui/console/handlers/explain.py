@@ -110,6 +110,8 @@ class ExplainHandler(Handler):
         here = timeline.selected_row(rows)
         if instance := self._seek.sought_instance:  # a row may cover many instances
             self._instance(instance)
+        elif here < 0 and isinstance(timeline, LabTimeline) and not timeline.moves:
+            self.dialogs.show_status("Press the . key to make the first move.")
         elif here < 0:
             self.dialogs.show_status("There is no row to explain.", warning=True)
         elif (row := rows[here]).violation is not None:
