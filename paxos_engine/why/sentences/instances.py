@@ -45,7 +45,7 @@ SENTENCES: Final = {
         " proposes it again."
     ),
     "chosen indeed": "In fact it had been chosen under {number}, at {t}.",
-    "not chosen then": "In fact it got only {count} of {needed} votes under {number}.",
+    "not chosen then": "In fact it got only {count} of the {needed} votes needed under {number}.",
     # --- why a no-op is safe -------------------------------------------------------------
     "no-op is safe": (
         "They had accepted nothing for #{instance}. Every {quorum} includes one of them, so no"
