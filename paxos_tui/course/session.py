@@ -37,7 +37,7 @@ class LessonTimeline(LabTimeline):
         self.session = session
         self.has_fixed_rules = True
         goal = session.lesson.puzzle.goal
-        self.task_instances = {goal.in_instance} if goal.in_instance else {*goal.chosen}
+        self.task_instances = {*goal.chosen, goal.in_instance} - {0}
 
     @property
     def is_reading(self) -> bool:

@@ -178,6 +178,23 @@ def test_an_aside_is_withdrawn_once_it_is_untrue(name: str, dead_end: str, way_o
     assert not COURSE.find(name).aside(attempt(name, f"{dead_end}; {way_out}"))
 
 
+def test_the_node_state_follows_both_instances_of_a_task() -> None:
+    session = at_task("retry")
+    assert session.timeline.shown_instance == 2
+    play(session, "claim L2", "deliver prepare L2->*", "deliver promise *->L2")
+    play(session, "deliver request C1->L2", "deliver accept L2->* instance 3")
+    assert session.timeline.shown_instance == 3
+
+
+def test_applying_before_the_repeated_request_arrives_is_a_dead_end() -> None:
+    session = at_task("retry")
+    play(session, "claim L2", "deliver prepare L2->*", "deliver promise *->L2")
+    play(session, "deliver accept L2->*")
+    assert "Go back" not in said(session)
+    play(session, "deliver accepted *->L2")
+    assert "Go back" in said(session)
+
+
 @pytest.mark.parametrize(
     ("old", "new", "complaint"),
     [
