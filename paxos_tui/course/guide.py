@@ -69,6 +69,7 @@ SIGNS: Final = (
     Entry("▼ ╎", "A node goes down; it is down", Feature.POWER_CUTS),
     Entry("C1", "A client: it submits commands", Feature.INSTANCES),
     Entry("★", "The primary", Feature.INSTANCES),
+    Entry("!", "A node has noticed or decided something", Feature.INSTANCES),
     Entry("◌", "The leader has proposed a value", Feature.INSTANCE_TABLE),
     Entry("□", "The acceptor has voted", Feature.INSTANCE_TABLE),
     Entry("■", "The leader knows what is chosen", Feature.INSTANCE_TABLE),

@@ -44,6 +44,8 @@ TERMS: Final = {
     r"\d/\d": "2/3 means",
     r"\([XY]\)": r"\(X\) is",
     r"\*": r"\* marks",
+    " ! ": "! marks",
+    r"\breply #": "or reply",
     r"\b\d\.\d{3}\b": "time in seconds",
 }
 """Patterns on the screen, each with the pattern of the text that introduces it."""
