@@ -36,7 +36,8 @@ class Brevity(IntEnum):
     FULL = 0
     SHORT = 1
     COUNTS = 2
-    SIGNS = 3
+    TERSE = 3
+    MINIMAL = 4
 
 
 def format_nodes(nodes: Iterable[str]) -> str:

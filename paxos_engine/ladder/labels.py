@@ -362,7 +362,7 @@ def _violation(row: Row, brevity: Brevity) -> Iterator[LabelPart]:
         yield LabelPart(f"RULE BROKEN: {text}", "wrong")
         return
     yield LabelPart("RULE BROKEN:", "wrong")
-    if brevity is Brevity.SIGNS and row.violation is not None:
+    if brevity >= Brevity.TERSE and row.violation is not None:
         yield LabelPart(row.violation.rule, "what")
         return
     pieces = _QUOTED.split(text)

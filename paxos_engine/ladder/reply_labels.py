@@ -87,7 +87,7 @@ def _is_plain_count(row: Row, replies: Receipts, acceptors: int, at: int) -> boo
 
 
 def _count_part(count: int, acceptors: int, brevity: Brevity) -> LabelPart:
-    short = (None, f"{count}/{acceptors}", str(count), "")[brevity]
+    short = "" if brevity is Brevity.MINIMAL else f"{count}/{acceptors}" if brevity else None
     return LabelPart(f"{count} of {acceptors}", "count", short)
 
 
@@ -103,29 +103,26 @@ def _heard_part(
     elif brevity is Brevity.SHORT:
         yield LabelPart(f"heard {names.replace(',', '')}", "count")
     else:
-        count = f"{len(heard)}/{acceptors}" if acceptors else f"heard {len(heard)}"
-        is_optional = brevity is Brevity.SIGNS and len(replies.messages) > len(heard)
+        # Beside [CHOSEN], "1/5" would read as the number of votes.
+        is_fraction = acceptors and row.kind != "accepted"
+        count = f"{len(heard)}/{acceptors}" if is_fraction else f"heard {len(heard)}"
+        is_optional = brevity >= (Brevity.MINIMAL if is_fraction else Brevity.TERSE)
         yield LabelPart(count, "count", "" if is_optional else None)
 
 
 def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[LabelPart]:
-    """Label the replies that are lost or in flight. They are never left out of a narrow row."""
+    """Label the replies that are lost or in flight. The tersest rows leave that to the arrows."""
     if replies.leader in row.setting.down and not replies.arrived:
-        verb = "down" if brevity is Brevity.SIGNS else "is down"
+        verb = "down" if brevity >= Brevity.TERSE else "is down"
         yield LabelPart(f"{replies.leader} {verb}", "why")
         return
     everyone = _senders(replies.messages)
     arrived = {(message.sender, message.body) for message in replies.arrived}
-    for fate, sign, messages in (
-        ("lost", "✗", replies.lost),
-        ("in flight", "◁", replies.in_flight),
-    ):
+    for fate, messages in (("lost", replies.lost), ("in flight", replies.in_flight)):
         senders = _senders(it for it in messages if (it.sender, it.body) not in arrived)
         if not senders:
             continue
-        if brevity is Brevity.SIGNS:
-            text = f"{sign}{len(senders)}"
-        elif not senders.isdisjoint(_senders(replies.arrived)):  # each has sent several
+        if not senders.isdisjoint(_senders(replies.arrived)):  # each has sent several
             text = f"some {fate}"
         elif brevity is Brevity.FULL:
             text = f"{format_nodes(senders)} {fate}"
@@ -134,14 +131,17 @@ def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[Lab
         else:
             is_named = brevity is Brevity.SHORT and len(senders) == 1
             text = f"{min(senders) if is_named else len(senders)} {fate}"
-        yield LabelPart(text, "wrong" if fate == "lost" else "why")
+        # What promises report matters more. If nothing has arrived, there is no more to say.
+        optional_from = Brevity.TERSE if row.kind == "promise" else Brevity.MINIMAL
+        is_optional = brevity >= optional_from and bool(replies.arrived)
+        yield LabelPart(text, "wrong" if fate == "lost" else "why", "" if is_optional else None)
 
 
 def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterator[LabelPart]:
     """Label a row of votes. Whether a value is chosen depends on the acceptors alone."""
     yield LabelPart("accepted", "what")
     instances = instances_part(row)
-    if brevity is Brevity.SIGNS and instance_count(row) > 1:
+    if brevity is Brevity.MINIMAL and instance_count(row) > 1:
         instances = instances._replace(short=f"#{row.instances[0][0]}…")
     yield instances
     until, replies = min(at, row.told), Receipts.of(row, at)
@@ -151,22 +151,24 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
     is_one_round = instances_of(row.letters[0].body) == row.instances
     is_complete = is_one_round or len(row.letters) < MAX_MESSAGES_PER_ROW
     is_even = is_complete and heard == _senders(replies.arrived)
-    is_plain = is_even and _is_plain_count(row, replies, acceptors, at)
+    chosen = row.chosen_until(until)
+    seems_too_few = len(heard) < row.quorum and (chosen or row.quorum <= min(votes, default=0))
+    is_plain = is_even and not seems_too_few and _is_plain_count(row, replies, acceptors, at)
     if votes == {0}:
         yield LabelPart("not on disk yet", "why")
     if is_plain and heard:
         yield _count_part(len(heard), acceptors, brevity)
-    if chosen := row.chosen_until(until):
+    if chosen:
         badge = chosen_part(row, chosen)
         yield (
-            badge._replace(short="[2 VALUES]") if row.second and brevity is Brevity.SIGNS else badge
+            badge._replace(short="[2 VALUES]") if row.second and brevity >= Brevity.TERSE else badge
         )
     elif 0 < row.quorum <= min(votes, default=0):
         yield LabelPart("already chosen", "why", "")
     others = dict.fromkeys(each.to for each in row.until(at) if each.to != replies.leader)
     copies = [Receipts.of(row, at, leader) for leader in others]
     if replies.lost and not any(each.arrived or each.in_flight for each in (replies, *copies)):
-        short = "all lost" if brevity < Brevity.SIGNS else f"✗{len(_senders(replies.lost))}"
+        short = "all lost" if brevity < Brevity.TERSE else "lost"
         yield LabelPart("no leader receives it", "wrong", short)
         return
     if is_even and not is_plain:
@@ -199,22 +201,21 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
     yield LabelPart("promise", "what")
     replies = Receipts.of(row, at)
     missing = [*missing_parts(row, replies, brevity)]
-    is_tersest = bool(missing) and brevity is Brevity.SIGNS
     is_plain = bool(replies.arrived) and _is_plain_count(row, replies, acceptors, at)
     if is_plain:
         yield _count_part(len(_heard(row, replies)), acceptors, brevity)
     else:
         yield from _heard_part(row, replies, acceptors, brevity)
     reports = [*report_parts(replies.arrived, single=row.single)]
-    if brevity is Brevity.SIGNS and sum(part.tone == "value" for part in reports) > 1:
+    if brevity >= Brevity.TERSE and sum(part.tone == "value" for part in reports) > 1:
         reports = [
             it._replace(short="") if it.text.startswith("#") and it.tone == "number" else it
             for it in reports
         ]
     for part in reports:
-        if part.short == NO_VOTES and is_plain and not (missing or brevity):
+        if part.short == NO_VOTES and is_plain and not missing and brevity <= Brevity.SHORT:
             yield part._replace(short="nothing accepted")
-        elif (part.short == NO_VOTES and missing) or (part.tone == "why" and is_tersest):
+        elif part.short == NO_VOTES and missing:
             yield part._replace(short="")
         else:
             yield part

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from itertools import pairwise
 from typing import Final
 
 from rich.cells import cell_len, set_cell_size
@@ -144,25 +143,33 @@ def fit_label(
     is_cut = is_cut or not all(piece.text for piece in shown)
     room = width - is_cut
     shown = _with_values_cut(_shortened(pieces, room) if is_cut else shown, room)
-    last = next((at for at in reversed(range(len(shown))) if shown[at].text), 0)
-    if last and _cells(shown) > room and shown[last].tone == "why":
-        return fit_label(pieces[:last], width, paint, is_cut=True)  # rather than truncate a reason
+    if _cells(shown) > room and (rest := _without_one_piece(pieces, shown)):
+        return fit_label(rest, width, paint, is_cut=True)
     parts: list[Part] = []
     spare = room - _cells(shown)
-    previous = None
     for piece in (piece for piece in shown if piece.text):
-        if previous is not None:
-            is_wide = _needs_gap(previous, piece)  # `_cells` has reserved it
-            if not is_wide and piece.tone in ("why", "wrong") and spare > 0:
-                is_wide, spare = True, spare - 1
-            parts.append(Part("  " if is_wide else " "))
+        if parts:
+            parts.append(Part("  " if _needs_gap(piece) else " "))
         parts.append(Part(piece.text, TONES.get(piece.tone, paint)))
-        previous = piece
     if spare < 0:
         return _truncated(parts, width)
     if is_cut and not parts[-1].text.endswith("…"):
         parts.append(Part(" …" if spare else "…", "dim"))
     return parts
+
+
+def _without_one_piece(pieces: Sequence[LabelPart], shown: Sequence[LabelPart]) -> list[LabelPart]:
+    """Drop a whole piece, so that no reason, count or badge is cut; empty if none can go."""
+    _, *later = [at for at, piece in enumerate(shown) if piece.text] or [0]
+    if not later:
+        return []
+    last = later[-1]
+    if shown[last].tone == "why":
+        return [*pieces[:last]]
+    details = [at for at in later if shown[at].tone in ("value", "number")]
+    if details and shown[last].tone in ("chosen", "count"):
+        return [piece for at, piece in enumerate(pieces) if at != details[-1]]
+    return []
 
 
 def _with_values_cut(pieces: Sequence[LabelPart], width: int) -> list[LabelPart]:
@@ -206,16 +213,13 @@ def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
 def _cells(pieces: Iterable[LabelPart]) -> int:
     """Return the width of a label."""
     shown = [piece for piece in pieces if piece.text]
-    gaps = sum(_needs_gap(left, right) for left, right in pairwise(shown))
+    gaps = sum(map(_needs_gap, shown[1:]))
     return sum(cell_len(piece.text) + 1 for piece in shown) - 1 + gaps
 
 
-def _needs_gap(left: LabelPart, right: LabelPart) -> bool:
-    """Return whether two parts would read as one: two reasons, or "heard A2" and "A1 lost"."""
-    if right.tone not in ("why", "wrong"):
-        return False
-    is_counted = right.text.removeprefix("A")[:1].isdecimal()
-    return left.tone == right.tone == "why" or (left.tone == "count" and is_counted)
+def _needs_gap(piece: LabelPart) -> bool:
+    """Return whether a piece begins a new phrase, which two spaces set apart."""
+    return piece.tone in ("why", "wrong")
 
 
 def _cut(text: str, width: int) -> str:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
+from itertools import product
 
 from rich.cells import cell_len
 
@@ -12,10 +14,11 @@ from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import NOW
 from paxos_engine.roles import events as ev
+from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.parts import ASCII, text_of
 from paxos_tui.picture.plain import lines, rows_of
-from paxos_tui.picture.rows import fit_label
+from paxos_tui.picture.rows import draw, fit_label
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.ladder.test_rows import storm
 from tests.work_budget import seeds
@@ -80,10 +83,13 @@ def assert_counts_what_arrived(entries):
             missing = [each for each in replies if each.sender not in heard]
             if leader in row.setting.down or not is_simple:
                 continue
-            for fate, pattern in (("lost", "lost|no leader rec|✗\\d"), (None, "in flight|◁\\d")):
+            for fate, pattern, sign in (
+                ("lost", "lost|no leader rec", "✗"),
+                (None, "in flight", "◁"),
+            ):
                 if any(fates.get(each.ident) == fate for each in missing):
                     assert re.search(pattern, text), text
-                    assert at != NOW or re.search(pattern, line), line
+                    assert at != NOW or re.search(f"{pattern}|{sign}.*…$", line), line
 
 
 def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
@@ -95,6 +101,23 @@ def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
 def test_replies_count_what_arrived_in_simulated_runs(seeds):
     for seed in seeds:
         assert_counts_what_arrived(storm(seed)[:3_000])
+
+
+@seeds(4, 100)
+def test_narrow_rows_of_votes_have_whole_parts_and_no_count_that_contradicts_chosen(seeds):
+    for seed in seeds:
+        entries = storm(seed)[:1_500]
+        header = entries[0].event
+        acceptors, nodes = len(header.acceptors), [*header.leaders, *header.acceptors]
+        votes = [row for row in rows_of(entries) if row.kind == "accepted"]
+        for row, room in product(votes, (25, 32)):
+            columns = replace(lay_out(nodes, 200), label_x=200 - room)
+            for at in ((row.told + row.end) // 2, NOW):
+                label = text_of(draw(row, columns, acceptors, at))[columns.label_x :]
+                assert label.count("[") == label.count("]"), label
+                assert not re.search(r"[◁✗]|#\d+…? \d+( \[|$)|arr\w{,3}…", label), label
+                count = re.search(r"(\d+)(?:/| of )\d.*CHOSEN", label)
+                assert not count or int(count[1]) >= header.quorum[1], label
 
 
 def test_a_lost_report_is_not_shown_as_known():

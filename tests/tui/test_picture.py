@@ -158,7 +158,7 @@ def test_where_there_is_little_room_rows_say_less_and_do_not_end_in_the_middle()
     assert "╎    ●────▶────▶───▷│    accept #3 no-op  WRONG: must be X …" in broken
     assert "L1 gives way to 2.L2 …\n" in rows(played("S21").recording)
     lossy = rows(recorded("adversarial"))
-    assert "accepted #7… [1 CHOSEN]  ✗1  ◁2" in lossy
+    assert "accepted #7… [1 CHOSEN] …" in lossy
     assert "L1 is missing 6 instances" in lossy
     assert "asks for #1 to #12" in lossy
 
@@ -173,7 +173,7 @@ def test_the_sender_of_a_request_stays_marked_after_the_reply() -> None:
 async def test_a_small_console_shows_who_is_cut_off_and_wastes_no_line() -> None:
     async with open_trace("two_primaries", size=(80, 24)) as console:
         _, standing, _ = console.app.main._heads._lines
-        assert text_of(standing).split() == ["state", "lead", "cut", "cut", "cut", "up", "up", "up"]
+        assert text_of(standing).split() == ["state", "up", "cut", "cut", "cut", "up", "up", "up"]
         assert "answer #3 ok" in console.ladder()[-1]
 
 
@@ -204,6 +204,5 @@ def test_two_reasons_never_run_together() -> None:
     assert {text_of(fit_label(label, width, "plain")) for width in range(20, 30)} == {
         "prepare  from #3 on…",
         "prepare  from #3 on …",
-        "prepare from #3 on  2 lost",
         "prepare  from #3 on  2 lost",
     }
