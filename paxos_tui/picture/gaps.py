@@ -18,7 +18,7 @@ TITLE: Final = "gap filling"
 FILLED: Final = frozenset({"no-op", "found", "own", "catch-up", "learned", "covered by a snapshot"})
 """The outcomes after which the leader has the instance."""
 
-WHAT_A_GAP_IS: Final = "A gap is an open instance below a later one. The log stops there."
+WHAT_A_GAP_IS: Final = "A gap is an open instance. Later ones cannot be applied until it is filled."
 
 SHORT_VALUE, LONG_VALUE = 12, 24
 """Cells for a value in the heading, and in a row of its own."""

@@ -28,7 +28,7 @@ LEGEND: Final = {
     "differs": ("accepted", "this node has accepted another value; a wide column adds its number"),
     "unsynced": ("fault", "accepted, but not on disk yet: a power cut would lose it"),
     "proposed": ("accepted", "this leader has proposed a value"),
-    "gap": ("gap", "still open, although later instances are known"),
+    "gap": ("gap", "still open for this leader, although later instances are chosen"),
     "nothing": ("dim", "nothing yet; in the heartbeats, a missed one"),
     "beat": ("primary", "a heartbeat was sent or heard; a dot in its place was missed"),
     "tall_beat": ("primary", "a heartbeat too: about every fifth is taller, to show time passing"),

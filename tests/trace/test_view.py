@@ -258,6 +258,8 @@ def test_a_leader_has_a_gap_wherever_it_knows_nothing_below_what_is_chosen(
         story.vote(node, 2, N1, X)
     assert story.view.cell("L1", 1).state is CellState.GAP
     assert story.view.cell("L1", 2).state is CellState.EMPTY
+    story.emit("L2", ev.Failed())
+    assert story.view.cell("L2", 1).state is CellState.EMPTY, "it knows of no later instance"
     story.emit("L1", ev.SnapshotMade("installed", 2, "abc", 1))
     assert story.view.cell("L1", 2).state is CellState.CHOSEN
     assert story.view.nodes["L1"].state_hash == "abc"

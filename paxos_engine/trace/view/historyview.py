@@ -68,6 +68,8 @@ class HistoryView:
         if instance <= leader.applied_up_to:  # it came with a snapshot
             value = self.chosen_value(instance)
             return decided_cell(self.chosen_number(instance), value) if value else EMPTY_CELL
+        if leader.status != "up":  # it has not heard of the later instances either
+            return EMPTY_CELL
         return Cell(CellState.GAP) if instance < self.matrix.highest_chosen else EMPTY_CELL
 
     def is_unsynced(self, node: str, instance: int) -> bool:
