@@ -26,7 +26,9 @@ def rows(timeline: Timeline, page: str, glyphs: Glyphs = GLYPHS) -> list[tuple[s
 async def test_the_first_page_fits_80x24_and_leads_to_the_others(is_live, monkeypatch) -> None:
     monkeypatch.setattr(RecordedTimeline, "is_live", is_live)
     async with open_run("fresh", (80, 24)) as console:
-        assert len(rows(console.app.timeline, "start")) == 12
+        keys = [key for key, _ in rows(console.app.timeline, "start")]
+        assert len(keys) >= 12
+        assert {":", "tab", "T", "r" if is_live else ">"} <= {*keys}
         await console.press("question_mark")
         await console.until(lambda: console.app.screen.query("#help"))
         box = console.app.screen.query_one("#help")
@@ -72,4 +74,4 @@ def test_no_sign_and_no_colour_is_left_out() -> None:
         "they are parts of an arrow"
     )
     backgrounds = {"on", "cursor", "title", "badge", "doubt", "alarm"}
-    assert {*PAINTS} - {*COLOURS} == {"strong", "result", "head", "key", *backgrounds}
+    assert {*PAINTS} - {*COLOURS} == {"strong", "result", "head", "key", "changed", *backgrounds}

@@ -23,18 +23,18 @@ INTRO: Final = (
     "Nodes must agree on one value for each instance: #1, #2, and so on.",
     "Clients (C) submit values, leaders (L) propose, acceptors (A) vote.",
     "Phase 1: a leader sends prepare with a new number: 1.L2, L2's round 1.",
-    "Acceptors report their last vote, and promise a nack (no) to lower numbers.",
-    "Phase 2: it proposes the highest-numbered value reported, or its own.",
+    "Acceptors promise to accept no lower number, and report their last vote.",
+    "Phase 2: the leader proposes the highest-numbered vote's value, or its own.",
     "A quorum of votes under one number chooses that value for good.",
 )
 """Paxos in six lines, each of which fits an 80-column terminal."""
 
-MAX_MAIN_KEYS: Final = 12
+MAX_MAIN_KEYS: Final = 13
 
 _LOOKING: Final = {
     CHART.key_label: "Enlarge the activity chart: what did each fault cost?",
     "enter": "Explain what is under the cursor",
-    "l": "Open a list; tab goes to the next, escape to the message log",
+    "tab": "Go to the next list; l picks one, escape returns to the log",
     ":": "Find any command or list by its name",
 }
 _MOVES: Final = {
@@ -52,12 +52,12 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         "w": "Start or stop a steady load",
         "1": "Fail an acceptor; again: recover it",
         "p": "Fail the primary; again: recover it",
+        "r": "Recover every node",
         "a": "Switch the adversary on or off: it loses and delays messages",
         "G": "Make a gap, and step through its filling",
         "up down": "Step through the message log; end returns to the present",
         **_LOOKING,
         "U": "Learn Paxos in short lessons",
-        "r": "Recover every node",
         "x": "Cut the primary off; h heals the partition",
     },
     Mode.RECORDING: {
@@ -83,7 +83,7 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         ":": _LOOKING[":"],
     },
 }
-"""The keys of the first page, most important first. It shows the first twelve that apply."""
+"""The keys of the first page, most important first. It shows the first thirteen that apply."""
 
 _PLACES: Final = {
     Mode.CLUSTER: "a running cluster",
