@@ -50,7 +50,7 @@ def _toggle(node: str, keys: str, shown: str) -> Action:
 _SUBMIT: Final = (
     Action("submit.one", "s", "s", "submit", "Submit a value; up and down recall earlier ones"),
     Action("submit.burst", "b", "b", "burst", "Submit many values at once"),
-    Action("submit.workload", "w", "w", "steady load", "Start or stop a steady workload"),
+    Action("submit.workload", "w", "w", "steady load", "Start or stop a steady load"),
     Action("submit.rate", "W", "W", "load rate", "Set the rate of the steady load, and start it"),
     Action(
         "submit.give_up",

@@ -22,9 +22,9 @@ MAJORITY_LABELS: Final = ("quorum", "up")
 """The labels for an acceptor on a side of a partition that has a quorum."""
 
 STATUS_LABELS: Final = {
-    "failed": ("DOWN", "OFF"),
-    "crashed": ("CRASHED", "DOWN", "OFF"),
-    "power cut": ("NO POWER", "DOWN", "OFF"),
+    "failed": ("DOWN", GLYPHS.fails),
+    "crashed": ("CRASHED", "DOWN", GLYPHS.fails),
+    "power cut": ("NO POWER", "DOWN", GLYPHS.fails),
     "paused": ("PAUSED", "HALT", "ZZZ"),
     "wiped": ("WIPED", "GONE", "OUT"),
     "broken": ("BROKEN", "BAD"),
@@ -32,7 +32,7 @@ STATUS_LABELS: Final = {
 """Labels for each status other than "up", longest first."""
 
 PHASES: Final = {
-    "primary": ("primary", "leads", "lead", "up"),
+    "primary": ("primary", "up"),
     "preparing": ("prepares", "asks", "ask"),
     "following": ("backup", "up"),
     "not seen": ("up",),
@@ -169,7 +169,7 @@ def _spaced_line(titles: Sequence[str], cells: Mapping[int, Labels], columns: Co
     """Write the longest words that keep their distance; equal labels stay equal."""
     too_long = {
         word for labels, _ in cells.values() for word in labels if len(word) >= columns.step
-    }
+    } - {"DOWN"}  # it has no shorter word, so it may borrow a cell from its neighbours
     while True:
         words = {
             x: next((word for word in labels if word not in too_long), "")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -19,6 +20,9 @@ MAX_NAMED: Final = 4
 
 VALUE_WIDTH: Final = 12
 """Cells for a pending command's value, so that the cause still fits in 80 columns."""
+
+
+_EVENT_COUNT: Final = re.compile(r", [\d,]+ events so far")
 
 
 def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
@@ -45,10 +49,8 @@ def standing(view: ClusterView) -> Iterator[list[Part]]:
     """Yield ever shorter ways to say who leads and who is down."""
     leading, down, primaries = _leading(view), _down_names(view), view.primaries
     yield [leading, *([Part(f"{names(down)} {_are(down)} down.")] if down else [])]
-    if len(primaries) == 1:
-        leading = leading._replace(text=f"{primaries[0]} leads.")
-    elif primaries:
-        leading = leading._replace(text=f"{names(primaries)} lead.")
+    if primaries:
+        leading = leading._replace(text=f"{names(primaries)} primary.")
     elif not view.is_primary_unseen:
         leading = leading._replace(text="No primary.")
     listed = names(down).replace(" and", ",") if down else ""
@@ -61,11 +63,29 @@ def is_routine(sentence: Part) -> bool:
     return sentence.paint != "fault" and sentence.text.endswith(endings)
 
 
+def load_note(rate: float, events: int, *, is_held_back: bool) -> str:
+    """Return the note on the steady load."""
+    return f"load {rate:g}/s{', held back' if is_held_back else ''}, {events:,} events so far"
+
+
+def shorter_notes(notes: Sequence[str]) -> Iterator[list[str]]:
+    """Yield the notes, then without the event count, then without the load: the footer has it."""
+    yield [*notes]
+    yield [_EVENT_COUNT.sub("", note) for note in notes]
+    yield [note for note in notes if not _EVENT_COUNT.search(note)]
+
+
+def recovery_hint(view: ClusterView) -> list[Part]:
+    """Return the sentence that names the key to recover nodes, if any node can be recovered."""
+    statuses = {view.nodes[name].standing for name in _down_names(view)}
+    return [Part("Press r to recover.", "dim")] if statuses - {"wiped", "broken"} else []
+
+
 def active_faults(view: ClusterView) -> Iterator[str]:
     """Yield a top line label for each active network or disk fault."""
     profile = view.faults.get("profile", "calm")
     if profile != "calm":
-        yield f"NETWORK {str(profile).upper()}"
+        yield "ADVERSARY ON" if profile == "hostile" else f"ADVERSARY: {str(profile).upper()}"
     sides = partition_sides(view)
     if sides:
         acceptors = {node.name for node in view.acceptors}

@@ -79,7 +79,7 @@ async def test_a_result_is_followed_by_who_leads_and_who_is_down() -> None:
     async with open_trace("gap", SIZES[0]) as console:
         for result, expected in (
             ("set x 2 -> ok", ["set x 2 -> ok  L1 is primary. L2 is down."]),
-            ("x" * 56, [f"{'x' * 56}  L1 leads. L2 down."]),
+            ("x" * 56, [f"{'x' * 56}  L1 primary. L2 down."]),
             ("x" * 70, ["x" * 70, "L1 is primary. L2 is down."]),
         ):
             console.app.dialogs.show_status(result, background=True)

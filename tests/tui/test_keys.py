@@ -157,7 +157,7 @@ async def test_without_a_quorum_commands_wait_and_say_why_or_are_given_up(
 
         await console.press("W")  # a workload is held back, and nothing of it is made up later
         await console.type("1000")
-        await console.wait_for_text("workload 1000/s, held back")
+        await console.wait_for_text("load 1000/s, held back")
         await console.until(lambda: console.cluster.unanswered == 50)
         assert submit._workload_count == 50
         await console.press("w", "3")
@@ -177,7 +177,7 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
     async with open_console() as console:
         faults = console.cluster.faults
         await console.press("a")
-        await console.wait_for_text(" NETWORK HOSTILE ")
+        await console.wait_for_text(" ADVERSARY ON ")
         seen = [faults.profile]
         for key in ("a", "A", "A", "A", "A"):
             await console.press(key)
@@ -271,18 +271,24 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         await console.wait_for_status("press G")
         await console.press("w", "G")
         assert "w LOAD" in app.main.footer.text
-        await console.wait_for_status("is open. Press down to step on.")
+        await console.wait_for_status("is open: the primary was cut off")
+        await console.why("enter")
+        await console.wait_for_status("Press escape, then down")
+        await console.press("escape")
+        await console.wait_for_status("heartbeats are missed. Press down to step on.")
         assert console.view.open_gaps
         assert not app.timeline.follows
         while "is open" in console.status():
             await console.press("down")
         await console.wait_for_status("is filled with a no-op.")
+        await console.why("enter")
         await console.press("end", "w")
+        assert not app.main.has_class("-why")
         assert "Gap" not in app.dialogs.status_message.text
         await console.wait_for_text("G makes one")
         assert "w load" in app.main.footer.text
         app.action_do("network.make_gap", "found")
-        await console.wait_for_status("is open.")
+        await console.wait_for_status("is open:")
         while "is open" in console.status():
             await console.press("down")
         await console.wait_for_status("is filled with X.")

@@ -6,12 +6,19 @@ import pytest
 
 from paxos_engine import ClusterView, Entry, Event, ProposalNumber
 from paxos_engine.roles import events as ev
-from paxos_tui.console.widgets.lines import fit_sentences
+from paxos_tui.console.widgets.lines import fit_sentences, fit_status
 from paxos_tui.console.widgets.state_pane import progress
-from paxos_tui.picture.columns import lay_out
+from paxos_tui.picture.columns import Columns, lay_out
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.parts import Part, text_of
-from paxos_tui.picture.status import GRACE_SECONDS, active_faults, names, status_sentences
+from paxos_tui.picture.status import (
+    GRACE_SECONDS,
+    active_faults,
+    load_note,
+    names,
+    recovery_hint,
+    status_sentences,
+)
 
 HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
 
@@ -94,6 +101,31 @@ def test_the_status_line_has_whole_sentences_and_first_leaves_out_what_stands_ab
     assert fit_sentences([], [primary], others, 60) == others
     assert fit_sentences([], [primary], others, 45) == [waits, hint]
     assert fit_sentences([], [primary], others, 10) == [waits], "which is then cut"
+
+
+@pytest.mark.parametrize(
+    ("width", "note"), [(110, "load 20/s, 5,643 events so far. "), (78, "load 20/s. "), (70, "")]
+)
+def test_the_reason_for_a_wait_outlives_the_note_on_the_load(width: int, note: str) -> None:
+    waits = Part("32 commands have waited up to 2.1 s: the network loses messages.", "fault")
+    notes = [load_note(20, 5_643, is_held_back=False)]
+    shown = fit_status(notes, [Part("L2 is primary.")], [waits], width)
+    assert " ".join(part.text for part in shown) == note + waits.text
+
+
+def test_the_key_that_recovers_nodes_is_named_where_there_is_room() -> None:
+    assert not recovery_hint(view_of((0.0, "cluster", HEADER)))
+    view = view_of((0.0, "cluster", HEADER), (0.0, "A1", ev.Failed()))
+    notes, (leading, *others) = [load_note(20, 5_643, is_held_back=False)], status_sentences(view)
+    for width, hint in ((78, " Press r to recover."), (50, "")):
+        shown = fit_status(notes, [leading], others, width, hint=recovery_hint(view))
+        assert " ".join(part.text for part in shown).endswith(f"A1 is down.{hint}")
+
+
+def test_the_narrowest_columns_call_a_failed_node_down() -> None:
+    view = view_of((0.0, "cluster", HEADER), (0.0, "A1", ev.Failed()), (0.0, "A2", ev.Failed()))
+    columns = Columns({"L2": 8, "A1": 12, "A2": 16, "A3": 20}, 4, 23, 80)
+    assert text_of(heads(view, columns)[1]).split()[-3:] == ["DOWN", "DOWN", "up"]
 
 
 @pytest.mark.parametrize("event", [ev.Failed(), ev.Paused(), ev.Crashed("power cut", "")])

@@ -47,7 +47,7 @@ def test_a_signal_ends_the_console_in_order_and_gives_the_terminal_back(
             terminal.expect(" is primary.")
         if moment == "under load":
             terminal.type("w")
-            terminal.expect("workload")
+            terminal.expect("load 20/s")
         terminal.child.send_signal(number)
         assert terminal.read_until_exit() == 128 + number
         assert b"\x1b[?1049l\x1b[?25h" in terminal.raw
@@ -63,7 +63,7 @@ def test_the_console_ends_with_its_terminal(controls: bool, attempt: int) -> Non
         terminal.expect(" is primary.")
         if attempt:
             terminal.type("w")
-            terminal.expect("workload")
+            terminal.expect("load 20/s")
         terminal.hang_up()
         assert terminal.wait() == 128 + signal.SIGHUP
 
@@ -100,7 +100,7 @@ def test_a_terminal_that_dies_under_load_leaves_no_thread_and_no_socket(
     with Terminal(command, controls=controls, environment=environment) as terminal:
         terminal.expect(" is primary.")
         terminal.type("w")
-        terminal.expect("workload")
+        terminal.expect("load 20/s")
         terminal.hang_up()
         assert terminal.wait() == 128 + signal.SIGHUP
     assert json.loads(left.read_text()) == {"threads": ["MainThread"], "sockets": []}

@@ -12,6 +12,7 @@ from paxos_engine.roles.events import GapFilled
 from paxos_engine.roles.flow import MIN_WINDOW
 from paxos_engine.runtime.gap_maker import (
     GAP_VALUE,
+    LATER_VALUE,
     POLL_INTERVAL,
     GapError,
     check_can_make_gap,
@@ -44,7 +45,8 @@ class NetworkHandler(ClusterHandler):
 
     def _set_profile(self, name: str) -> None:
         self.cluster.faults.set_profile(name)
-        self.dialogs.show_status(f"The network is now {name}.")
+        state = "off" if name == "calm" else "on"
+        self.dialogs.show_status(f"The adversary is {state}: the network is {name}.")
 
     def isolate(self) -> None:
         """Cut the primary off with a minority of the acceptors."""
@@ -146,22 +148,28 @@ class NetworkHandler(ClusterHandler):
         def describe() -> str:
             if not self.viewer.is_home or (home.is_now and not home.is_seeking):
                 return ""
-            return gap_guide(home, filled, seq)
+            return gap_guide(home, filled, seq, is_explaining=self.main.why.has_focus)
 
         self.dialogs.show_guide(describe)
 
 
-def gap_guide(timeline: Timeline, filled: GapFilled, opened_seq: int) -> str:
+def gap_guide(
+    timeline: Timeline, filled: GapFilled, opened_seq: int, *, is_explaining: bool
+) -> str:
     """Return the state of a gap at the cursor, and the keys that go on from there."""
     gap = f"Gap #{filled.instance}"
+    step_on = f"Press {'escape, then ' if is_explaining else ''}down to step on."
     if timeline.is_seeking:
         return f"{gap}: moving the cursor."
     if timeline.seq < opened_seq:
-        return f"{gap} is found later. Press down to step on."
+        return f"{gap} is found later. {step_on}"
     view = timeline.view
     is_open = any(line.instance == filled.instance for line in view.open_gaps)
     if is_open and not view.chosen_values(filled.instance):
-        return f"{gap} is open. Press down to step on."
+        return (
+            f"{gap} is open: the primary was cut off as it proposed {GAP_VALUE}, got {LATER_VALUE}"
+            f" chosen, and failed, so heartbeats are missed. {step_on}"
+        )
     value = "a no-op" if filled.outcome == "no-op" else GAP_VALUE
     return f"{gap} is filled with {value}. End returns."
 

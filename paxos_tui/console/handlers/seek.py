@@ -100,6 +100,8 @@ class SeekHandler(Handler):
         """Go to the present, or to the end of what is recorded."""
         self._take_control()
         self.timeline.go_to_now()
+        if self.timeline.is_live:
+            self.main.close_explanation()  # its row is about to scroll away
         self.main.follow()
         self._seek_and_paint()
 

@@ -18,6 +18,7 @@ from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.live_cluster import LiveCluster
+from paxos_tui.picture.status import load_note
 from paxos_tui.text import answer_text, visible
 
 BURST_CHUNK = 400
@@ -65,9 +66,8 @@ class SubmitHandler(ClusterHandler):
         if self._burst_left:
             notes.append(f"burst: {self._burst_left} to go")
         if self._workload_started is not None:
-            held_back = ", held back" if self._throttled else ""
-            events = f"{self.cluster.checked_events:,} events so far"
-            notes.append(f"workload {self._rate:g}/s{held_back}, {events}")
+            events = self.cluster.checked_events
+            notes.append(load_note(self._rate, events, is_held_back=self._throttled))
         return notes
 
     def submit_due(self) -> None:

@@ -129,7 +129,9 @@ class ActivityChart(Drawn):
         return [summary, [Part(f" {hint}", "fault"), Part(readable(marks, width - 2 - len(hint)))]]
 
     def _keys(self, width: int) -> list[Part]:
-        sideways, upright = ("left right", "up down") if self._glyphs is ASCII else ("← →", "↑ ↓")
+        sideways, upright = (
+            ("<left/right>", "<up/down>") if self._glyphs is ASCII else ("← →", "↑ ↓")
+        )
         keys = {
             sideways: "move",
             "enter": "explain",

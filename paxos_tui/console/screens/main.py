@@ -77,8 +77,8 @@ SIDE: Final = {
 }
 """Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
 
-SHORT: Final = {"code": "code", "log": "log", "gaps": "gaps", "hearts": "beats"}
-"""Short tab titles for narrow terminals."""
+SHORT: Final = {"code": "code", "gaps": "gaps", "hearts": "beats", "log": "msgs"}
+"""Short tab titles for narrow terminals, in the order in which they replace the long ones."""
 
 PINNED: Final = ("hearts",)
 """The side panes that stay visible below the others in a large terminal."""

@@ -271,7 +271,7 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
     glyphs = pane.glyphs
     legend = f"{glyphs.sender} sends  {glyphs.right} receives  {glyphs.flying_right} in flight"
     legend += f"  {glyphs.lost} lost  {glyphs.down} down"
-    hint = "↑ goes back  enter explains" if glyphs is GLYPHS else "up goes back  enter explains"
+    hint = "↑ goes back  enter explains" if glyphs is GLYPHS else "<up> goes back  <enter> explains"
     if pane.filter_text:
         legend, hint = f"only rows with: {visible(pane.filter_text, 30)}", "escape shows all"
     elif pane.cleared_seq:

@@ -10,9 +10,18 @@ from rich.text import Text
 
 from paxos_engine import Header, words
 from paxos_engine.roles.config import USER_CODE
+from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
-from paxos_tui.picture.status import active_faults, is_routine, names, standing, status_sentences
+from paxos_tui.picture.status import (
+    active_faults,
+    is_routine,
+    names,
+    recovery_hint,
+    shorter_notes,
+    standing,
+    status_sentences,
+)
 from paxos_tui.prose import readable
 from paxos_tui.text import Quoted, counted, fit, visible
 from paxos_tui.timeline.lab import LabTimeline
@@ -158,17 +167,15 @@ class StatusLine(Line):
         if timeline.is_live and not timeline.is_now:
             past = Part("This is the past; the cluster keeps running.", "doubt")
             redundant = [past, leading]
-        first = [Part(f"{note}.", "fault") for note in notes]
-        if isinstance(timeline, LabTimeline):
-            first += _lab_advice(timeline)
+        advice = _lab_advice(timeline) if isinstance(timeline, LabTimeline) else []
         if timeline.is_single:
             redundant, others = [], [_single_status(timeline)]
         if not self.shows_cluster:
             redundant, others = [], []
-        for sentence in [*filter(is_routine, others)]:
-            if _width([*first, *redundant, *others]) > width:
-                others.remove(sentence)
-        self.set_parts(_spaced(fit_sentences(first, redundant, others, width)))
+        is_present = timeline.is_live and timeline.is_now
+        can_recover = is_present and not refusal(timeline, "nodes.recover_all")
+        hint = recovery_hint(timeline.view) if can_recover else []
+        self.set_parts(_spaced(fit_status(notes, redundant, others, width, advice, hint)))
 
 
 def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[Part, Part]:
@@ -221,6 +228,41 @@ def _single_status(timeline: Timeline) -> Part:
     if len(values) > 1:
         return Part(f"{' and '.join(values)} are both chosen.", "fault")
     return Part(f"{values[0]} is chosen.", "chosen") if values else Part("Nothing is chosen yet.")
+
+
+def fit_status(
+    notes: Sequence[str],
+    redundant: Sequence[Part],
+    others: Sequence[Part],
+    width: int,
+    advice: Sequence[Part] = (),
+    hint: Sequence[Part] = (),
+) -> list[Part]:
+    """Choose the sentences of the status line. The note on the load gives way to a fault.
+
+    Args:
+        notes: background activity.
+        redundant: sentences that the top line and the headers repeat.
+        others: the remaining sentences about the cluster.
+        width: the available cells.
+        advice: sentences that follow the notes, and are always kept.
+        hint: shown last, if it displaces only routine sentences and the event count.
+    """
+    full, short, shortest = (
+        [*(Part(f"{note}.", "fault") for note in way), *advice] for way in shorter_notes(notes)
+    )
+    news = [each for each in others if not is_routine(each)]
+    if _width([*short, *redundant, *news, *hint]) > width:
+        hint = ()
+    needed = [*redundant, *news, *hint] if hint else [it for it in news if it.paint != "dim"]
+    first = full if _width([*full, *needed]) <= width else short
+    if _width([*first, *(each for each in news if each.paint == "fault")]) > width:
+        first = shortest
+    kept = [*others, *hint]
+    for sentence in filter(is_routine, others):
+        if _width([*first, *redundant, *kept]) > width:
+            kept.remove(sentence)
+    return fit_sentences(first, redundant, kept, width)
 
 
 def fit_sentences(

@@ -61,7 +61,8 @@ class PaneTabs(Line):
             left += len(title) + 2
 
     def _titles(self) -> list[tuple[str, str]]:
-        needed = sum(len(title) + 2 for title in self._names.values())
-        if self.size.width and needed > self.size.width:
-            return [(name, self._short.get(name, title)) for name, title in self._names.items()]
-        return list(self._names.items())
+        titles = dict(self._names)
+        for name, short in self._short.items():
+            if name in titles and 0 < self.size.width < sum(len(it) + 2 for it in titles.values()):
+                titles[name] = short
+        return list(titles.items())
