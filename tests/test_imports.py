@@ -40,7 +40,7 @@ MAY_IMPORT = {
     },
     "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
     "lessons": {"roles", "trace", "scenarios", "lab"},
-    "grader": {"roles", "trace", "checks", "scenarios", "lab"},
+    "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
 }
 """Engine package -> the other engine packages that it may import."""
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
@@ -19,6 +18,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import USER_CODE, Rules
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
+from paxos_engine.why.sentences.textbook import without_log
 
 _MESSAGE_KINDS: Final = {
     ev.Prepared: "prepare",
@@ -27,12 +27,6 @@ _MESSAGE_KINDS: Final = {
     ev.AcceptedValue: "accepted",
     ev.Learned: "learn",
 }
-
-_ONE_INSTANCE: Final = (
-    (r"^instance 1: |,? (for|in) (instance 1|#1( and later)?)\b| instance 1\b| there\b", ""),
-    (r"\bno-op\b", "None"),
-)
-"""Rewrites the checker's words for a cluster with only one instance."""
 
 
 class BrokenRule(NamedTuple):
@@ -97,9 +91,7 @@ def first_broken_rule(lab: Lab) -> BrokenRule | None:
     checker = SafetyChecker.of(header)
     for entry in (*lab.history(), *lab.entries):
         if violation := checker.observe(entry):
-            text = without_clients(violation.text)
-            for pattern, replacement in _ONE_INSTANCE:
-                text = re.sub(pattern, replacement, text)
+            text = without_log(without_clients(violation.text)).replace("no-op", "None")
             kind = _MESSAGE_KINDS.get(type(entry.event), "")
             return BrokenRule(lab.moves_before(entry.seq), violation.rule, text, kind)
     return None
