@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.lab.moves import actions_of, parse_line
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.scenarios import actions
 from paxos_engine.trace.wording import counted, listed
@@ -39,6 +40,8 @@ def _describe(line: str) -> str:
             return _NODE_SENTENCES[action.kind].format(listed(action.nodes))
         case actions.PassTime(seconds=None):
             return "Let everything run" if action.delivers else "Wait for the next timer"
+        case actions.SwitchRules(name=name) if name == USER_CODE:
+            return "Switch to your code"
         case actions.SwitchRules(name=name):
             rules = "right rules" if name in ("", "right") else f"wrong rule {name}"
             return f"Switch to the {rules}"

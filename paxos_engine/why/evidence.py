@@ -68,6 +68,7 @@ class Evidence:
     ) -> None:
         self.view = view
         self.has_wrong_rule = has_wrong_rule
+        self.has_user_code = False  # whether the nodes run the user's own Paxos
         self.last: ev.Entry | None = None
         self._from_the_start = False  # whether the entries begin where the trace does
         self._count = 0
@@ -134,7 +135,8 @@ class Evidence:
     @property
     def wording(self) -> Wording:
         """What explanations of this run have to allow for."""
-        return Wording(self._is_textbook, self.has_wrong_rule or self._shows_a_wrong_rule)
+        is_unsure = self.has_wrong_rule or self.has_user_code or self._shows_a_wrong_rule
+        return Wording(self._is_textbook, is_unsure, self.has_user_code)
 
     @cached_property
     def _shows_a_wrong_rule(self) -> bool:

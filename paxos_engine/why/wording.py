@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from paxos_engine.why.glossary import GLOSSARY
-from paxos_engine.why.sentences import SENTENCES, textbook, wrong_rule
+from paxos_engine.why.sentences import SENTENCES, textbook, user_code, wrong_rule
 
 
 class Wording(NamedTuple):
@@ -14,19 +14,23 @@ class Wording(NamedTuple):
     Args:
         is_textbook: the run has one instance, and no clients, elections or clock.
         has_wrong_rule: the run is known to depart from the right rules, so nothing is guaranteed.
+        has_user_code: the nodes run the user's own Paxos, which may be right or wrong.
     """
 
     is_textbook: bool = False
     has_wrong_rule: bool = False
+    has_user_code: bool = False
 
     def template(self, kind: str) -> str:
         """Return the template of a kind of sentence."""
         tables = (
+            (user_code.SENTENCES, self.has_user_code),
             (textbook.UNDER_A_WRONG_RULE, self.is_textbook and self.has_wrong_rule),
             (wrong_rule.SENTENCES, self.has_wrong_rule),
             (textbook.SENTENCES, self.is_textbook),
         )
         found = next((t[kind] for t, applies in tables if applies and kind in t), SENTENCES[kind])
+        found = user_code.without_verdict(found) if self.has_user_code else found
         return textbook.without_place_and_time(found) if self.is_textbook else found
 
     def fits(self, text: str) -> bool:
@@ -38,5 +42,6 @@ class Wording(NamedTuple):
         if self.is_textbook and term in textbook.GLOSSARY:
             return textbook.GLOSSARY[term]
         if self.has_wrong_rule and term in wrong_rule.GLOSSARY:
-            return wrong_rule.GLOSSARY[term]
+            text = wrong_rule.GLOSSARY[term]
+            return user_code.without_verdict(text) if self.has_user_code else text
         return GLOSSARY[term]

@@ -18,7 +18,7 @@ from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.graded import story_timeline
 from paxos_tui.timeline.lab import LabTimeline
-from tests.grader.files import TIMEOUT_BODY, line_with, loaded, write
+from tests.grader.files import SKIPS_PHASE_ONE, TIMEOUT_BODY, line_with, loaded, write
 from tests.tui.command import call
 from tests.tui.driving import lines_of
 from tests.tui.lab_driving import open_lab
@@ -135,6 +135,7 @@ def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
         lab.do("deliver accept L1->A1", "deliver accepted A1->L1")
         (saved,) = lab.save(tmp_path / "branch.toml")
     assert "mine.py" not in saved.read_text()
+    assert "Switch to your code" in saved.read_text()
     refused = call("play", str(saved), "--headless")
     assert (refused.returncode, "--code FILE" in refused.stderr) == (2, True)
     done = call("play", str(saved), "--headless", "--code", str(program.path))
@@ -163,6 +164,18 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
             listed = "\n".join(lines_of(main._code))
             assert "A1 ran on_accept" in listed
             assert "vote='X'" in listed
+
+
+async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
+    with loaded(tmp_path, SKIPS_PHASE_ONE):
+        lab = Lab.single(USER_CODE)
+        lab.do("claim L1", "run-on")
+        async with open_lab(LabTimeline(lab)) as console:
+            await console.keys("up")
+            text = " ".join((await console.why("enter")).split())
+    assert "is chosen. In a correct Paxos that is final." in text
+    assert "Unlike in the built-in Paxos, L1 proposed" in text
+    assert not any(words in text for words in ("WRONG", "right rules"))
 
 
 @pytest.mark.soak

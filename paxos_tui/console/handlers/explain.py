@@ -17,6 +17,7 @@ from paxos_engine import (
     explain_instance,
     explain_node,
 )
+from paxos_engine.roles.config import USER_CODE
 from paxos_engine.roles.events import Sent
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.dialogs import Dialogs
@@ -149,6 +150,7 @@ class ExplainHandler(Handler):
     def _evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
         evidence, entries = self.timeline.evidence(instance)
         evidence.has_wrong_rule = has_wrong_rule(self.timeline)
+        evidence.has_user_code = _has_user_code(self.timeline)
         return evidence, entries
 
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
@@ -177,6 +179,12 @@ def has_wrong_rule(timeline: Timeline) -> bool:
         parent is not None and not isinstance(parent, LabTimeline) and has_wrong_rule(parent)
     )
     return bool(timeline.wrong_rule) or switched or inherited
+
+
+def _has_user_code(timeline: Timeline) -> bool:
+    if timeline.story is not None:
+        return timeline.story.performance.wrong_rule == USER_CODE
+    return isinstance(timeline, LabTimeline) and timeline.has_user_code
 
 
 def keys_for(remedy: Sequence[str]) -> str:

@@ -1,0 +1,45 @@
+"""The wording of sentences for the user's own Paxos, of which only the messages are known.
+
+It may be correct in another style, so a departure from the built-in rules is not called wrong.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+SENTENCES: Final = {
+    "holds": "{value} is chosen. In a correct Paxos that is final.",
+    "holds now": "{value} is chosen. In a correct Paxos that is final.",
+    "free": "They reported no vote, and {leader} proposed its own value.",
+    "prepares": "{leader} has asked for promises under {number}, and has not proposed since.",
+    "follows nobody": "{leader} is a leader. It has sent no request since it started.",
+    "does not lead": "{leader} is a leader. It has sent no request since it started.",
+    "would take over": "You decide when it times out.",
+    "promise too late": "{acceptors} promised, but that reached {leader} after it had moved on.",
+    "turned down": "{acceptors} refused {value} under {number}.",
+    "refused": "{acceptor} answers {number} with a nack that names {promised} as promised.",
+    "has refused": "It has refused {refused}, and named {promised} as promised.",
+    "why refuse": "The built-in Paxos refuses lower numbers, so that its reports stay true.",
+    "knows nothing": "{node} has not called node.learn since it started.",
+    "proposed once": "{node} proposed {value} under {number}, and has not called node.learn since.",
+    "all on disk": "A crash keeps only what your code has saved.",
+    "not on disk": "A crash keeps only what your code has saved.",
+    "learns again": "A crash keeps only what your code has saved.",
+    "on disk": "The vote counts. Your code has to remember it after a crash.",
+}
+
+_PHRASES: Final = {
+    "Under the right rules": "In the built-in Paxos",
+    "under the right rules": "in the built-in Paxos",
+    "the right rules": "the built-in rules",
+    "The right rules": "The built-in rules",
+    "WRONG: so is": "So is",
+    "WRONG: ": "Unlike in the built-in Paxos, ",
+}
+
+
+def without_verdict(text: str) -> str:
+    """Reword a text so that it compares with the built-in Paxos, and calls neither one right."""
+    for phrase, replacement in _PHRASES.items():
+        text = text.replace(phrase, replacement)
+    return text
