@@ -48,7 +48,7 @@ def test_the_screen_and_the_explanations_tell_the_phases_apart() -> None:
     reasons = explain_instance(evidence, instance).lines
     assert any("Every phase 1 quorum includes" in reason.text for reason in reasons)
     lines = [text_of(line).lower().split() for line in heads(view, lay_out(["A1", "A3"], 120))]
-    assert ["side", "quorum", "cut", "off"] in lines
+    assert ["state", "quorum", "cut", "off"] in lines
 
 
 @pytest.mark.parametrize(

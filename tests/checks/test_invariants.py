@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import re
 from pathlib import Path
 
@@ -41,9 +42,8 @@ def test_every_rule_that_the_checks_can_report_is_in_the_table() -> None:
         for constant in re.findall(r"Violation\(\s*([A-Z_]+)[,.]", text):
             if constant == "LINEARIZABLE":
                 continue
-            value = re.search(rf'^{constant}: Final = "(.*)"$', text, re.MULTILINE)
-            assert value is not None, f"{path.name}: {constant}"
-            assert value[1] in names, f"{path.name}: {constant}"
+            module = importlib.import_module(f"{room.__name__}.{path.stem}")
+            assert getattr(module, constant) in names, f"{path.name}: {constant}"
 
 
 @pytest.mark.parametrize("rule", [*INVARIANTS, LINEARIZABLE], ids=lambda rule: rule.name)
