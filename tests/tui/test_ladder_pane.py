@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 from textual import events
 
+from paxos_engine.ladder.labels import row_label
 from paxos_engine.scenarios import perform
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
@@ -85,7 +86,7 @@ async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown
     async with open_trace("gap") as console:
         everything = rows(console)
         for words, said in (
-            ("A1 promise", ["promise 5 of 5", "#1 open session", "a promise reported"]),
+            ("A1 promise", ["promise 5 of 5", "#1 open session", "as reported"]),
             ("#4", [f"{said} to #7" for said in ABOUT_4]),
             ("Open Session request", ["request open session"]),
             ("fails", ["L2 fails"]),
@@ -149,8 +150,10 @@ async def test_of_a_large_cluster_those_who_take_part_have_columns_and_every_vot
         assert names[:4] == ["C1", "L1★", "A1", "A2"], "the other leaders say nothing"
         assert "30 nodes not shown" in console.top()
         assert any(
-            "◀───●───●" in row and re.search(r"#2\D.* 30\b.* \[CHOSEN]", row)
+            "◀───●───●" in row and re.search(r"#2 to #\d \[CHOSEN]", row)
             for row in rows(console)[0]
         )
+        votes = [row for row in console.app.timeline.ladder().rungs if row.what == "accepted"]
+        assert "30 of 30" in [part.text for part in row_label(votes[-1], 30)]
         await console.press("N")
         assert "▸A30" in console.screen()

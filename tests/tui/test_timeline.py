@@ -42,7 +42,7 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
             following = rows[at + 1].seq if at + 1 < len(rows) else last + 1
             assert console.position == min(row.end, following - 1)
             assert f" {row.t:.3f} " in under_cursor(console)
-        assert "accepted #1 to #7 4 of 5" in under_cursor(console)
+        assert "accepted #1 to #7  already chosen" in under_cursor(console)
         await console.press("down")
         assert console.position == last
         await console.press("down")
@@ -50,7 +50,7 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
         await console.press("up", "k")
         assert "L1 leads" in under_cursor(console)
         await console.press("pageup")
-        assert "L2 tries to lead" in under_cursor(console)
+        assert "L2 leads" in under_cursor(console)
         await console.press("pagedown", "pagedown")
         assert console.position == last
         await console.press("slash", *"leads", "enter", "up")
