@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cache
@@ -13,7 +14,7 @@ from paxos_engine.checks.run_state import NetworkState, RunState
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.durable import durable_records
-from paxos_engine.journal.past import Past
+from paxos_engine.journal.past import MAX_WRITER_LAG, Past
 from paxos_engine.journal.replay import Hole, InputPosition, JournalReplay
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.simulation.cut import LabError, RunCut
@@ -45,7 +46,7 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
         LabError: the run cannot be continued there.
     """
     with _refusing():
-        replay, state = _replay_to(past, at, progress)
+        replay, state = _replay_when_written(past, at, progress)
         if not replay.is_between_turns:  # the journal ends within a turn
             replay, state = _replay_to(past, _last_complete(past, at), progress)
         elif replay.seq < at:
@@ -119,6 +120,17 @@ def _leaving_checkpoints(past: Past, replay: JournalReplay) -> Iterator[Entry]:
         if entry.seq >= due and (starts := replay.checkpoint()):
             past.add_start(starts)
             due = entry.seq + LONG_REPLAY
+
+
+def _replay_when_written(past: Past, at: int, progress: Progress) -> tuple[JournalReplay, RunState]:
+    """Like `_replay_to`, but wait for inputs: a live journal gets them only after their events."""
+    deadline = time.monotonic() + MAX_WRITER_LAG
+    while True:
+        newest = past.newest
+        replay, state = _replay_to(past, at, progress)
+        is_late = replay.is_between_turns and replay.seq < at <= newest and not past.error
+        if not (is_late and time.monotonic() < deadline and past.wait_for(newest + 1)):
+            return replay, state
 
 
 def _last_complete(past: Past, at: int) -> int:

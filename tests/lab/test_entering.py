@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import gc
 import shutil
+import threading
 from collections import deque
 
 import pytest
 from click.testing import CliRunner
 
 from paxos_engine import Cluster, ClusterConfig, TraceLevel
-from paxos_engine.journal.past import MAX_RUN_STATES
+from paxos_engine.journal.input_queue import InputQueue
+from paxos_engine.journal.past import MAX_RUN_STATES, Past
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.roles.clone import is_immutable
 from paxos_engine.roles.events import AcceptedValue, GapFilled
@@ -230,3 +232,35 @@ def test_a_copy_of_the_checker_shares_nothing_mutable(name):
     scenario = shipped_scenario(name)
     checker = Lab.from_scenario(scenario, after=len(scenario.steps)).checker
     assert not mutable_parts(checker).keys() & mutable_parts(checker.copy()).keys()
+
+
+def test_entering_waits_for_inputs_that_reach_the_journal_after_their_events(monkeypatch):
+    write, held, lock = InputQueue._write, None, threading.Lock()
+
+    def write_late(*arguments):
+        with lock:
+            write(*arguments) if held is None else held.append(arguments)
+
+    def release_and_wait(seq):
+        nonlocal held
+        with lock:
+            for arguments in held or ():
+                write(*arguments)
+            held = None
+        wait_until_written(seq)
+        return True
+
+    def wait_until_written(seq):
+        while not Past.wait_for(cluster.past, seq):
+            assert not cluster.past.error
+
+    monkeypatch.setattr(InputQueue, "_write", write_late)
+    monkeypatch.setattr("paxos_engine.simulation.past_cut.MAX_WRITER_LAG", 60)
+    with Cluster(ClusterConfig(past_bytes=JOURNAL_BYTES)) as cluster:
+        cluster.submit("early").result(30)
+        held = []
+        cluster.submit("late").result(30)
+        at = cluster.trace.next_seq - 1
+        wait_until_written(at)
+        monkeypatch.setattr(cluster.past, "wait_for", release_and_wait)
+        assert "late" in Lab.from_cluster(cluster, at).chosen().values()
