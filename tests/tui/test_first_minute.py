@@ -35,12 +35,11 @@ async def test_help_begins_with_paxos_in_six_lines() -> None:
         assert [line in painted(console) for line in INTRO] == [True] * 6
 
 
-async def test_help_in_a_lesson_has_paxos_before_its_keys() -> None:
+async def test_help_in_a_lesson_begins_with_the_keys_of_its_page() -> None:
     async with open_lab(lesson("majority"), fps=0) as console:
         await console.press("question_mark")
-        await console.until(lambda: "keys for " in painted(console))
-        above = painted(console).partition("keys for ")[0]
-        assert all(line in above for line in INTRO)
+        await console.until(lambda: "keys in a task" in painted(console))
+        assert "keys while you read" in painted(console).partition("keys in a task")[0]
 
 
 @pytest.mark.parametrize(

@@ -102,7 +102,7 @@ async def test_the_console_survives_shrinking_to_one_cell(make_app: MakeApp, mod
         for size in ((80, 24), (26, 30), (200, 1), (1, 1), (80, 24)):
             user.resize(*size)
             await user.settle()
-        await ConsoleDriver(app, pilot).wait_for_text("SAFE")
+        await ConsoleDriver(app, pilot).wait_for_text("page 1 of" if mode == "lesson" else "SAFE")
 
 
 @pytest.mark.soak
