@@ -156,7 +156,8 @@ def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
 ) -> None:
     with tarfile.open(release / "nodes.tar.xz") as archive:
-        archive.extractall(tmp_path, filter="data")
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(tmp_path)
     spec = tmp_path / "nodes" / "cluster.toml"
     ports = itertools.count(free_ports(7 * 3), 3)  # seven nodes with three ports each
     text = spec.read_text(encoding="utf-8")
