@@ -34,6 +34,7 @@ class LabDriver(ConsoleDriver):
         """Wait until no progress dialog is open."""
         if isinstance(self.app.screen, WorkScreen):
             await self.until(lambda: not isinstance(self.app.screen, WorkScreen))
+            await self.pilot.pause()  # its result is shown only after it has closed
             await self.pilot.pause()
 
     async def type(self, text: str) -> None:

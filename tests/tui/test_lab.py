@@ -160,6 +160,7 @@ async def test_a_search_shows_progress_and_can_be_cancelled(
         await console.until(lambda: isinstance(console.app.screen, work.WorkScreen))
         await console.until(lambda: "escape: cancel" in console.app.screen._bar.text)
         await console.keys("escape")
+        await console.until(lambda: console.timeline.remark)
         assert "proof" in console.timeline.remark
         assert console.lab.moves == ()
 
