@@ -84,7 +84,7 @@ class PhaseOne:
         for instance in sorted({i for a in self._complete for i in self._reports[a]}):
             if instance > highest + MAX_INSTANCE_JUMP:
                 break
-            highest = instance
+            highest = max(highest, instance)  # an acceptor that lags reports compacted ones
         return highest
 
     def send_prepares(

@@ -233,6 +233,16 @@ def test_phase_1_measures_the_instance_limit_from_the_compaction_point() -> None
     assert phase.highest_reported == far
 
 
+def test_the_report_of_a_lagging_acceptor_does_not_hide_votes_after_the_compaction_point() -> None:
+    phase = PhaseOne(N2, 1, Quorums.majorities(("A1", "A2")), "takeover")
+    far = MAX_INSTANCE_JUMP + 500
+    for acceptor, compacted in (("A1", far - 1), ("A2", 0)):
+        report = AcceptedReport(compacted + 1, N1, NOOP)
+        promise = Promise(N2, 1, None, 1, None, True, compacted, (report,))
+        assert phase.on_promise(acceptor, promise, f"{acceptor}.1")
+    assert phase.highest_reported == far
+
+
 def test_proposal_cites_only_the_promise_pages_it_depends_on() -> None:
     phase = PhaseOne(N2, 1, Quorums.majorities(("A1",)), "takeover")
     for instance in range(1, 6):
