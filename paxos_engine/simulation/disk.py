@@ -134,8 +134,11 @@ class SimulatedDisk:
         self.wiped = True
         self.refusal = f"the disk of {self._node} was wiped"
 
-    def renew(self) -> None:
-        """Make a wiped disk usable again, empty."""
+    def renew(self, records: Sequence[Record] = ()) -> None:
+        """Make a wiped disk usable again, with `records` as its checkpoint."""
+        checkpoint = list(records)
+        self._load_checkpoint = lambda: checkpoint
+        self.mark = self._high_water = self.mark + len(records)
         self.wiped, self.refusal = False, ""
 
     def close(self) -> None:

@@ -51,7 +51,7 @@ class BrokenDisk:
         """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 
-    def renew(self) -> None:
+    def renew(self, records: Sequence[Record] = ()) -> None:
         """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
 

@@ -70,10 +70,10 @@ class Disk(Protocol):
     def wipe(self) -> None:
         """Erase the log. Raises DiskFailure if it cannot be removed."""
 
-    def renew(self) -> None:
-        """Start an empty log after a wipe; unsafe, as earlier promises and votes are gone.
+    def renew(self, records: Sequence[Record] = ()) -> None:
+        """Start a new log after a wipe, which holds `records` from its first moment.
 
-        Raises DiskFailure.
+        Earlier promises and votes are gone, so an empty one is unsafe. Raises DiskFailure.
         """
 
     def close(self) -> None:

@@ -60,8 +60,10 @@ class MemoryDisk:
         self.wiped = True
         self.refusal = "its disk was wiped"
 
-    def renew(self) -> None:
-        """Start an empty log after a wipe; the mark continues, so that marks stay unique."""
+    def renew(self, records: Sequence[Record] = ()) -> None:
+        """Start a log with `records` after a wipe; the mark continues, so marks stay unique."""
+        self._durable = list(records)
+        self.mark += len(records)
         self.wiped = False
         self.refusal = ""
 

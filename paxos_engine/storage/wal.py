@@ -190,16 +190,19 @@ class DurableDisk:
             self.refusal = f"wipe failed on {self.directory}: {error.strerror or error}"
             raise DiskFailure(self.refusal) from error
 
-    def renew(self) -> None:
-        """Start an empty WAL after a wipe; the mark continues, so that marks stay unique.
+    def renew(self, records: Sequence[Record] = ()) -> None:
+        """Start a WAL with `records` after a wipe; the mark continues, so that marks stay unique.
+
+        The file appears with all of them, or not at all.
 
         Raises:
             DiskFailure: the file could not be created.
         """
         self.refusal = ""
         with self._fail_stop("renewal"):
-            self._create_file([], self.mark)
+            self._create_file([pack_lazily(each) for each in records], self.mark + len(records))
         self.wiped = False
+        self._on_synced(self.mark)
 
     def close(self) -> None:
         """Seal the WAL and unlock the directory; idempotent.

@@ -21,7 +21,7 @@ from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import DamagedLog, DiskFailure, StorageError
-from paxos_engine.storage.wal import DurableDisk
+from paxos_engine.storage.wal import DurableDisk, log_files
 from paxos_engine.storage.wal_format import FORMAT_VERSION
 
 N = ProposalNumber(3, 2)
@@ -308,6 +308,22 @@ class BrokenDevice(SystemDevice):
         if self.on and self.call == "sync":
             raise OSError(self.code, os.strerror(self.code))
         super().sync(descriptor)
+
+
+def test_a_new_log_appears_with_its_first_records_or_not_at_all(tmp_path: Path) -> None:
+    device = BrokenDevice("write", errno.ENOSPC)
+    disk = open_disk(tmp_path, device=device)
+    disk.wipe()
+    device.on = True
+    with pytest.raises(DiskFailure, match="No space left"):
+        disk.renew(RECORDS[:2])
+    assert log_files(tmp_path) == []
+    device.on = False
+    disk.renew(RECORDS[:2])
+    disk.close()
+    again = open_disk(tmp_path)
+    assert (again.records(), again.mark) == (RECORDS[:2], 2)
+    again.close()
 
 
 @pytest.mark.parametrize(
