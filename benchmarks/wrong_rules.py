@@ -29,7 +29,13 @@ DELIVERIES = 15
 THREE_CLAIMS = 17
 """The limit for rules that fail only when two values are reported: the minimum plus one."""
 
-AT_MOST = {"first-reply": THREE_CLAIMS, "most-common": THREE_CLAIMS, "apply-twice": 16}
+AT_MOST = {
+    "first-reply": THREE_CLAIMS,
+    "most-common": THREE_CLAIMS,
+    "apply-twice": 16,
+    "count-old-promise": 19,
+    "no-floor": 16,
+}
 """The rules with a bound of their own."""
 
 SMALL_RUN = "violated invariant | deliveries | between servers | cluster"
@@ -78,14 +84,15 @@ def line(rule: WrongRule, begin: int = 0) -> str:
 def failures(rule: WrongRule, begin: int) -> Iterator[RunResult]:
     """Run the seeds from `begin` on, and yield the failing outcomes."""
     for seed in range(begin, BLIND):
-        outcome = run_plan(generate_plan(seed, rule.rules))
+        outcome = run_plan(generate_plan(seed, rule.rules, new_disks=rule.needs_new_disks))
         if outcome.violation is not None if rule.breaks == "safety" else outcome.stuck:
             yield outcome
 
 
 def small_run(rule: WrongRule, begin: int) -> tuple[int, Shrunk] | None:
     """Return the seed and the shrunk run of a small counterexample, or None."""
-    return smallest_of(_short_ones(rule, begin), rule.rules, AT_MOST.get(rule.name, DELIVERIES))
+    enough = AT_MOST.get(rule.name, DELIVERIES)
+    return smallest_of(_short_ones(rule, begin), rule.rules, enough, None, rule.needs_new_disks)
 
 
 def _short_ones(rule: WrongRule, begin: int) -> Iterator[int]:

@@ -12,6 +12,7 @@ from paxos_engine.checks.compaction import CompactionCheck
 from paxos_engine.checks.deliveries import DeliveryCheck
 from paxos_engine.checks.durability import WriteAheadCheck
 from paxos_engine.checks.history import ApplyOrderCheck, LearnerCheck, ReplyOnceCheck
+from paxos_engine.checks.new_disks import AdmissionCheck, ReplacedDiskCheck
 from paxos_engine.checks.numbers import ProposalNumberCheck, UniqueProposalCheck
 from paxos_engine.checks.promises import PromiseCheck
 from paxos_engine.checks.proposals import ProposalValueCheck
@@ -40,6 +41,8 @@ INVARIANTS: Final[tuple[Invariant, ...]] = (
     *ReplyOnceCheck.rules,
     *ReplyResultCheck.rules,
     *CompactionCheck.rules,
+    *AdmissionCheck.rules,
+    *ReplacedDiskCheck.rules,
 )
 """Every invariant that `SafetyChecker` checks."""
 
@@ -70,6 +73,8 @@ def all_checks(quorums: Quorums, agreement: AgreementChecker) -> tuple[Invariant
         ReplyOnceCheck(agreement),
         ReplyResultCheck(),
         CompactionCheck(),
+        AdmissionCheck(quorums),
+        ReplacedDiskCheck(),
     )
 
 

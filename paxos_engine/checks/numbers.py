@@ -15,6 +15,7 @@ from paxos_engine.roles.events import (
     BecamePrimary,
     Crashed,
     Entry,
+    NewDisk,
     Prepared,
     Proposed,
     Synced,
@@ -31,12 +32,13 @@ PROPOSED_FIRST: Final = "only what was proposed is accepted"
 class ProposalNumberCheck(InvariantCheck):
     """Checks that leaders use only their own numbers and never reuse one, even after a crash.
 
-    A number whose unsynced record was lost in a power cut was never sent, so it may be reused.
+    A number whose unsynced record was lost in a power cut was never sent, so it may be reused. A
+    new disk may repeat a number that no quorum has heard from the old one.
 
     Memory: one entry per prepared number, and an `IntSet` of its single-instance prepares.
     """
 
-    watches: ClassVar[WatchedTypes] = (Prepared, Proposed, BecamePrimary, Synced, Crashed)
+    watches: ClassVar[WatchedTypes] = (Prepared, Proposed, BecamePrimary, Synced, Crashed, NewDisk)
     rules: ClassVar[tuple[Invariant, ...]] = (
         Invariant(
             ONE_OWNER,
@@ -46,7 +48,8 @@ class ProposalNumberCheck(InvariantCheck):
         Invariant(
             ONE_USE,
             '"Paxos Made Simple", 2.5',
-            "A leader begins phase 1 with a number that it has not used before, crashes or not.",
+            "A leader begins phase 1 with a number that it has not used before with this disk,"
+            " crashes or not.",
         ),
     )
 
@@ -67,6 +70,8 @@ class ProposalNumberCheck(InvariantCheck):
         elif type(event) is Crashed and event.kind != "crash":  # a process crash keeps writes
             for number in self._unsynced.pop(entry.node, ()):
                 self._ranges.pop(number, None)
+        elif type(event) is NewDisk:
+            self._ranges = {n: seq for n, seq in self._ranges.items() if n.leader != entry.node}
         return None
 
     def _check_prepare(self, entry: Entry, event: Prepared) -> Violation | None:

@@ -119,9 +119,11 @@ class ReplayDisk:
         self.wiped = True
         self._hold(())
 
-    def renew(self) -> None:
-        """Replay the creation of an empty log after a wipe. Raises DiskFailure."""
+    def renew(self, records: Sequence[Record] = ()) -> None:
+        """Replay the creation of a new log after a wipe. Raises DiskFailure."""
         self._next_result()
+        self.mark += len(records)
+        self._hold(records)
         self.wiped = False
 
     def close(self) -> None:
@@ -230,6 +232,7 @@ class ReplayNode:
         Raises:
             WireError: a payload is malformed.
             TypeError: the role does not support a recorded call.
+            ValueError: a node that is not wiped gets a new disk.
         """
         self._driver.events = []
         match item:
@@ -265,6 +268,8 @@ class ReplayNode:
             case "restore":
                 disk.mark = order.mark
                 node.restore(order.text, is_first=order.is_first)
+            case "new disk":
+                node.new_disk(order.mark)
             case "break down":
                 node.break_down(order.text)
             case kind if kind in CRASHES:

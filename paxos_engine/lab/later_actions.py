@@ -21,6 +21,7 @@ MAX_COMMANDS: Final = 2_000
 _CRASH_VERBS: Final = {"power cut": "power-cut", "wipe": "wipe"}
 
 _NODE_VERBS: Final = {
+    ev.NewDisk: "new-disk",
     ev.Failed: "fail",
     ev.Recovered: "recover",
     ev.Paused: "pause",
@@ -119,10 +120,16 @@ class LaterActions:
     def _last_action(self) -> str | _Submission:
         return self._actions[-1][1] if self._actions else ""
 
+    def _node_action(self, node: str, event: ev.Event) -> str:
+        """Return the action for one of `_NODE_VERBS`; `new-disk` includes the next restart."""
+        has_new_disk = self._last_action() == f"new-disk {node}"
+        is_included = has_new_disk and isinstance(event, ev.Restarted)
+        return "" if is_included else f"{_NODE_VERBS[type(event)]} {node}"
+
     def _actions_for(self, node: str, event: ev.Event) -> Iterator[str]:
         match event:
             case _ if type(event) in _NODE_VERBS:
-                yield f"{_NODE_VERBS[type(event)]} {node}"
+                yield self._node_action(node, event)
             case ev.Crashed(kind):
                 yield f"{_CRASH_VERBS.get(kind, 'crash')} {node}"
             case ev.FaultsChanged(plan):

@@ -18,6 +18,7 @@ _NODE_SENTENCES: Final = {
     "recover": "Bring {} back",
     "power cut": "Cut the power of {}",
     "wipe": "Wipe the disk of {}",
+    "new disk": "Give {} a new disk",
     "suspect": "Let {} start phase 1",
     "fill gaps": "Let {} fill its gaps",
 }

@@ -20,8 +20,12 @@ from paxos_engine.trace.wording import counted
 
 __all__ = ["SAFETY_RULES", "Finding", "SearchProgress", "break_it"]
 
-SAFETY_RULES: Final = {name: rule for name, rule in WRONG_RULES.items() if rule.breaks == "safety"}
-"""The wrong rules that a search can expose. Losing every message would stop any of the others."""
+SAFETY_RULES: Final = {
+    name: rule
+    for name, rule in WRONG_RULES.items()
+    if rule.breaks == "safety" and not rule.needs_new_disks
+}
+"""The wrong rules that a search can expose. The others only stop progress, or need a new disk."""
 
 MAX_TRIES: Final = 1_000
 
@@ -120,6 +124,10 @@ def break_it(
             raise LabError("an invariant is broken already: go back before you change the rules")
         note = "An invariant was broken already, so only two chosen values counted."
         progress = replace(progress, stage="looking for two values", note=note)
+    elif rule and WRONG_RULES[rule].needs_new_disks:
+        progress = replace(
+            progress, note="This rule needs a new disk, which the search never tries."
+        )
     elif lab.is_single and rule in BEYOND:
         note = f"One instance may be too little for this rule: {BEYOND[rule]}."
         progress = replace(progress, note=note)

@@ -44,6 +44,19 @@ class FaultRows:
         self._update_fault_state(down=self._table.fault_state.down - {entry.node})
         self._table.add_event_row(entry, "is back")
 
+    def on_new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
+        """Add a row for a node that gets a new disk."""
+        self._table.add_event_row(entry, "gets a new disk", why="it waits to be admitted")
+
+    def on_admitted(self, entry: ev.Entry, event: ev.Admitted) -> None:
+        """Add a row for a new disk that counts from now on."""
+        self._table.add_event_row(entry, "is admitted", why=f"under {event.number}")
+
+    def on_promise_dropped(self, entry: ev.Entry, event: ev.PromiseDropped) -> None:
+        """Add a row for a leader that drops the promise of a replaced disk."""
+        why = f"{event.acceptor} has a new disk"
+        self._table.add_event_row(entry, "drops a promise", why=why)
+
     def on_faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
         """Add a row that describes a change of the network."""
         if self._table.header is None:

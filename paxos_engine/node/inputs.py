@@ -100,10 +100,10 @@ class Order(Struct, frozen=True, array_like=True, tag=2):
     """A failure or a recovery of a node, between two turns.
 
     Args:
-        what: fail, pause, recover, restore, break down, the kind of a crash, or missed.
+        what: fail, pause, recover, restore, new disk, break down, the kind of a crash, or missed.
         text: the note of a restore, or the reason for a breakdown.
         is_first: see `Node.restore`.
-        mark: the disk's mark before the restart.
+        mark: the disk's mark before the restart, or the number of a new disk.
         records: the records read at a restart; None if there was no restart or reading failed.
         written_off: the written-off leaders of the role that was created after a crash.
         answers: see `Turn`.

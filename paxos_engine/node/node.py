@@ -14,6 +14,7 @@ from typing import Final, Literal, TypeAlias
 from paxos_engine.node.cycle import NodeCycle, Publish, Transport
 from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn, dispatch_call, written_off
 from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.disks import FIRST_DISK, disk_of
 from paxos_engine.roles.effects import (
     AcceptRecord,
     ChosenRecord,
@@ -27,6 +28,7 @@ from paxos_engine.roles.events import (
     Crashed,
     Failed,
     Lost,
+    NewDisk,
     Paused,
     Recovered,
     Restarted,
@@ -35,6 +37,7 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import AcceptedReport, Envelope
+from paxos_engine.roles.rejoin import first_record
 from paxos_engine.roles.values import value_size
 from paxos_engine.storage.disk import EMPTY_NOTE, Disk, DiskFailure, StorageError
 
@@ -94,6 +97,7 @@ class Node:
         self.error: BaseException | None = None  # the exception behind `defect`
         self.disk = disk
         self.incarnation = 1  # incremented by each crash
+        self.disk_number = FIRST_DISK  # the highest that this node is known to have had
         self.role = make_role()
         self._make_role = make_role
         self._transport = transport
@@ -153,6 +157,7 @@ class Node:
         The role has to be a copy of that node's; what is on its disk is not copied.
         """
         self.status, self.defect, self.incarnation = other.status, other.defect, other.incarnation
+        self.disk_number = other.disk_number
         self._has_to_start = other._has_to_start
         self._cycle.resume(other._cycle)
 
@@ -225,6 +230,28 @@ class Node:
         self._cycle = self._new_cycle()
         self._journal_order(Order(kind, written_off=written_off(self.role)))
 
+    def new_disk(self, number: int) -> None:
+        """Give a wiped node an empty disk, with which it waits to be admitted after `recover`.
+
+        Raises:
+            ValueError: the node is not wiped, or `number` is not above that of its last disk.
+        """
+        disk = self.disk
+        if self.status != "crashed" or not disk.wiped:
+            raise ValueError(f"{self.name} is not wiped, so it needs no new disk")
+        if number <= self.disk_number:
+            raise ValueError(f"{self.name} has had disk {self.disk_number} already")
+        self.disk_number = number
+        try:
+            disk.renew([first_record(self.name, number)])
+        except StorageError as error:
+            self._journal_order(Order("new disk", mark=number, failure=str(error)))
+            self.error = error
+            self._break(f"disk: {error}")
+            return
+        self._journal_order(Order("new disk", mark=number))
+        self._publish(self.name, NewDisk(number), Synced(disk.mark, 1, 0, disk.kind))
+
     def recover(self) -> None:
         """Resume a failed or paused node, or restart a crashed node from its WAL."""
         match self.status:
@@ -268,6 +295,8 @@ class Node:
         if failure:
             self._break(f"disk: {failure}")
             return
+        if isinstance(role, PaxosAcceptor | PaxosLeader):
+            self.disk_number = max(self.disk_number, disk_of(role.disks, self.name))
         self._has_to_start = True
         promised, accepted, applied, state = None, 0, 0, ""
         newest: Iterable[AcceptedReport] = ()

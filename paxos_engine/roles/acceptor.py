@@ -2,8 +2,8 @@
 
 Phase 1 is in `_prepare` and phase 2 in `_accept`. The rules for a single instance are in
 `acceptor_protocol.py`. This module handles the state that spans instances: range promises ("every
-instance from n on"), paging of promises longer than one datagram, compaction, and bounds checks on
-incoming numbers.
+instance from n on"), paging of promises longer than one datagram, compaction, joining with a new
+disk, and bounds checks on incoming numbers.
 """
 
 from __future__ import annotations
@@ -14,9 +14,11 @@ from typing import Final
 
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.coalesce import acknowledgements
+from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import (
     AcceptRecord,
     CompactedRecord,
+    DisksRecord,
     Effects,
     PromiseRecord,
     Record,
@@ -24,6 +26,7 @@ from paxos_engine.roles.effects import (
 )
 from paxos_engine.roles.events import (
     AcceptedValue,
+    Admitted,
     Dropped,
     HeartbeatHeard,
     Promised,
@@ -35,6 +38,7 @@ from paxos_engine.roles.messages import (
     Accept,
     AcceptedReport,
     Accepts,
+    Admit,
     Compacted,
     Envelope,
     Heartbeat,
@@ -44,6 +48,7 @@ from paxos_engine.roles.messages import (
     PreVote,
     PreVoteReply,
     Promise,
+    Rejoin,
 )
 from paxos_engine.roles.values import MAX_INSTANCE, ZERO, ProposalNumber, value_size
 from paxos_engine.roles.votes import Votes
@@ -76,6 +81,8 @@ class PaxosAcceptor(Role):
         self.name = name
         self.leaders = tuple(leaders)
         self.compacted = 0
+        self.disks: DiskTable = ()
+        self.is_joining = False  # whether its new disk waits to be admitted
         self.highest = ZERO  # the highest number promised anywhere
         self._protocol = protocol
         self._distinguished = distinguished
@@ -108,7 +115,9 @@ class PaxosAcceptor(Role):
         """Handle one message; an invalid message is dropped with a `Refused` event."""
         effects = Effects(self._mark, self._mark)
         message = envelope.message
-        if type(message) is Accept or type(message) is Accepts or type(message) is Prepare:
+        if self.is_joining:
+            self._receive_while_joining(envelope, effects)
+        elif type(message) is Accept or type(message) is Accepts or type(message) is Prepare:
             if reason := self._check_bounds(message):
                 effects.emit(_refused(envelope, reason))
             elif isinstance(message, Prepare):
@@ -125,7 +134,7 @@ class PaxosAcceptor(Role):
             number, heard_at = self._last_heartbeat
             ago = max(0, round((now - heard_at) * 1000))
             effects.send(envelope.sender, PreVoteReply(number, ago))
-        else:
+        elif type(message) is not Admit:  # admissions are repeated
             effects.emit(_refused(envelope, f"an acceptor takes no {KINDS[type(message)]}"))
         # A crash must not undo a promise or vote that was already sent (2.5).
         assert effects.required_mark == effects.mark, (
@@ -161,12 +170,16 @@ class PaxosAcceptor(Role):
                     self._vote(self._load(instance), Accept(number, instance, value, 0))
                 case CompactedRecord(up_to=up_to):
                     self._truncate(up_to)
+                case DisksRecord(disks=disks, is_joining=is_joining):
+                    self.disks, self.is_joining = disks, is_joining
         self._rounds.raise_to(self.highest.round)
         self._instances.raise_to(max(self.compacted, self._votes.last))
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this state: votes first, since later promises are higher."""
         records: list[Record] = [CompactedRecord(self.compacted)] if self.compacted else []
+        if self.disks:
+            records.append(DisksRecord(self.disks, self.is_joining))
         promises: list[Record] = []
         for instance in sorted({*self._promises, *self._votes.instances}):
             protocol = self._load(instance)
@@ -198,12 +211,14 @@ class PaxosAcceptor(Role):
 
     def _check_bounds(self, request: Prepare | Accept | Accepts) -> str:
         """Return why the request's round or instances are implausible, or "" if they are fine."""
-        if not self._rounds.admit(request.number.round):
-            return f"round {request.number.round} is more than {MAX_ROUND_JUMP} above any heard of"
+        if reason := self._check_round(request.number):
+            return reason
         if isinstance(request, Accept):
             first = last = request.instance
         elif isinstance(request, Accepts):
             first, last = request.first, request.last
+        elif disk_of(request.disks, self.name) > disk_of(self.disks, self.name):
+            return f"this disk of {self.name} has been replaced"  # it must not pass for the new one
         else:
             return self._check_instance(request.first)
         chosen = request.chosen_up_to
@@ -213,10 +228,52 @@ class PaxosAcceptor(Role):
             return f"instance {last} is more than {MAX_INSTANCE_JUMP} beyond what is chosen"
         return self._check_instance(last)
 
+    def _check_round(self, number: ProposalNumber) -> str:
+        if not self._rounds.admit(number.round):
+            return f"round {number.round} is more than {MAX_ROUND_JUMP} above any heard of"
+        return ""
+
     def _check_instance(self, instance: int) -> str:
         if not self._instances.admit(instance):
             return f"instance {instance} is more than {MAX_INSTANCE_JUMP} beyond any heard of"
         return ""
+
+    # --- a new disk ----------------------------------------------------------------------
+
+    def _receive_while_joining(self, envelope: Envelope, effects: Effects) -> None:
+        """Answer heartbeats only: the old disk's promises and votes are unknown (rule 2)."""
+        message, disk = envelope.message, disk_of(self.disks, self.name)
+        if type(message) is Heartbeat:
+            # A new disk has seen no numbers, so the admission would look implausible.
+            self._rounds.raise_to(message.number.round)
+            self._instances.raise_to(message.chosen_up_to)
+            effects.emit(HeartbeatHeard(message.number, envelope.sender))
+            effects.send(envelope.sender, Rejoin(disk))
+        elif type(message) is Admit and disk_of(message.disks, self.name) == disk:
+            # An admission for an earlier disk knows nothing of that disk's votes (rule 7).
+            if reason := self._check_round(message.number) or self._check_instance(message.floor):
+                effects.emit(_refused(envelope, reason))
+            else:
+                self._join(message, disk, effects)
+
+    def _join(self, admit: Admit, disk: int, effects: Effects) -> None:
+        """Record the floor, the promise and the table of `admit`, in one sync (rule 8)."""
+        number, floor = admit.number, self._floor_of(admit)
+        if floor:
+            effects.record(CompactedRecord(floor))
+            self._truncate(floor)
+        effects.record(PromiseRecord(number, floor + 1, None))
+        self._promise_range(floor + 1, number)
+        self.disks, self.is_joining = merge_tables(self.disks, admit.disks), False
+        mark = effects.record(DisksRecord(self.disks, is_joining=False))
+        effects.emit(Admitted(disk, number, floor, mark))
+        if floor:
+            effects.emit(Dropped(floor))
+        effects.emit(Promised(number, floor + 1, None, (), floor, mark))
+
+    def _floor_of(self, admit: Admit) -> int:
+        """Return the last instance in which the old disk may have cast a vote that matters."""
+        return admit.floor
 
     # --- phase 1 -------------------------------------------------------------------------
 
@@ -237,9 +294,15 @@ class PaxosAcceptor(Role):
             effects.emit(Rejected(first, number, promised))
             effects.send(envelope.sender, Nack(number, first, promised))
             return
+        disks = merge_tables(self.disks, prepare.disks)
+        names_new_disk = disks != self.disks
+        if names_new_disk:  # every later promise must tell of it, also after a crash (rule 3)
+            self.disks = disks
+            effects.record(DisksRecord(disks, is_joining=False))
         page = self._page(prepare)
         is_new = self._promise_is_new(number, first, last)
-        should_emit = is_new or last is not None  # only once for a range: it may be long
+        # A range is reported only once, because it may be long.
+        should_emit = is_new or names_new_disk or last is not None
         all_reports = (
             self._reports(first, last) if should_emit else ()
         )  # the same state as the page
@@ -289,6 +352,7 @@ class PaxosAcceptor(Role):
             final=final,
             compacted=self.dropped_up_to,
             reported=tuple(reports),
+            disks=self.disks,
         )
 
     def _reports(self, first: int, last: int | None) -> tuple[AcceptedReport, ...]:

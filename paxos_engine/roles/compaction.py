@@ -9,7 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from paxos_engine.roles.messages import HeartbeatReply
 from paxos_engine.roles.quorum import covered_by_majority
+from paxos_engine.roles.values import ZERO, ProposalNumber
 
 
 class SnapshotTracker:
@@ -23,12 +25,27 @@ class SnapshotTracker:
     def __init__(self, name: str, leaders: Iterable[str]) -> None:
         self._name = name
         self._snapshot_up_to = dict.fromkeys(leaders, 0)
+        self._counts_from: dict[str, ProposalNumber] = {}  # for leaders with a new disk
         self.written_off: frozenset[str] = frozenset()
 
     def update(self, leader: str, snapshot: int) -> None:
         """Record that `leader` has a snapshot up to instance `snapshot`, unless written off."""
         if leader in self._snapshot_up_to and leader not in self.written_off:
             self._snapshot_up_to[leader] = max(snapshot, self._snapshot_up_to[leader])
+
+    def on_reply(self, sender: str, reply: HeartbeatReply) -> None:
+        """Record the snapshot in `reply`, unless that may come from a replaced disk."""
+        if reply.number >= self._counts_from.get(sender, ZERO):
+            self.update(sender, reply.snapshot)
+
+    def forget(self, leader: str, below: ProposalNumber = ZERO) -> None:
+        """Forget the snapshot of `leader`, which was on a disk that is gone.
+
+        That disk's late replies, to heartbeats with a number less than `below`, will not count.
+        """
+        if leader in self._snapshot_up_to:
+            self._snapshot_up_to[leader] = 0
+            self._counts_from[leader] = max(below, self._counts_from.get(leader, ZERO))
 
     def write_off(self, leaders: Iterable[str]) -> None:
         """Replace the set of leaders whose snapshots compaction does not wait for."""

@@ -21,6 +21,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.machine import KeyValueStore, StateMachine
+from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.roles.recovery import RecoveryCheck
 
@@ -38,6 +39,7 @@ class Rules:
     election: type[Election] = Election
     machine: Callable[[], StateMachine] = KeyValueStore
     recall: type[RecoveryCheck] = RecoveryCheck
+    phase_one: type[PhaseOne] = PhaseOne
 
 
 RIGHT = Rules()
@@ -161,6 +163,7 @@ class ProtocolConfig:
             snapshot_every=self.snapshot_every,
             retain=self.retain,
             log=rules.log,
+            phase_one=rules.phase_one,
         )
         leader.snapshot_tracker.write_off(written_off)
         return leader

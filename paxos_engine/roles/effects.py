@@ -13,6 +13,7 @@ from typing import TypeAlias
 
 from msgspec import Struct, field
 
+from paxos_engine.roles.disks import DiskTable
 from paxos_engine.roles.events import Event
 from paxos_engine.roles.messages import Envelope, Message
 from paxos_engine.roles.snapshot import Snapshot
@@ -61,8 +62,21 @@ class SnapshotRecord(Struct, frozen=True, gc=False):
     snapshot: Snapshot
 
 
+class DisksRecord(Struct, frozen=True, gc=False):
+    """A node's disk table, and whether its own disk still waits to be admitted."""
+
+    disks: DiskTable
+    is_joining: bool
+
+
 Record: TypeAlias = (
-    PromiseRecord | AcceptRecord | RoundRecord | ChosenRecord | CompactedRecord | SnapshotRecord
+    PromiseRecord
+    | AcceptRecord
+    | RoundRecord
+    | ChosenRecord
+    | CompactedRecord
+    | SnapshotRecord
+    | DisksRecord
 )
 
 

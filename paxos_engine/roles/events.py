@@ -496,6 +496,35 @@ class WrittenOff(Event, frozen=True):
     reason: str
 
 
+# --- new disks -------------------------------------------------------------------------------
+
+
+class NewDisk(Event, frozen=True):
+    """A wiped node got the empty disk number `disk`, which does not count until it is admitted."""
+
+    name: ClassVar[str] = "new_disk"
+    disk: int
+
+
+class Admitted(Event, frozen=True):
+    """A new disk counts from `number` on, after instance `floor`, once a `synced` covers `mark`."""
+
+    name: ClassVar[str] = "admitted"
+    disk: int
+    number: ProposalNumber
+    floor: int
+    mark: int
+
+
+class PromiseDropped(Event, frozen=True):
+    """A leader drops the promise of `acceptor`, because another shows its newer disk `disk`."""
+
+    name: ClassVar[str] = "promise_dropped"
+    number: ProposalNumber
+    acceptor: str
+    disk: int
+
+
 # --- the trace itself ------------------------------------------------------------------------
 
 
@@ -591,6 +620,9 @@ ALL_EVENTS: EVENT_TYPES = (
     Resumed,
     FaultsChanged,
     WrittenOff,
+    NewDisk,
+    Admitted,
+    PromiseDropped,
     Skipped,
     TurnsTaken,
     Violation,

@@ -2,8 +2,8 @@
 
 A leader is following, preparing (phase 1 for every open instance) or primary. The main steps are
 `_prepare`, `_propose` and `_step_down`. The rule for choosing a safe value is in
-`leader_protocol.py`, leader election in `election.py`, and vote counting and catch-up in
-`learner.py`.
+`leader_protocol.py`, leader election in `election.py`, vote counting and catch-up in `learner.py`,
+and the admission of new disks in `rejoin.py`.
 """
 
 from __future__ import annotations
@@ -13,9 +13,11 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from paxos_engine.roles.compaction import SnapshotTracker
-from paxos_engine.roles.effects import Effects, Record, Role, RoundRecord
+from paxos_engine.roles.disks import DiskTable, disk_of
+from paxos_engine.roles.effects import DisksRecord, Effects, Record, Role, RoundRecord
 from paxos_engine.roles.election import Election, LeaderState, Timing
 from paxos_engine.roles.events import (
+    Admitted,
     BecamePrimary,
     GapFound,
     HeartbeatHeard,
@@ -34,6 +36,7 @@ from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.messages import (
     Accepted,
     AcceptedReport,
+    Admit,
     Compacted,
     Decision,
     Envelope,
@@ -43,16 +46,19 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Promise,
     Redirect,
+    Rejoin,
     Request,
     Requests,
     SnapshotChunk,
+    TakeSnapshot,
 )
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.pre_vote import PreVotePoll
 from paxos_engine.roles.proposer import Proposals, send_proposal
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.rejoin import Admissions
 from paxos_engine.roles.requests import RequestHandler
-from paxos_engine.roles.retransmit import RetransmitTimer
+from paxos_engine.roles.retransmit import retransmit_timers
 from paxos_engine.roles.validation import refusal_reason
 from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber
 
@@ -82,6 +88,7 @@ class PaxosLeader(Role):
         snapshot_every: instances between two snapshots.
         retain: the number of uncompacted instances above which new commands are refused.
         log: the replicated log class; a wrong rule is a subclass of it.
+        phase_one: the class that collects promises; a wrong rule is a subclass of it.
     """
 
     def __init__(
@@ -103,6 +110,7 @@ class PaxosLeader(Role):
         snapshot_every: int = 10_000,
         retain: int = 1_000_000,
         log: type[ReplicatedLog] = ReplicatedLog,
+        phase_one: type[PhaseOne] = PhaseOne,
     ) -> None:
         everyone = tuple(leaders)
         self.name = name
@@ -112,6 +120,7 @@ class PaxosLeader(Role):
         self._classic = classic
         self._thrifty = thrifty
         self._pipeline = pipeline
+        self._phase_one_class = phase_one
         self._rng = rng
 
         # Who leads. `number` only grows. It is ours while preparing or primary, and stale after.
@@ -127,35 +136,43 @@ class PaxosLeader(Role):
         )
         self.log = self.learner.log
         self.snapshot_tracker = SnapshotTracker(name, everyone)
+        self._admissions = Admissions(name, self.peers, self.learner, self.snapshot_tracker)
 
         # What is on disk. No prepare leaves before its round is durable, so after a restart
         # `_round_used` is at least the round of every number that this leader has sent.
+        self._disk = DisksRecord((), is_joining=False)
         self._round_used = 0
         self._round_mark = 0  # the mark of the latest `RoundRecord`
         self._mark = 0  # how many records have been written
         self._required_mark = 0  # how many of them a message waits for; at most `_mark`
 
-        # Phase 1. `_phase_one` is the running one: None in a follower, set while preparing, and
-        # set in a primary that fills gaps. Nothing new is proposed while it is set. Otherwise a
-        # primary proposes on `_promises`, the last completed one, which has its `number`.
+        # Phase 1. `_phase_one` is the running one, also in a primary; nothing new is proposed
+        # meanwhile. Otherwise a primary proposes on `_promises`, the completed one of its `number`.
         self._phase_one: PhaseOne | None = None
         self._promises = PhaseOne(ZERO, 1, quorums, "")
 
-        # Phase 2. The instances from `_recover_next` to `_recover_last` are left open by phase 1
-        # and still to be proposed again. New commands follow them, from `_next_instance` on.
+        # Phase 2. The instances that phase 1 left open are proposed again, then new commands.
         self._recover_next = 1
         self._recover_last = 0
         self._next_instance = 1
-        timers = {acceptor: RetransmitTimer(timing, rng) for acceptor in quorums.acceptors}
-        self._proposals = Proposals(timers, batch)
+        self._proposals = Proposals(retransmit_timers(quorums.acceptors, timing, rng), batch)
         self._request_handler = RequestHandler(self.peers, self.log, self._proposals, retain)
 
-        # Gaps. `_filling` has the recovered instances that are not yet chosen, each with the
-        # reason of its phase 1 and the vote that was reported. Only events need it.
+        # Gaps. For events, `_filling` has the reason and reported vote of each that is still open.
         self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
         self._gaps = GapTimer(timing.gap_fill_after)
 
     # --- queries -------------------------------------------------------------------------
+
+    @property
+    def disks(self) -> DiskTable:
+        """The table with this leader's own disk; empty for its first."""
+        return self._disk.disks
+
+    @property
+    def is_joining(self) -> bool:
+        """Whether its new disk waits to be admitted."""
+        return self._disk.is_joining
 
     @property
     def history_needed(self) -> int:
@@ -165,7 +182,7 @@ class PaxosLeader(Role):
     @property
     def timers(self) -> dict[str, float | None]:
         """The expiry time of each timer; None if it is not set."""
-        leads, follows = self.state is PRIMARY, self.state is FOLLOWING
+        leads, follows = self.state is PRIMARY, self._may_claim
         return {
             "catch-up": self.learner.ask_at,
             "retransmission": self._proposals.deadline,
@@ -175,6 +192,11 @@ class PaxosLeader(Role):
             "gap": self._gaps.deadline if leads else None,
             "promises": self._phase_one.retransmit_at if self._phase_one is not None else None,
         }
+
+    @property
+    def _may_claim(self) -> bool:
+        """Whether this is a follower that knows its rounds; a new disk does not (rule 2)."""
+        return self.state is FOLLOWING and not self._disk.is_joining
 
     # --- inputs: start, messages and time ---------------------------------------------------
 
@@ -199,7 +221,7 @@ class PaxosLeader(Role):
     def tick(self, now: float) -> Effects:
         """Handle expired timers: election, pre-vote, heartbeat, retransmission, gap, catch-up."""
         effects = self._effects()
-        follows = self.state is FOLLOWING
+        follows = self._may_claim
         if (
             follows
             and self.election.suspects(now)
@@ -250,6 +272,8 @@ class PaxosLeader(Role):
             if isinstance(record, RoundRecord):
                 self._round_used = record.round
                 self.election.rounds.raise_to(record.round)
+            elif isinstance(record, DisksRecord):
+                self._disk = record
             else:
                 self.learner.restore(record)
         for _ in self.log.apply_ready():
@@ -257,7 +281,8 @@ class PaxosLeader(Role):
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this leader's durable state."""
-        return [RoundRecord(self._round_used), *self.learner.checkpoint()]
+        disks = [self._disk] if self.disks else []
+        return [RoundRecord(self._round_used), *disks, *self.learner.checkpoint()]
 
     # --- the parts of every step ------------------------------------------------------------
 
@@ -272,12 +297,18 @@ class PaxosLeader(Role):
         elif type(message) is Request or type(message) is Requests:
             self._on_requests(sender, message.commands, now, effects)
         elif type(message) is HeartbeatReply:
-            self.snapshot_tracker.update(sender, message.snapshot)
+            self.snapshot_tracker.on_reply(sender, message)
             self._proposals.on_response(envelope, now)
             self._outbid(sender, message, now, effects)
         elif type(message) is Heartbeat:
             self._on_heartbeat(sender, message, now, effects)
-        elif type(message) is PreVoteReply:
+        else:
+            self._dispatch_rare(envelope, now, effects)
+
+    def _dispatch_rare(self, envelope: Envelope, now: float, effects: Effects) -> None:
+        """Handle the messages of takeovers, catch-up and new disks."""
+        sender, message = envelope.sender, envelope.message
+        if type(message) is PreVoteReply:
             self._on_pre_vote_reply(sender, message, now, effects)
         elif type(message) is Promise:
             self._on_promise(envelope, message, now, effects)
@@ -292,6 +323,12 @@ class PaxosLeader(Role):
                 # Commands in the snapshot produce no replies here, so make the clients retry.
                 self._request_handler.redirect_all(None, effects)
                 self._filling = {i: g for i, g in self._filling.items() if i > snapshot.applied}
+        elif type(message) is Rejoin:
+            self._on_rejoin(envelope, message.disk, now, effects)
+        elif type(message) is Admit:
+            self._on_admit(message, now, effects)
+        elif type(message) is TakeSnapshot:
+            self.learner.snapshot_up_to(message.up_to, effects)
         else:
             self._on_decided(self.learner.receive(envelope, now, effects), now, effects)
 
@@ -318,7 +355,7 @@ class PaxosLeader(Role):
 
     # --- phase 1 -------------------------------------------------------------------------
 
-    def _prepare(self, reason: str, now: float, effects: Effects) -> None:
+    def _prepare(self, reason: str, now: float, effects: Effects, admits: DiskTable = ()) -> None:
         """Begin phase 1 under a new number, for every instance not known as chosen (2.2, 3)."""
         number = self.election.next_number()
         assert number > self.number, "a leader never returns to an earlier number"
@@ -330,7 +367,7 @@ class PaxosLeader(Role):
         self._round_mark = effects.record(RoundRecord(self.number.round))
         first = self.log.chosen_up_to + 1
         self._proposals.pause()
-        self._phase_one = PhaseOne(self.number, first, self.quorums, reason)
+        self._phase_one = self._phase_one_class(self.number, first, self.quorums, reason, admits)
         effects.emit(Prepared(self.number, first, None, reason, self._round_mark))
         if self.state is not PRIMARY:
             self.state = PREPARING
@@ -345,8 +382,9 @@ class PaxosLeader(Role):
             self._on_classic_promise(envelope, promise, now, effects)
             return
         phase = self._phase_one
-        is_new_page = phase is not None and phase.on_promise(acceptor, promise, envelope.id)
-        if phase is not None and is_new_page and acceptor not in phase.promised_by:
+        if phase is None or phase.drop_replaced(acceptor, promise, effects):
+            return
+        if phase.on_promise(acceptor, promise, envelope.id) and acceptor not in phase.promised_by:
             effects.send(acceptor, phase.next_prepare(acceptor))
 
     def _begin_when_caught_up(self, phase: PhaseOne, now: float, effects: Effects) -> None:
@@ -372,7 +410,7 @@ class PaxosLeader(Role):
         was_primary = self.state is PRIMARY
         self.state = PRIMARY
         self._recover_next = self.log.chosen_up_to + 1
-        wanted = max(self._proposals.own, default=0)
+        wanted = max([self._admissions.highest_floor, *self._proposals.own])
         self._recover_last = max(phase.highest_reported, self.log.highest_chosen, wanted)
         self._next_instance = self._recover_last + 1
         self._gaps.reset()
@@ -381,11 +419,16 @@ class PaxosLeader(Role):
             self.election.on_elected(self.number)
             effects.emit(BecamePrimary(self.number, phase.reason))
             self._send_heartbeat(now, effects)
+        self._admissions.on_phase_one(phase, self._recover_last, effects)
 
     def _on_classic_promise(
         self, envelope: Envelope, promise: Promise, now: float, effects: Effects
     ) -> None:
-        """Count a promise of classic mode, and propose when it completes the quorum."""
+        """Count a promise of classic mode, and propose when it completes the quorum.
+
+        It is asked for only after `_promises` is complete, so no disk that was replaced under a
+        lower number is left to give it (rule 5).
+        """
         proposal = self._proposals.in_flight.get(promise.first)
         if proposal is None or proposal.number != promise.number or not promise.is_complete_single:
             return
@@ -463,6 +506,9 @@ class PaxosLeader(Role):
         self, sender: str, heartbeat: Heartbeat, now: float, effects: Effects
     ) -> None:
         effects.emit(HeartbeatHeard(heartbeat.number, sender))
+        if self.is_joining:  # before the reply, because it makes the primary forget our snapshot
+            effects.send(sender, Rejoin(disk_of(self.disks, self.name)))
+            self.learner.trust_instance(heartbeat.chosen_up_to)
         self.learner.on_peer_progress(heartbeat.chosen_up_to, now)
         self.learner.compact(heartbeat.compacted, effects)
         snapshot = self.learner.snapshot_applied
@@ -523,6 +569,7 @@ class PaxosLeader(Role):
         self._phase_one = None
         self._proposals.abandon()
         self._filling.clear()
+        self._admissions.clear()
         self._heartbeats.stop()
         self.election.back_off(now)
         effects.emit(Yielded(number, reason))
@@ -533,6 +580,43 @@ class PaxosLeader(Role):
         busy = self._phase_one is not None
         if self._gaps.due(self.log.chosen_up_to + 1, self.log.highest_chosen, busy, now):
             self._prepare("gap", now, effects)
+
+    # --- new disks -----------------------------------------------------------------------
+
+    def _on_rejoin(self, envelope: Envelope, disk: int, now: float, effects: Effects) -> None:
+        node = envelope.sender
+        if self._admissions.is_replaced(node, disk):
+            effects.emit(Refused(envelope.id, node, f"disk {disk} of {node} has been replaced"))
+        elif self._admissions.covers(node, disk):
+            self._admissions.send_when_ready(node, effects)
+        else:
+            self.snapshot_tracker.forget(node)
+            if self.state is PRIMARY:
+                self._begin_admission(node, disk, now, effects)
+
+    def _begin_admission(self, node: str, disk: int, now: float, effects: Effects) -> None:
+        """Run phase 1 for a new disk, to find or stop every vote of the old one (rule 3).
+
+        It pauses the proposals, so it begins only while enough acceptors answer.
+        """
+        answering = self._heartbeats.active_acceptors(now) - {node}
+        if self._phase_one is None and len(answering) >= self.quorums.admission:
+            self._prepare("rejoin", now, effects, ((node, disk),))
+
+    def _on_admit(self, admit: Admit, now: float, effects: Effects) -> None:
+        """Take an admission for this disk (rule 7), and never use its round (rule 9).
+
+        Its number is above every number under which the old disk can have proposed.
+        """
+        disk = disk_of(self.disks, self.name)
+        if not self.is_joining or disk_of(admit.disks, self.name) != disk:
+            return
+        self._round_used = admit.number.round
+        self._disk = DisksRecord(self.disks, is_joining=False)
+        effects.record(RoundRecord(self._round_used))
+        mark = effects.record(self._disk)
+        effects.emit(Admitted(disk, admit.number, admit.floor, mark))
+        self.election.start(now)
 
     # --- clients -------------------------------------------------------------------------
 

@@ -135,6 +135,10 @@ class Learner:
         self._instances.raise_to(self.log.chosen_up_to)
         return self._instances.admit(instance)
 
+    def trust_instance(self, instance: int) -> None:
+        """Make `instance` plausible at once, for a new disk that has nothing to compare it with."""
+        self._instances.raise_to(instance)
+
     def receive(self, envelope: Envelope, now: float, effects: Effects) -> list[int]:
         """Handle a peer's accept or catch-up message; return the newly decided instances."""
         sender = envelope.sender
@@ -256,6 +260,11 @@ class Learner:
             self._attempted_at = self.log.applied_up_to
         else:
             self._persist_snapshot(snapshot, "taken", effects)
+
+    def snapshot_up_to(self, instance: int, effects: Effects) -> None:
+        """Take a snapshot if that is needed, and already possible, to cover `instance`."""
+        if max(self.snapshot_applied, self._attempted_at) < instance <= self.log.applied_up_to:
+            self.take_snapshot(effects)
 
     def _announce_snapshot_work(self) -> None:
         if self.before_snapshot_work is not None:

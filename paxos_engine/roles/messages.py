@@ -16,6 +16,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from msgspec import Struct
 
+from paxos_engine.roles.disks import DiskTable, describe_table
 from paxos_engine.roles.values import Command, ProposalNumber, Value
 
 
@@ -31,18 +32,21 @@ class Prepare(Struct, frozen=True, gc=False):
     """Phase 1a: promise `number` for the instances `first`..`last` (`last` None: all from there).
 
     `cursor` is the instance from which on the answer is wanted: `first`, or the start of the
-    next page when the promise is longer than one datagram.
+    next page when the promise is longer than one datagram. `disks` names the new disk that this
+    phase 1 is to admit, if any.
     """
 
     number: ProposalNumber
     first: int
     last: int | None
     cursor: int
+    disks: DiskTable = ()
 
     def describe(self) -> str:
         """Return the message as one line."""
         page = f" page from {self.cursor}" if self.cursor != self.first else ""
-        return f"prepare {self.number} {span(self.first, self.last)}{page}"
+        admits = f" for {describe_table(self.disks)}" if self.disks else ""
+        return f"prepare {self.number} {span(self.first, self.last)}{page}{admits}"
 
 
 class Promise(Struct, frozen=True, gc=False):
@@ -50,6 +54,7 @@ class Promise(Struct, frozen=True, gc=False):
 
     One page of the report: everything accepted in `cursor`..`covers_to` (None: to the end of the
     range). It counts only when the pages up to the one marked `final` have all arrived.
+    `disks` is the acceptor's disk table.
     """
 
     number: ProposalNumber
@@ -60,6 +65,7 @@ class Promise(Struct, frozen=True, gc=False):
     final: bool
     compacted: int
     reported: tuple[AcceptedReport, ...]
+    disks: DiskTable = ()
 
     @property
     def is_complete_single(self) -> bool:
@@ -364,6 +370,38 @@ class Replies(Struct, frozen=True, gc=False):
         return f"replies to {len(self.replies)}: {', '.join(r.describe() for r in self.replies)}"
 
 
+class Rejoin(Struct, frozen=True, gc=False):
+    """The answer to a heartbeat from a node whose new disk, number `disk`, waits to be admitted."""
+
+    disk: int
+
+    def describe(self) -> str:
+        """Return the message as one line."""
+        return f"rejoin with disk {self.disk}"
+
+
+class Admit(Struct, frozen=True, gc=False):
+    """The recipient's disk in `disks` counts from `number` on, after instance `floor`."""
+
+    number: ProposalNumber
+    floor: int
+    disks: DiskTable
+
+    def describe(self) -> str:
+        """Return the message as one line."""
+        return f"admit {self.number} after {self.floor} ({describe_table(self.disks)})"
+
+
+class TakeSnapshot(Struct, frozen=True, gc=False):
+    """The primary needs snapshots that cover instance `up_to`, to admit an acceptor."""
+
+    up_to: int
+
+    def describe(self) -> str:
+        """Return the message as one line."""
+        return f"take-snapshot up to {self.up_to}"
+
+
 Message: TypeAlias = (
     Prepare
     | Promise
@@ -386,6 +424,9 @@ Message: TypeAlias = (
     | Decision
     | PreVote
     | PreVoteReply
+    | Rejoin
+    | Admit
+    | TakeSnapshot
 )
 
 KINDS: dict[type[Message], str] = {
@@ -410,6 +451,9 @@ KINDS: dict[type[Message], str] = {
     Decision: "decision",
     PreVote: "pre-vote",
     PreVoteReply: "pre-vote-reply",
+    Rejoin: "rejoin",
+    Admit: "admit",
+    TakeSnapshot: "take-snapshot",
 }
 """The name of each message type in the trace, on screen and in the documentation."""
 

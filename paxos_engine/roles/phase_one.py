@@ -3,6 +3,8 @@
 A promise for "all instances from n on" can be longer than a datagram, so the leader requests it
 page by page, retransmitting as needed. A promise counts only when all its pages have arrived,
 because a missing page could report a chosen value.
+
+Promises also carry disk tables, by which those of replaced disks are told apart (`rejoin.py`).
 """
 
 from __future__ import annotations
@@ -11,8 +13,10 @@ import random
 from bisect import bisect_right
 from typing import Final, NamedTuple
 
+from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.election import Timing
+from paxos_engine.roles.events import PromiseDropped
 from paxos_engine.roles.leader_protocol import PromiseReceived
 from paxos_engine.roles.messages import AcceptedReport, Prepare, Promise
 from paxos_engine.roles.quorum import Quorums
@@ -37,16 +41,27 @@ class PhaseOne:
         number: the proposal number, never used before.
         first: the first instance of the range.
         quorums: how many complete promises are enough.
-        reason: why it is run, for the trace: "takeover", "gap", "on demand".
+        reason: why it is run, for the trace: "takeover", "gap", "on demand", "rejoin".
+        admits: the new disk that this phase 1 is to admit, if any.
     """
 
-    def __init__(self, number: ProposalNumber, first: int, quorums: Quorums, reason: str) -> None:
+    def __init__(
+        self,
+        number: ProposalNumber,
+        first: int,
+        quorums: Quorums,
+        reason: str,
+        admits: DiskTable = (),
+    ) -> None:
         self.number = number
         self.first = first
         self.reason = reason
+        self.admits = admits
+        self.disks = admits  # merged with the tables of all promises so far
         self.attempts = 0
         self.retransmit_at = 0.0
         self._quorums = quorums
+        self._needed = quorums.admission if admits else quorums.phase1
         self._cursor = dict.fromkeys(quorums.acceptors, first)
         self._pages: dict[str, list[_ReceivedPage]] = {name: [] for name in quorums.acceptors}
         self._reports: dict[str, dict[int, AcceptedReport]] = {n: {} for n in quorums.acceptors}
@@ -57,7 +72,7 @@ class PhaseOne:
     @property
     def is_complete(self) -> bool:
         """Whether all pages of the promises of a quorum have arrived."""
-        return len(self._quorums.distinct(self._complete)) >= self._quorums.phase1
+        return len(self._quorums.distinct(self._complete)) >= self._needed
 
     @property
     def promised_by(self) -> tuple[str, ...]:
@@ -99,15 +114,53 @@ class PhaseOne:
 
     def next_prepare(self, acceptor: str) -> Prepare:
         """Return the prepare that requests the next page from `acceptor`."""
-        return Prepare(self.number, self.first, None, self._cursor[acceptor])
+        return Prepare(self.number, self.first, None, self._cursor[acceptor], self.admits)
+
+    def drop_replaced(self, sender: str, promise: Promise, effects: Effects) -> bool:
+        """Drop the promises of replaced disks, with all their pages; return whether `promise` is.
+
+        The old disk may have promised more than the new one was admitted under. Every quorum with
+        such a promise has an acceptor that knows of the new disk (rule 5). `send_prepares` then
+        asks again.
+        """
+        if not (promise.disks or self.disks) or not self._is_ours(promise):
+            return False
+        known, self.disks = self.disks, merge_tables(self.disks, promise.disks)
+        for acceptor, pages in self._pages.items():
+            if pages and self.is_replaced(acceptor, known):
+                self._cursor[acceptor] = self.first
+                self._pages[acceptor], self._reports[acceptor] = [], {}
+                self._complete = [each for each in self._complete if each != acceptor]
+                self._default_promises = None
+                effects.emit(PromiseDropped(self.number, acceptor, disk_of(self.disks, acceptor)))
+        is_late = self.is_replaced(sender, promise.disks)
+        if is_late and not self._pages[sender]:
+            effects.emit(PromiseDropped(self.number, sender, disk_of(self.disks, sender)))
+        return is_late
+
+    def is_replaced(self, acceptor: str, table: DiskTable) -> bool:
+        """Return whether a newer disk of `acceptor` is known than the one in `table`."""
+        return disk_of(table, acceptor) < disk_of(self.disks, acceptor)
+
+    def _is_ours(self, promise: Promise) -> bool:
+        return (promise.number, promise.first, promise.last) == (self.number, self.first, None)
+
+    def _is_fresh(self, promise: Promise) -> bool:
+        """Return whether `promise` was given after the disk to be admitted was made (rule 4).
+
+        The number does not prove that: a leader with a new disk may repeat a number, and then
+        receive promises that were meant for its old disk.
+        """
+        return all(disk_of(promise.disks, node) >= disk for node, disk in self.admits)
 
     def on_promise(self, acceptor: str, promise: Promise, message: str) -> bool:
         """Add one page of a promise; return whether it was the expected page.
 
-        A page is ignored if it is a duplicate, out of order, or for another number or range.
+        A page is ignored if it is a duplicate, out of order, or for another number or range, or if
+        it is older than the disk to be admitted. Call `drop_replaced` first.
         """
         expected = self._cursor.get(acceptor)
-        ours = (promise.number, promise.first, promise.last) == (self.number, self.first, None)
+        ours = self._is_ours(promise) and self._is_fresh(promise)
         if not ours or acceptor in self._complete or promise.cursor != expected:
             return False
         covers = promise.reported[-1].instance if promise.reported else 0

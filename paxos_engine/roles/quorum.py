@@ -37,6 +37,11 @@ class Quorums:
         names = tuple(acceptors)
         return cls(names, majority(len(names)), majority(len(names)))
 
+    @property
+    def admission(self) -> int:
+        """The promises that admit a new disk: they meet every quorum of both phases (rule 4)."""
+        return max(self.phase1, self.phase2)
+
     def distinct(self, voters: Iterable[str]) -> frozenset[str]:
         """Return the acceptors among `voters`, each once: a duplicate is no second vote."""
         return _distinct(self.acceptors, tuple(voters))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final, TypeAlias
 
 from paxos_engine.roles.election import Timing
@@ -91,3 +91,10 @@ class RetransmitTimer:
         was_backing_off = self._rtt.reset_backoff()
         self.timeout = jittered(self._rtt.timeout, self._rng)
         return was_backing_off
+
+
+def retransmit_timers(
+    acceptors: Iterable[str], timing: Timing, rng: random.Random
+) -> dict[str, RetransmitTimer]:
+    """Return a timer for each acceptor."""
+    return {acceptor: RetransmitTimer(timing, rng) for acceptor in acceptors}

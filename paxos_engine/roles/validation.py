@@ -16,6 +16,7 @@ from paxos_engine.roles.messages import (
     Accept,
     Accepted,
     Accepts,
+    Admit,
     CatchUpReply,
     CatchUpRequest,
     Compacted,
@@ -26,10 +27,12 @@ from paxos_engine.roles.messages import (
     Nack,
     PreVoteReply,
     Promise,
+    Rejoin,
     Request,
     Requests,
     SnapshotChunk,
     SnapshotRequest,
+    TakeSnapshot,
 )
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.snapshot import MAX_SNAPSHOT_BYTES
@@ -46,11 +49,13 @@ FROM_LEADERS: Final = {
     CatchUpReply,
     SnapshotRequest,
     SnapshotChunk,
+    Admit,
+    TakeSnapshot,
 }
 
 NUMBER_FIELDS: Final[dict[type[Any], str]] = {
     **dict.fromkeys((Nack, HeartbeatReply), "promised"),
-    **dict.fromkeys((Heartbeat, Accept, Accepts, Decision, PreVoteReply), "number"),
+    **dict.fromkeys((Heartbeat, Accept, Accepts, Decision, PreVoteReply, Admit), "number"),
 }
 """The field with a proposal number that the leader's next number must exceed."""
 
@@ -105,7 +110,7 @@ def _check_sender(envelope: Envelope, peers: tuple[str, ...], quorums: Quorums) 
         return "" if sender in quorums.acceptors else f"a {name} comes from acceptors only"
     if kind in FROM_LEADERS:
         return "" if sender in peers else f"a {name} comes from other leaders only"
-    if kind is HeartbeatReply:
+    if kind is HeartbeatReply or kind is Rejoin:
         known = sender in quorums.acceptors or sender in peers
         return "" if known else f"a {name} comes from other nodes of the cluster only"
     return f"a leader takes no {name}"

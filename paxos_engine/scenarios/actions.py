@@ -124,6 +124,7 @@ NODE_VERBS: Final = {
     "tear": "torn write",
     "put-back": "old copy",
     "wipe": "wipe",
+    "new-disk": "new disk",
     "restart": "recover",
     "pause": "pause",
     "resume": "recover",

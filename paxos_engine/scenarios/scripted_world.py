@@ -169,6 +169,8 @@ class ScriptedWorld(World):
             return ""
         if action.kind in ("wipe", "old copy") and old_status not in ("crashed", "broken"):
             return f"without the disk of {name} no quorum, or no leader, would be left"
+        if action.kind == "new disk":
+            return f"{name} is not wiped, so it needs no new disk"
         return f"{name} is {old_status}"
 
     def _write_off(self, name: str) -> str:

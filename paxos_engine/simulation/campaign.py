@@ -161,20 +161,23 @@ def format_error(error: BaseException) -> str:
     return f"{type(error).__name__}: {' '.join(str(error).split()) or 'without a word'}"
 
 
-def play_seeds(seeds: range, rules: Rules = RIGHT, quorums: Quorums | None = None) -> Tally:
+def play_seeds(
+    seeds: range, rules: Rules = RIGHT, quorums: Quorums | None = None, new_disks: bool = False
+) -> Tally:
     """Simulate `seeds` one after another; this is the task that executors run.
 
     Args:
         seeds: the seeds from which plans are generated.
         rules: the classes that implement the roles.
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
+        new_disks: whether disks are lost and replaced in every run.
     """
     tally = Tally()
     for seed in seeds:
         if stopping.is_set():
             break
         try:
-            outcome = run_plan(generate_plan(seed, rules, quorums))
+            outcome = run_plan(generate_plan(seed, rules, quorums, new_disks))
         except Exception as error:  # a bug in the simulator is a finding too
             tally.broke(seed, error)
         else:
@@ -191,6 +194,7 @@ def play_campaign(
     watch: Callable[[Tally], None] = lambda tally: None,
     stop: Callable[[], bool] = lambda: False,
     quorums: Quorums | None = None,
+    new_disks: bool = False,
 ) -> Tally:
     """Simulate `seeds` on an executor, and return the aggregated results.
 
@@ -203,6 +207,7 @@ def play_campaign(
         stop: polled periodically; once it returns True, no more tasks start and the tally of
             the completed runs is returned.
         quorums: see `play_seeds`.
+        new_disks: see `play_seeds`.
 
     Raises:
         CampaignBroken: the executor failed.
@@ -214,7 +219,7 @@ def play_campaign(
         while not stop():
             capacity = 2 * workers - len(in_flight)
             for batch in itertools.islice(batches, capacity):
-                in_flight.add(executor.submit(play_seeds, batch, rules, quorums))
+                in_flight.add(executor.submit(play_seeds, batch, rules, quorums, new_disks))
             if not in_flight:
                 break
             done, in_flight = wait(in_flight, timeout=POLL_SECONDS, return_when=FIRST_COMPLETED)

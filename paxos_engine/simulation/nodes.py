@@ -16,7 +16,8 @@ from paxos_engine.node.node import Action, Node
 from paxos_engine.roles.client import check_value
 from paxos_engine.roles.clone import clone, clone_replacing
 from paxos_engine.roles.config import ProtocolConfig, Rules
-from paxos_engine.roles.effects import Role, RoleFailure, SnapshotRecord
+from paxos_engine.roles.disks import FIRST_DISK
+from paxos_engine.roles.effects import DisksRecord, Role, RoleFailure, SnapshotRecord
 from paxos_engine.roles.events import Entry, Header, WrittenOff
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
@@ -199,7 +200,7 @@ class SimulatedNodes:
             return None
 
     def permanently_lost(self) -> list[str]:
-        """Return the leaders and acceptors that can never recover."""
+        """Return the leaders and acceptors that cannot recover, or wait to be admitted."""
         return [name for name in self.servers if self._is_lost(name)]
 
     def inject(self, fault: PlannedFault, t: float) -> bool:
@@ -230,16 +231,25 @@ class SimulatedNodes:
             case "old copy" if node.status != "crashed":
                 disk.roll_back(fault.amount)
                 node.crash("power cut")
+            case "new disk" if down and disk.wiped:
+                self._give_new_disk(node)
             case "disk failure" if up:
                 disk.fail()
             case "recover" if down and not disk.refusal:
                 node.recover()
-            case "clock":
-                self.clocks[name].set_rate(fault.amount, t)
-            case "clock jump":
-                self.clocks[name].jump(fault.amount)
             case _:
-                return self._inject_on_leader(fault, t)
+                return self._inject_on_clock(fault, t) or self._inject_on_leader(fault, t)
+        return True
+
+    def _inject_on_clock(self, fault: PlannedFault, t: float) -> bool:
+        """Inject a fault of a node's clock; return whether it is one."""
+        match fault.kind:
+            case "clock":
+                self.clocks[fault.nodes[0]].set_rate(fault.amount, t)
+            case "clock jump":
+                self.clocks[fault.nodes[0]].jump(fault.amount)
+            case _:
+                return False
         return True
 
     def _inject_on_leader(self, fault: PlannedFault, t: float) -> bool:
@@ -274,6 +284,14 @@ class SimulatedNodes:
         if kind == "wipe" and node.name in self.shape.leader_names:
             self.set_written_off((*self.written_off, node.name), f"{node.name} was wiped")
 
+    def _give_new_disk(self, node: Node) -> None:
+        """Restart a wiped node with a new disk; a leader's snapshots then count again."""
+        node.new_disk(node.disk_number + 1)
+        node.recover()
+        if node.name in self.written_off:
+            others = (name for name in self.written_off if name != node.name)
+            self.set_written_off(others, f"{node.name} has a new disk")
+
     def set_written_off(self, leaders: Iterable[str], reason: str) -> None:
         """Publish the set of written-off leaders, and pass it to every leader."""
         self.written_off = tuple(dict.fromkeys(leaders))
@@ -283,7 +301,28 @@ class SimulatedNodes:
 
     def _is_lost(self, name: str) -> bool:
         node, disk = self.nodes[name], self.disks[name]
-        return node.status == "broken" or bool(disk.refusal) or disk.is_damaged
+        is_unusable = node.status == "broken" or bool(disk.refusal) or disk.is_damaged
+        return is_unusable or self._is_joining(name)
+
+    def _is_joining(self, name: str) -> bool:
+        """Return whether the node would wait to be admitted after a power cut."""
+        if self.nodes[name].disk_number == FIRST_DISK:
+            return False
+        tables = [record for record in self.disks[name].durable if type(record) is DisksRecord]
+        return bool(tables) and tables[-1].is_joining
+
+    def overdue_admissions(self) -> list[str]:
+        """Return the running nodes whose new disks wait, although nothing is in their way.
+
+        An acceptor needs the snapshots of a majority of the leaders that are not written off.
+        """
+        able = [n for n in self.servers if self.nodes[n].status == "up" and n not in self.deaf]
+        joining = [name for name in able if self._is_joining(name)]
+        if not joining:
+            return []
+        counted = {*self.shape.leader_names} - {*self.written_off}
+        has_snapshots = len(counted.intersection(able)) > len(counted) // 2
+        return [name for name in joining if has_snapshots or name in self.shape.leader_names]
 
     def _may_lose(self, name: str) -> bool:
         lost = {*self.permanently_lost(), *self.deaf, *self.written_off, name}

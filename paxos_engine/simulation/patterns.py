@@ -50,6 +50,8 @@ PATTERNS: Final[dict[str, str]] = {
     "neither promises nor refusals make a quorum": "S22",
     "a chosen value's vote is lost, nobody knows": "S23",
     "a compacted acceptor is asked": "S24",
+    "the promise of a replaced disk is dropped": "S25",
+    "a new disk is admitted": "S25",
     "a paused primary wakes beside another": "S26",
     "a client's commands change order": "S29",
     "a sync is slow": "S30",
@@ -110,6 +112,8 @@ class PatternDetector:
             ev.Restarted: self._restarted,
             ev.Resumed: self._resumed,
             ev.FaultsChanged: self._faults,
+            ev.PromiseDropped: lambda *_: ("the promise of a replaced disk is dropped",),
+            ev.Admitted: lambda *_: ("a new disk is admitted",),
         }
 
     def on_fault(self, kind: str, nodes: tuple[str, ...]) -> None:

@@ -30,7 +30,12 @@ SMALL_DELIVERIES: Final = 15
 
 
 def record_run(
-    seed: int, path: Path, rules: Rules = RIGHT, command: str = "", quorums: Quorums | None = None
+    seed: int,
+    path: Path,
+    rules: Rules = RIGHT,
+    command: str = "",
+    quorums: Quorums | None = None,
+    new_disks: bool = False,
 ) -> Tally:
     """Simulate one seed, write its trace, and return its tally.
 
@@ -40,11 +45,12 @@ def record_run(
         rules: the classes that implement the roles.
         command: the command line that reproduces the run, for the header.
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
+        new_disks: whether disks are lost and replaced in the run.
 
     Raises:
         OSError: the file cannot be written.
     """
-    tally, plan = Tally(), generate_plan(seed, rules, quorums)
+    tally, plan = Tally(), generate_plan(seed, rules, quorums, new_disks)
     with RunWriter(path, plan.shape) as writer:
         try:
             outcome = run_plan(plan, (writer.observe,), command, writer.input_log.write)
@@ -79,13 +85,15 @@ def record_small(run: Shrunk, path: Path, command: str = "") -> Shrunk:
     return small
 
 
-def shrink_seed(seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None) -> Shrunk | None:
+def shrink_seed(
+    seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None, new_disks: bool = False
+) -> Shrunk | None:
     """Simulate one seed and shrink its safety violation.
 
     Returns:
         The shrunk run, or None if no violation can be reproduced step by step.
     """
-    plan = generate_plan(seed, rules, quorums)
+    plan = generate_plan(seed, rules, quorums, new_disks)
     outcome = run_plan(plan)
     if outcome.violation is None:
         return None
@@ -97,6 +105,7 @@ def smallest_of(
     rules: Rules = RIGHT,
     enough: int = SMALL_DELIVERIES,
     quorums: Quorums | None = None,
+    new_disks: bool = False,
 ) -> tuple[int, Shrunk] | None:
     """Shrink the runs of several seeds, and return the smallest.
 
@@ -108,13 +117,14 @@ def smallest_of(
         rules: the classes that implement the roles.
         enough: the number of deliveries that is small enough.
         quorums: see `record_run`.
+        new_disks: see `record_run`.
 
     Returns:
         The seed and its shrunk run, or None if no run violates an invariant.
     """
     best: tuple[int, Shrunk] | None = None
     for seed in seeds:
-        small = shrink_seed(seed, rules, quorums)
+        small = shrink_seed(seed, rules, quorums, new_disks)
         if small is not None and (best is None or small.deliveries < best[1].deliveries):
             best = (seed, small)
         if best is not None and best[1].deliveries <= enough:
@@ -140,14 +150,16 @@ def record_stuck(run: Stuck, path: Path, command: str = "") -> Stuck:
     return run
 
 
-def shrunken_plan(seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None) -> Stuck | None:
+def shrunken_plan(
+    seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None, new_disks: bool = False
+) -> Stuck | None:
     """Shrink the plan of a seed whose run fails liveness.
 
     Returns:
         The shrunk plan; None if the run is unsafe or completes, or if the simulator raises.
     """
     try:
-        return shrink_stuck(generate_plan(seed, rules, quorums))
+        return shrink_stuck(generate_plan(seed, rules, quorums, new_disks))
     except Exception:  # the original run has already reported the error
         return None
 

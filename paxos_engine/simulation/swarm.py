@@ -14,6 +14,7 @@ from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.simulation.new_disks import NewDiskPlanner
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 
 MIXED_FAULTS: Final = (
@@ -22,7 +23,7 @@ MIXED_FAULTS: Final = (
 )
 """The fault kinds from which each run draws its subset."""
 
-KINDS: Final = (*MIXED_FAULTS, "clock jump", "deafen", "old copy")
+KINDS: Final = (*MIXED_FAULTS, "clock jump", "deafen", "old copy", "new disk")
 """Every kind of fault."""
 
 CLOCK_JUMPS: Final = (-30.0, -1.0, -0.1, 0.1, 1.0, 30.0)
@@ -62,9 +63,16 @@ VALUES: Final = ("set {k} {n}", "get {k}", "del {k}", "incr {k}", "cas {k} {n} {
 
 
 def generate_plan(
-    seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None
+    seed: int, rules: Rules = RIGHT, quorums: Quorums | None = None, new_disks: bool = False
 ) -> SimulationPlan:
-    """Generate the plan for `seed`, deterministically; `quorums` replaces its own majorities."""
+    """Generate the plan for `seed`, deterministically.
+
+    Args:
+        seed: the run's seed.
+        rules: the classes that implement the roles.
+        quorums: replaces the acceptors and quorum sizes that the seed would choose.
+        new_disks: also lose and replace disks; this makes it a different run.
+    """
     rng = random.Random(f"{seed}/swarm")
     target = rng.choice((*TARGETS, ""))
     if (
@@ -73,6 +81,9 @@ def generate_plan(
     ):
         target = "takeover from behind"
     config = _config(rng, seed, rules, target)
+    planner = NewDiskPlanner(seed) if new_disks else None
+    if planner is not None:
+        config = planner.resize(config)
     if quorums is not None:
         count = len(quorums.acceptors)
         config = replace(config, acceptors=count, phase1=quorums.phase1, phase2=quorums.phase2)
@@ -81,7 +92,7 @@ def generate_plan(
     if not target:  # these faults would disturb a targeted situation
         faults += _clock_jumps(seed, config, duration) + _deaf_leader(seed, config, duration)
         faults += _stale_log(seed, config, duration) + _fault_on_rival(seed, config, duration)
-    return SimulationPlan(
+    plan = SimulationPlan(
         seed=seed,
         shape=config,
         faults=_link_faults(rng),
@@ -90,6 +101,7 @@ def generate_plan(
         storm=duration,
         latency=_latency(seed, target),
     )
+    return plan if planner is None else planner.extend(plan)
 
 
 def _latency(seed: int, target: str) -> tuple[float, float]:

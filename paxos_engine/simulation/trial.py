@@ -157,6 +157,8 @@ def describe_unfinished(world: World) -> str:
     submitted = sum(ask.t <= world.now for ask in world.plan.asks)
     if submitted < len(world.plan.asks):
         return "not everything has been asked yet"
+    if joining := world.cluster.overdue_admissions():
+        return f"the new disk of {joining[0]} has not been admitted"
     reached = {
         node.role.log.applied_up_to
         for node in (world.node(name) for name in world.plan.shape.leader_names)

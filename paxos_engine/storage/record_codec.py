@@ -17,6 +17,7 @@ from paxos_engine.roles.effects import (
     AcceptRecord,
     ChosenRecord,
     CompactedRecord,
+    DisksRecord,
     PromiseRecord,
     Record,
     RoundRecord,
@@ -45,6 +46,8 @@ def pack(record: Record) -> bytes:
             plain = [5, up_to]
         case SnapshotRecord(Snapshot(applied, state, body)):
             plain = [6, applied, state, b"".join(body)]
+        case DisksRecord(disks, is_joining):
+            plain = [7, disks, is_joining]
     packed: bytes = msgpack.packb(plain, unicode_errors="surrogatepass")
     return packed
 
@@ -117,6 +120,10 @@ def _snapshot(applied: int, state: str, body: bytes | memoryview) -> Record:
     return SnapshotRecord(Snapshot(applied, state, body))
 
 
+def _disks(disks: list[Any], is_joining: bool) -> Record:
+    return DisksRecord(tuple((node, disk) for node, disk in disks), is_joining)
+
+
 _READERS: Final[dict[int, Callable[..., Record]]] = {
     1: _promise,
     2: _accept,
@@ -124,4 +131,5 @@ _READERS: Final[dict[int, Callable[..., Record]]] = {
     4: _chosen,
     5: CompactedRecord,
     6: _snapshot,
+    7: _disks,
 }

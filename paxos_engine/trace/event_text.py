@@ -28,6 +28,9 @@ MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
     msg.SnapshotChunk: "part of a snapshot",
     msg.Requests: "requests",
     msg.Replies: "replies",
+    msg.Rejoin: "a request to rejoin",
+    msg.Admit: "an admission",
+    msg.TakeSnapshot: "a request for a new snapshot",
 }
 """How a sentence names a message, where "a" and its kind would not read well."""
 
@@ -59,6 +62,9 @@ SENTENCES: Final = {
     "resumed": "resumes after a pause",
     "faults_changed": "changes: {reason}",
     "written_off": "changes which leaders are written off: {reason}",
+    "new_disk": "gets the empty disk {disk}, which does not count until it is admitted",
+    "admitted": "is admitted with disk {disk} under {number}, for all after instance {floor}",
+    "promise_dropped": "drops the promise of {acceptor} for {number}: its disk was replaced",
     "skipped": "is missing {events} here",
     "violation": "finds an invariant violated: {rule}",
 }

@@ -10,13 +10,14 @@ MILESTONES: Final = frozenset(
     (
         *(ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.GapFound, ev.GapFilled),
         *(ev.Failed, ev.Recovered, ev.Paused, ev.Resumed, ev.Crashed, ev.Restarted),
+        *(ev.NewDisk, ev.Admitted),
         *(ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation),
     )
 )
 """Event types that change the cluster's situation.
 
-Phase 1 starts, the primary changes, a node or the network fails, or a leader is written off.
-Decisions are detected by the view instead.
+Phase 1 starts, the primary changes, a node or the network fails, a disk is replaced, or a leader is
+written off. Decisions are detected by the view instead.
 """
 
 

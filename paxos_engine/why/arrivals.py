@@ -6,6 +6,7 @@ from collections import Counter, defaultdict
 from typing import Literal, NamedTuple
 
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.disks import disk_of
 from paxos_engine.roles.messages import Nack, Promise
 from paxos_engine.roles.values import ProposalNumber
 
@@ -47,6 +48,21 @@ class Arrivals:
             case ev.Lost(message) if message in self.sent:
                 self._copies[message] -= 1
                 self._lost[message] = entry
+            case ev.PromiseDropped():
+                self._drop(entry.event)
+
+    def _drop(self, dropped: ev.PromiseDropped) -> None:
+        """Forget the promises of a replaced disk, as their leader does."""
+        acceptor, key = dropped.acceptor, (Promise, dropped.number)
+        self._replies[key] = [
+            message
+            for message in self._replies[key]
+            if self.sent[message].node != acceptor
+            or (
+                isinstance(page := self._body(message), Promise)
+                and disk_of(page.disks, acceptor) >= dropped.disk
+            )
+        ]
 
     def are_known_since(self, entry: ev.Entry) -> bool:
         """Return whether the entries show the messages from `entry` on."""

@@ -48,6 +48,7 @@ def _proposals(evidence: Evidence, instance: int) -> Iterator[Breach]:
     for proposal in evidence.proposals(instance):
         step = (
             _too_few_promises(evidence, proposal, needed)
+            or _replaced_promise(evidence, proposal)
             or ignored_report(evidence, proposal)
             or _reused_number(evidence, before.setdefault(proposal[1].number, proposal), proposal)
         )
@@ -65,6 +66,21 @@ def _too_few_promises(evidence: Evidence, proposal: Proposal, needed: int) -> Br
     sizes = {"count": len(promises), "needed": needed}
     entries = [*(each.entry for each in promises), entry]
     return [because("too few promises", entries, leader=entry.node, **fields, **sizes)]
+
+
+def _replaced_promise(evidence: Evidence, proposal: Proposal) -> Breach:
+    """Report a proposal on the promise of a disk that was replaced under a lower number."""
+    entry, proposed = proposal
+    for promise in evidence.promises_behind(proposal):
+        for admitted, event in evidence.of_node(promise.acceptor, ev.Admitted):
+            made = evidence.disk_since(promise.acceptor, admitted)
+            if promise.entry and promise.entry.seq < made and event.number < proposed.number:
+                return [because(
+                    *("old promise", [promise.entry, admitted, entry]),
+                    leader=entry.node, value=proposed.value, number=proposed.number,
+                    instance=proposed.instance, acceptor=promise.acceptor,
+                )]  # fmt: skip
+    return []
 
 
 def ignored_report(evidence: Evidence, proposal: Proposal) -> Breach:
@@ -178,11 +194,14 @@ def _bound_by(
         for found, event in evidence.about(instance, ev.AcceptedValue)
         if found.node == entry.node
     ]
+    since = evidence.disk_since(entry.node, entry)
     for earlier in (promises, votes):
         binding = [
             (found, promised)
             for found, promised in earlier
-            if found.seq < entry.seq and promised > number and found.seq not in evidence.lost
+            if since < found.seq < entry.seq
+            and promised > number
+            and found.seq not in evidence.lost
         ]
         if binding:
             return max(binding, key=lambda each: each[1])
@@ -225,7 +244,12 @@ def unreported_vote(
 def _hidden(
     evidence: Evidence, instance: int, promise: ReceivedPromise, promised: ProposalNumber
 ) -> CountedVote | None:
-    """Return the acceptor's highest synced vote if `promise` failed to report it."""
+    """Return the acceptor's highest synced vote if `promise` failed to report it.
+
+    A vote of a replaced disk may be forgotten, unless it has helped to choose a value.
+    """
+    since = evidence.disk_since(promise.acceptor, promise.entry)
+    chosen = evidence.view.chosen_values(instance)
     votes = [
         vote
         for vote in evidence.votes(instance)
@@ -233,6 +257,7 @@ def _hidden(
         and vote.number < promised
         and promise.entry is not None
         and vote.since.seq < promise.entry.seq
+        and (vote.since.seq > since or (vote.number, vote.value) in chosen)
     ]
     highest = max(votes, key=lambda vote: vote.number, default=None)
     if highest is None or (promise.report is not None and promise.report.number >= highest.number):

@@ -66,7 +66,7 @@ def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]
         yield _vote_outcome(evidence, instance, cell.number, cell.value)
     accepted = cell.number if cell.value is not None else None
     promised = evidence.promised_by(node.name, instance)
-    if node.standing != "wiped" and promised > (accepted or ZERO):
+    if node.standing != "wiped" and not node.is_joining and promised > (accepted or ZERO):
         yield _broken_promise(evidence, node.name, instance) or because(
             "promised there", number=promised
         )
@@ -96,6 +96,8 @@ def _why_no_vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[
     refused = [(entry, event) for entry, event in refusals if entry.node == node.name]
     if node.status != "up":
         yield because("was away", [node.changed], node=node.name, standing=node.standing)
+    elif node.is_joining and node.new_disk is not None:
+        yield because("joining", [node.new_disk], node=node.name, t=node.new_disk.t)
     elif instance <= node.compacted:
         yield because("dropped there", last=node.compacted)
     elif lost := _accepted(evidence, node.name, instance):

@@ -49,7 +49,13 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             return explain_nack(evidence, entry, instance, number, promised)
         case ev.Prepared(_, first, last) | ev.Promised(_, first, last) if last is not None:
             return explain_instance(evidence, first)
-        case ev.Prepared(number) | ev.Promised(number) | ev.BecamePrimary(number):
+        case (
+            ev.Prepared(number)
+            | ev.Promised(number)
+            | ev.BecamePrimary(number)
+            | ev.PromiseDropped(number)
+            | ev.Admitted(number=number)
+        ):
             return explain_takeover(evidence, number)
         case (
             ev.Submitted(client, sequence)
@@ -87,7 +93,7 @@ def _of_message(
             return _redirect(evidence, entry, (client, sequence), primary)
         case msg.Prepare(_, first, last) | msg.Promise(_, first, last) if last is not None:
             return explain_instance(evidence, first)
-        case msg.Prepare(number) | msg.Promise(number):
+        case msg.Prepare(number) | msg.Promise(number) | msg.Admit(number):
             return explain_takeover(evidence, number)
         case msg.Request() | msg.Requests():
             first_command = body.commands[0]

@@ -216,12 +216,22 @@ class Evidence:
         ]
         return tuple(sorted({*holding, *self.votes_for(instance, number, value)}))
 
+    def disk_since(self, node: str, before: ev.Entry | None = None) -> int:
+        """Return the `seq` at which `node` got the disk that it had at `before`, or has now.
+
+        It is -1 for a first disk. What earlier disks have promised does not bind this one.
+        """
+        made = (entry.seq for entry, _ in self.of_node(node, ev.NewDisk))
+        return max((seq for seq in made if before is None or seq < before.seq), default=-1)
+
     def promised_by(self, acceptor: str, instance: int) -> ProposalNumber:
         """Return the highest number that an acceptor has promised for an instance."""
+        since = self.disk_since(acceptor)
         numbers = [
             event.number
             for entry, event in self.of_node(acceptor, ev.Promised)
-            if entry.seq not in self.lost
+            if entry.seq > since
+            and entry.seq not in self.lost
             and in_range(instance, event.from_instance, event.to_instance)
         ]
         for known in (

@@ -43,9 +43,14 @@ class Heard(NamedTuple):
         return [entry for entry, _ in self.promises]
 
 
+def promises_needed(evidence: Evidence, takeover: Takeover) -> int:
+    """Return how many promises complete the takeover's phase 1."""
+    return max(evidence.quorum) if takeover.admits_a_disk else evidence.quorum[0]
+
+
 def promises_heard(evidence: Evidence, takeover: Takeover) -> Heard:
     """Return the promises that reached the leader before its phase 1 was over."""
-    end, needed = takeover.became_primary or takeover.ended, evidence.quorum[0]
+    end, needed = takeover.became_primary or takeover.ended, promises_needed(evidence, takeover)
     made = [found for found in _made(takeover) if end is None or found[0].seq < end.seq]
     is_certain = _shows_arrivals(evidence, takeover)
     if is_certain:

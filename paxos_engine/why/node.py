@@ -37,6 +37,8 @@ def explain_node(evidence: Evidence, name: str) -> Explanation:
         return Explanation(unseen)
     if node.status != "up":
         return Explanation(_unavailable(node))
+    if node.is_joining and node.new_disk is not None:
+        return Explanation(because("joining", [node.new_disk], node=name, t=node.new_disk.t))
     if node.role == "acceptor":
         return Explanation(_acceptor_status(evidence, node), (*_disk(evidence, node),))
     reasons = [*_leader(evidence, node)]
@@ -74,10 +76,11 @@ def _acceptor_status(evidence: Evidence, node: NodeView) -> Reason:
 def _forgotten_promise(evidence: Evidence, node: NodeView) -> Reason | None:
     """Report a durable promise that the acceptor lost in a restart, if any."""
     restarts = [entry for entry, _ in evidence.of_node(node.name, ev.Restarted)][-1:]
+    since = evidence.disk_since(node.name)
     made = [
         (event.number, entry)
         for entry, event in evidence.of_node(node.name, ev.Promised)
-        if restarts and entry.seq < restarts[0].seq and entry.seq not in evidence.lost
+        if restarts and since < entry.seq < restarts[0].seq and entry.seq not in evidence.lost
     ]
     number, entry = max(made, key=lambda each: each[0], default=(ZERO, None))
     if number <= (node.number or ZERO):

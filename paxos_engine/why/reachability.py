@@ -51,12 +51,13 @@ class Reachability:
 
     def acceptors(self, leader: NodeView) -> list[NodeView]:
         """Return the acceptors that can answer a leader."""
-        up = [node for node in self._view.acceptors if node.status == "up"]
+        up = [node for node in self._view.acceptors if node.takes_part]
         return [node for node in up if self.connected(leader.name, node.name)]
 
     def can_lead(self, leader: NodeView) -> bool:
         """Return whether `leader` is connected to a quorum of acceptors."""
-        return len(self.acceptors(leader)) >= required_quorum(self._view, leader)
+        enough = len(self.acceptors(leader)) >= required_quorum(self._view, leader)
+        return enough and not leader.is_joining
 
     def can_serve(self, client: str, leader: str) -> bool:
         """Return whether `client` can get a reply while `leader` is primary.
@@ -82,7 +83,7 @@ class Reachability:
 
     def _votes_received(self, name: str, leader: str) -> int:
         """Return how many votes for `leader`'s proposals can reach the leader `name`."""
-        up = [node.name for node in self._view.acceptors if node.status == "up"]
+        up = [node.name for node in self._view.acceptors if node.takes_part]
         return (
             sum(self.reaches(acceptor, name) for acceptor in up)
             if self.reaches(leader, name)

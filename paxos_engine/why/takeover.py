@@ -18,7 +18,13 @@ from paxos_engine.why.broken_rules import (
     unreported_vote,
 )
 from paxos_engine.why.evidence import Evidence, ReceivedPromise
-from paxos_engine.why.heard import Heard, Promises, promises_heard, unheard_promises
+from paxos_engine.why.heard import (
+    Heard,
+    Promises,
+    promises_heard,
+    promises_needed,
+    unheard_promises,
+)
 from paxos_engine.why.proposed import ReportedVote, lower_reports, reports_of
 from paxos_engine.why.reason import Explanation, Reason, because
 
@@ -92,7 +98,7 @@ def was_primary_at(evidence: Evidence, entry: ev.Entry) -> bool:
 
 def count_promises(evidence: Evidence, takeover: Takeover, heard: Heard) -> Reason:
     """Say whose promises the leader has heard or, if that is unknown, who has promised."""
-    count, needed = len(heard.acceptors), evidence.quorum[0]
+    count, needed = len(heard.acceptors), promises_needed(evidence, takeover)
     fields = {"leader": takeover.prepared.node, "number": takeover.number}
     if not count:
         return because("heard no promise" if takeover.promises else "no promise yet", **fields)
@@ -110,19 +116,25 @@ def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reaso
     heard = promises_heard(evidence, takeover)
     found = [*_conclusions(evidence, takeover, heard)]
     yield count_promises(evidence, takeover, heard)
+    for entry in takeover.dropped[-1:]:
+        assert isinstance(entry.event, ev.PromiseDropped)
+        yield because("promise dropped", [entry], leader=entry.node, acceptor=entry.event.acceptor)
     yield from found
     yield from islice(unheard_promises(evidence, takeover, heard), max(0, MAX_DETAILS - len(found)))
 
 
 def _conclusions(evidence: Evidence, takeover: Takeover, heard: Heard) -> Iterator[Reason]:
     """State what the promises report, and what follows from that for the leader."""
-    needed, promises, names = evidence.quorum[0], heard.promises, heard.acceptors
+    needed, promises, names = promises_needed(evidence, takeover), heard.promises, heard.acceptors
     wrong = _hidden(evidence, takeover, promises)
     if takeover.earlier_use is not None:
         wrong = [used_before(takeover, takeover.earlier_use)]
     if wrong:
         yield from wrong
         return  # invalid promises allow no conclusions
+    end = takeover.became_primary
+    if any(entry.seq < evidence.disk_since(entry.node, end) for entry, _ in promises):
+        return  # nor does the promise of a disk that is gone
     reports = _highest_reports(takeover.number, promises)
     for instance, (report, entries) in [*reports.items()][:MAX_REPORTS]:
         acceptors = tuple(sorted({entry.node for entry in entries}))

@@ -70,7 +70,7 @@ class WaitContext:
         self.client = pending.node
         self.seconds = view.now - pending.since
         self.reachability = Reachability(view)
-        self.up = [node for node in view.leaders if node.status == "up"]
+        self.up = [node for node in view.leaders if node.takes_part]
         self.candidates = [node for node in self.up if self.reachability.can_lead(node)]
         leading = [node for node in self.candidates if node.is_primary]
         self.leader = max(leading, key=lambda node: node.number or ZERO, default=None)
@@ -85,19 +85,21 @@ class WaitContext:
 
 def recovery_remedy(nodes: Iterable[NodeView], count: int) -> tuple[str, ...] | None:
     """Return the remedy that recovers `count` of `nodes`; None if too few can recover."""
-    recoverable = [node for node in nodes if node.status != "broken" and node.standing != "wiped"][
-        :count
-    ]
+    recoverable = [node for node in nodes if _can_recover(node)][:count]
     if len(recoverable) < count:
         return None
     paused = all(node.status == "paused" for node in recoverable)
     return ("resume" if paused else "recover", *(node.name for node in recoverable))
 
 
+def _can_recover(node: NodeView) -> bool:
+    return node.status != "broken" and node.standing != "wiped" and not node.is_joining
+
+
 def few_acceptors(wait: WaitContext) -> Cause | None:
     """Return a cause if fewer than a quorum of acceptors are up."""
     view = wait.view
-    unavailable = [node for node in view.acceptors if node.status != "up"]
+    unavailable = [node for node in view.acceptors if not node.takes_part]
     leader = next((node for node in wait.up if node.is_primary), None)
     total, enough = len(view.acceptors), required_quorum(view, leader)
     count = total - len(unavailable)
@@ -190,7 +192,9 @@ def _status_reasons(nodes: Iterable[NodeView]) -> Iterator[Reason]:
     """Yield one sentence per status, naming the unavailable nodes that have it."""
     found: dict[str, list[NodeView]] = {}
     for node in nodes:
-        found.setdefault(node.standing, []).append(node)
+        found.setdefault(
+            "joining" if node.status == "up" and node.is_joining else node.standing, []
+        ).append(node)
     for status, group in found.items():
         names = tuple(node.name for node in group)
         yield because("away", _status_entries(group), nodes=names, standing=status)

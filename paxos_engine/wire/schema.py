@@ -10,11 +10,13 @@ from typing import Any, Final
 
 from msgspec.structs import astuple
 
+from paxos_engine.roles.disks import FIRST_DISK, DiskTable
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
     AcceptedReport,
     Accepts,
+    Admit,
     CatchUpReply,
     CatchUpRequest,
     Compacted,
@@ -28,12 +30,14 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Promise,
     Redirect,
+    Rejoin,
     Replies,
     Reply,
     Request,
     Requests,
     SnapshotChunk,
     SnapshotRequest,
+    TakeSnapshot,
 )
 from paxos_engine.roles.values import (
     MAX_BATCH,
@@ -153,8 +157,25 @@ def read_values(raw: Any) -> tuple[Value, ...]:
     return values
 
 
+def read_disk(raw: Any) -> int:
+    """Return the number of a new disk, or raise WireError."""
+    disk = read_first(raw)
+    if disk == FIRST_DISK:
+        raise WireError("a first disk where a new one belongs")
+    return disk
+
+
+def read_disks(raw: Any) -> DiskTable:
+    """Return a disk table, or raise WireError."""
+    pairs = (read_list(item, 2) for item in read_list(raw))
+    table = tuple((read_name(node), read_disk(disk)) for node, disk in pairs)
+    if [node for node, _ in table] != sorted(dict(table)):
+        raise WireError("a disk table that is out of order, or names a node twice")
+    return table
+
+
 SCHEMA: Final[tuple[tuple[type[Message], tuple[FieldReader, ...]], ...]] = (
-    (Prepare, (read_number, read_first, read_last, read_first)),
+    (Prepare, (read_number, read_first, read_last, read_first, read_disks)),
     (
         Promise,
         (
@@ -166,6 +187,7 @@ SCHEMA: Final[tuple[tuple[type[Message], tuple[FieldReader, ...]], ...]] = (
             read_bool,
             read_instance,
             read_reports,
+            read_disks,
         ),
     ),
     (Accept, (read_number, read_first, read_value, read_instance)),
@@ -190,6 +212,9 @@ SCHEMA: Final[tuple[tuple[type[Message], tuple[FieldReader, ...]], ...]] = (
     (Decision, (read_number, read_intervals)),
     (PreVote, (read_number,)),
     (PreVoteReply, (read_number, read_instance)),
+    (Rejoin, (read_disk,)),
+    (Admit, (read_number, read_instance, read_disks)),
+    (TakeSnapshot, (read_first,)),
 )
 """The message class and field readers for each tag; the tag is the position in this tuple."""
 
@@ -206,6 +231,8 @@ def to_plain(message: Message) -> tuple[Any, ...]:
     if type(message) is Accepts and {*map(type, message.values)} == {Command}:
         columns = columns_of_commands(message.values)  # type: ignore[arg-type]
         return kind, message.number, message.first, columns, message.chosen_up_to
+    if (type(message) is Prepare or type(message) is Promise) and not message.disks:
+        return kind, *astuple(message)[:-1]  # as versions without disk tables wrote it
     return kind, *astuple(message)
 
 
@@ -235,6 +262,7 @@ class _MessageReader:
         self.message = message
         self.checks = checks
         self.items = 1 + len(checks)
+        self.min_items = self.items - (message in (Prepare, Promise))  # an empty table is left out
         self.ordered = [
             (names.index("first"), high, names.index(high))
             for high in _FIRST_BEFORE
@@ -243,7 +271,7 @@ class _MessageReader:
 
     def read(self, items: list[Any]) -> Message:
         """Validate `items` and build the message, or raise WireError."""
-        if len(items) != self.items:
+        if not self.min_items <= len(items) <= self.items:
             raise WireError(f"a list of {len(items)} items where {self.items} belong")
         read = [*map(call, self.checks, items[1:])]
         for low, name, high in self.ordered:

@@ -26,6 +26,7 @@ STATUS_LABELS: Final = {
     "crashed": ("CRASHED", "DOWN", GLYPHS.fails),
     "power cut": ("NO POWER", "DOWN", GLYPHS.fails),
     "paused": ("PAUSED", "HALT", "ZZZ"),
+    "joining": ("JOINING", "JOIN", "NEW"),
     "wiped": ("WIPED", "GONE", "OUT"),
     "broken": ("BROKEN", "BAD"),
 }
@@ -218,6 +219,8 @@ def _status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple
         return STATUS_LABELS[node.standing], "down"
     if not phases:
         return ("up",), "dim"
+    if node.is_joining:
+        return STATUS_LABELS["joining"], "down"
     if node.role == "leader" and not elections:
         return PROPOSER_PHASES.get(node.phase, ("idle", "up")), "dim"
     if node.role == "leader":

@@ -9,6 +9,7 @@ from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.checks.deliveries import SENT_FIRST
 from paxos_engine.checks.durability import DURABLE_FIRST, RECORDED
 from paxos_engine.checks.history import VOTERS_ARE_QUORUM
+from paxos_engine.checks.new_disks import NOT_REPLACED
 from paxos_engine.checks.promises import NOT_BELOW
 from paxos_engine.checks.proposals import DEMANDED, QUORUM_PROMISED
 from paxos_engine.checks.reports import TRUE_REPORT
@@ -25,7 +26,7 @@ from tests.checks.histories import History, cmd, n
 from tests.work_budget import one_in
 
 MESSAGES = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused)
-ABOUT_MESSAGES = {QUORUM_PROMISED, DEMANDED, DURABLE_FIRST, RECORDED, SENT_FIRST}
+ABOUT_MESSAGES = {QUORUM_PROMISED, DEMANDED, DURABLE_FIRST, RECORDED, SENT_FIRST, NOT_REPLACED}
 QUORUMS = Quorums(("A1", "A2", "A3"), 2, 2)
 
 

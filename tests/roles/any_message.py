@@ -12,6 +12,7 @@ from paxos_engine.roles.messages import (
     Accepted,
     AcceptedReport,
     Accepts,
+    Admit,
     CatchUpReply,
     CatchUpRequest,
     Compacted,
@@ -25,12 +26,14 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Promise,
     Redirect,
+    Rejoin,
     Replies,
     Reply,
     Request,
     Requests,
     SnapshotChunk,
     SnapshotRequest,
+    TakeSnapshot,
 )
 from paxos_engine.roles.values import MAX_INSTANCE, MAX_ROUND, NOOP, Command, ProposalNumber
 
@@ -50,6 +53,8 @@ numbers = st.builds(ProposalNumber, rounds, st.sampled_from([0, 1, 2, 3, 1000]))
 commands = st.builds(
     Command, names, counts, st.sampled_from(["x", "incr k", b"\xff", ""]), counts, counts
 )
+disks = st.integers(2, 4)
+tables = st.dictionaries(names, disks, max_size=2).map(lambda table: tuple(sorted(table.items())))
 values = st.just(NOOP) | commands
 replies = st.builds(
     Reply, names, counts, instances, st.just("ok"), st.sampled_from(["chosen", "unknown", "x"])
@@ -68,7 +73,9 @@ BODIES = (
 @st.composite
 def prepares(draw: st.DrawFn) -> Prepare:
     first, cursor, last = sorted(draw(st.tuples(instances, instances, instances)))
-    return Prepare(draw(numbers), first, draw(st.sampled_from([first, last, None])), cursor)
+    return Prepare(
+        draw(numbers), first, draw(st.sampled_from([first, last, None])), cursor, draw(tables)
+    )
 
 
 @st.composite
@@ -85,6 +92,7 @@ def promises(draw: st.DrawFn) -> Promise:
         draw(st.booleans()),
         draw(counts),
         reports,
+        draw(tables),
     )
 
 
@@ -117,6 +125,9 @@ STRATEGY_BY_TYPE: dict[type[Message], st.SearchStrategy[Any]] = {
     Nack: st.builds(Nack, numbers, instances, numbers),
     Heartbeat: st.builds(Heartbeat, numbers, counts, counts, st.booleans()),
     HeartbeatReply: st.builds(HeartbeatReply, numbers, numbers, counts),
+    Rejoin: st.builds(Rejoin, disks),
+    Admit: st.builds(Admit, numbers, counts, tables),
+    TakeSnapshot: st.builds(TakeSnapshot, instances),
     PreVote: st.builds(PreVote, numbers),
     PreVoteReply: st.builds(PreVoteReply, numbers, counts),
     CatchUpRequest: st.tuples(instances, instances).map(lambda e: CatchUpRequest(*sorted(e))),

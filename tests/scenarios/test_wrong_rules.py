@@ -57,15 +57,19 @@ def blind_runs() -> dict[str, list[str]]:
 DOCUMENTED_RUNS = blind_runs()
 
 
+BETWEEN_SERVERS = {"count-old-promise": 18}
+"""Its run needs three phases 1, a heartbeat, a rejoin and an admit before anything is proposed."""
+
+
 def seed_of(rule: WrongRule) -> int:
     """Return the first seed that fails under `rule`, which is the number of passing runs before."""
     return int(DOCUMENTED_RUNS[rule.name][1].replace(",", "")) - 1
 
 
 @cache
-def is_good(seed: int) -> bool:
+def is_good(seed: int, new_disks: bool) -> bool:
     """Return whether `seed` passes under the right rules; several wrong rules share a seed."""
-    return run_plan(generate_plan(seed)).good
+    return run_plan(generate_plan(seed, new_disks=new_disks)).good
 
 
 def test_every_wrong_rule_has_a_scenario_that_shows_it() -> None:
@@ -98,7 +102,7 @@ def test_the_tables_of_blind_runs_have_every_rule_and_each_run_is_small() -> Non
     for rule in UNSAFE:
         _, _, _, deliveries, between, _ = DOCUMENTED_RUNS[rule.name]
         assert int(between) <= int(deliveries) <= AT_MOST.get(rule.name, DELIVERIES)
-        assert int(between) <= DELIVERIES
+        assert int(between) <= BETWEEN_SERVERS.get(rule.name, DELIVERIES)
     for rule in ENDLESS:
         leaders, acceptors, commands, acts = map(
             int, re.findall(r"\d+", DOCUMENTED_RUNS[rule.name][2])
@@ -112,11 +116,11 @@ def test_the_tables_of_blind_runs_have_every_rule_and_each_run_is_small() -> Non
 def test_a_wrong_rule_shows_itself_in_its_run_and_the_right_one_bears_the_same(
     rule: WrongRule,
 ) -> None:
-    outcome = run_plan(generate_plan(seed_of(rule), rule.rules))
+    outcome = run_plan(generate_plan(seed_of(rule), rule.rules, new_disks=rule.needs_new_disks))
     broken = outcome.violation.rule if outcome.violation is not None else ""
     assert broken == (DOCUMENTED_RUNS[rule.name][2] if rule.breaks == "safety" else ""), __doc__
     assert not outcome.good, __doc__
-    assert is_good(seed_of(rule))
+    assert is_good(seed_of(rule), rule.needs_new_disks)
 
 
 @pytest.mark.parametrize("name", one_in(2, QUICK_TO_SHRINK))

@@ -90,6 +90,10 @@ def torn() -> Coverage:
 
 EXAMPLES: dict[str, HistoryBuilder] = {
     "a primary takes over": lambda h: primary(h, "L1"),
+    "a new disk is admitted": lambda h: h.emit("A1", ev.Admitted(2, ONE, 0, 1)),
+    "the promise of a replaced disk is dropped": lambda h: h.emit(
+        "L1", ev.PromiseDropped(ONE, "A1", 2)
+    ),
     "a quorum is lost and comes back": lambda h: (
         h.emit("A1", ev.Failed()).emit("A2", ev.Paused()).emit("A2", ev.Resumed())
     ),

@@ -9,9 +9,9 @@ AGREEMENT = {"at most one value is chosen", "one value per number and instance"}
 NEVER, PROMISE = (0, 0), "no vote"
 
 
-def judge(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
+def judge(lines: Iterable[bytes], stranger: Any) -> tuple[str, int, set[str]]:
     """Return the verdict, the line of the first violation, and the rules that it breaks."""
-    stranger, last, claims = Stranger(), -1, set[str]()
+    last, claims = -1, set[str]()
     for at, line in enumerate(lines, 1):
         try:
             e = json.loads(line.decode(), object_hook=comparable)

@@ -33,10 +33,12 @@ from paxos_engine.trace.recording.reader import Recording
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
 from tests.trace.reference_checker import judge
+from tests.trace.reference_disks import DiskStranger
 from tests.trace.staged import TracedStage, run_randomly
 from tests.work_budget import one_in
 
 STRANGER = Path(__file__).parent / "reference_checker.py"
+DISK_RULES = STRANGER.with_name("reference_disks.py")
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
 REAL = sorted(path for path in TRACES if path.stem != "durable")
 """All recorded traces except the one that starts from existing disks."""
@@ -63,7 +65,7 @@ def engine_verdict(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
 
 def agreed_verdict(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
     """Run both checkers on a trace, assert that they agree, and return the verdict."""
-    mine, theirs = engine_verdict(lines), judge(lines)
+    mine, theirs = engine_verdict(lines), judge(lines, DiskStranger())
     assert mine[:2] == theirs[:2], (what, mine, theirs)
     assert mine[2] & theirs[2] or not mine[2], (what, mine, theirs)
     return mine
@@ -85,6 +87,7 @@ def test_the_independent_checker_is_short_and_imports_no_engine_code() -> None:
         if isinstance(node, ast.Import | ast.ImportFrom)
     }
     assert imported == {"json", "collections", "typing"}
+    assert "paxos_engine" not in DISK_RULES.read_text(encoding="utf-8")
 
 
 def test_the_stranger_knows_the_rules_that_the_document_names_and_we_watch() -> None:
@@ -95,7 +98,8 @@ def test_the_stranger_knows_the_rules_that_the_document_names_and_we_watch() -> 
     }
     strings = {
         node.value
-        for node in ast.walk(ast.parse(STRANGER.read_text(encoding="utf-8")))
+        for path in (STRANGER, DISK_RULES)
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
     }
     watched = {rule.name for rule in SafetyChecker.INVARIANTS}

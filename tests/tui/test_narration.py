@@ -28,6 +28,8 @@ VERBS = {
     ev.Paused: "is paused",
     ev.Resumed: "resumes",
 }
+DISK_VERBS = {ev.Crashed: "loses its disk", ev.Restarted: "gets a new"}
+"""What the same events are called for a node whose disk is replaced."""
 
 
 @pytest.mark.parametrize(("name", "wrong"), one_in(3, PLAYS))
@@ -38,8 +40,10 @@ def test_a_line_mentions_each_failure_and_recovery_that_it_waits_for(
     shown = NarratedScenario(performance).narration.lines
     for told in performance.narration:
         line = next(line for line in shown if told.text in line.text)
-        for entry in performance.entries[told.seq + 1 : line.seq + 1]:
-            if verbs := VERBS.get(type(entry.event)):
+        awaited = performance.entries[told.seq + 1 : line.seq + 1]
+        replaced = {entry.node for entry in awaited if type(entry.event) is ev.NewDisk}
+        for entry in awaited:
+            if verbs := (DISK_VERBS if entry.node in replaced else VERBS).get(type(entry.event)):
                 assert re.search(rf"{entry.node}[^.]* ({verbs})", line.text), entry
 
 

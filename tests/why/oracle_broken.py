@@ -87,6 +87,16 @@ def _kept_back(moment: TracePrefix, given: SentenceFields) -> bool:
     return promised and voted and (report is None or report.number < given["number"])
 
 
+@confirms("old promise")
+def _old_promise(moment: TracePrefix, given: SentenceFields) -> bool:
+    made = [entry.seq for entry, _ in moment.all(ev.NewDisk) if entry.node == given["acceptor"]]
+    proposed = moment.proposed(given["instance"], given["number"], given["value"])
+    return proposed is not None and any(
+        (entry.node, event.number) == (given["acceptor"], given["number"]) and entry.seq < max(made)
+        for entry, event in moment.all(ev.Promised)
+    )
+
+
 @confirms("had forgotten")
 def _had_forgotten(moment: TracePrefix, given: SentenceFields) -> bool:
     back = [entry.t for entry, _ in moment.all(ev.Restarted) if entry.node == given["node"]]

@@ -449,7 +449,11 @@ def is_preparing(moment: TracePrefix, given: SentenceFields) -> bool:
 
 def reported(moment: TracePrefix, number: ProposalNumber, *acceptors: str) -> set[int]:
     """Return the instances for which the acceptors' promises report an older vote."""
-    made = [e for entry, e in moment.all(ev.Promised) if entry.node in acceptors]
+    won = (entry.seq for entry, e in moment.all(ev.BecamePrimary) if e.number == number)
+    end = max(won, default=moment.last + 1)  # a new disk may promise the number again, too late
+    made = [
+        e for entry, e in moment.all(ev.Promised) if entry.node in acceptors and entry.seq < end
+    ]
     made = [event for event in made if event.number == number]
     promises = [event for event in made if event.to_instance is None]
     reports = [report for event in promises for report in event.reported]

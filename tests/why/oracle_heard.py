@@ -11,8 +11,10 @@ from tests.why.trace_prefix import TracePrefix
 def deliveries(moment: TracePrefix, given: SentenceFields) -> dict[str, int]:
     """Map each acceptor whose open-ended promise for the number arrived to the `seq` of that."""
     found: dict[str, int] = {}
+    dropped = [e for _, e in moment.all(ev.PromiseDropped) if e.number == given["number"]]
     for entry, acceptor, page in moment.delivered_promises(given["number"]):
-        if page.last is None:
+        disk = dict(page.disks).get(acceptor, 1)
+        if page.last is None and not any(e.acceptor == acceptor and e.disk > disk for e in dropped):
             found.setdefault(acceptor, entry.seq)
     return found
 

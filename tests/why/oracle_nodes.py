@@ -296,3 +296,16 @@ def unsynced(moment: TracePrefix, node: str) -> list[ev.Entry]:
     begun, mark = back.seq if back else 0, getattr(synced.event, "mark", 0) if synced else 0
     written = [entry for kind in WRITTEN for entry, _ in moment.all(kind) if entry.node == node]
     return [e for e in written if e.seq > begun and getattr(e.event, "mark", 0) > mark]
+
+
+@confirms("joining")
+def _joining(moment: TracePrefix, given: SentenceFields) -> bool:
+    made = [entry for entry, _ in moment.all(ev.NewDisk) if entry.node == given["node"]][-1]
+    later = [entry for entry, _ in moment.all(ev.Admitted) if entry.seq > made.seq]
+    return made.t == given["t"] and all(entry.node != made.node for entry in later)
+
+
+@confirms("promise dropped")
+def _promise_dropped(moment: TracePrefix, given: SentenceFields) -> bool:
+    dropped = [(entry.node, event.acceptor) for entry, event in moment.all(ev.PromiseDropped)]
+    return (given["leader"], given["acceptor"]) in dropped

@@ -184,6 +184,9 @@ class TracePrefix:
     ) -> list[ProposalNumber]:
         if entry.node != acceptor or (before is not None and entry.seq >= before):
             return []
+        disks = [e.seq for e, _ in self.all(ev.NewDisk) if e.node == acceptor]
+        if any(entry.seq < made and (before is None or made < before) for made in disks):
+            return []
         return [number] if self.on_disk(entry) or not self._lost(entry) else []
 
     def _lost(self, written: ev.Entry) -> bool:

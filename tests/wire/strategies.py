@@ -16,6 +16,7 @@ from paxos_engine.roles.messages import (
     Accepted,
     AcceptedReport,
     Accepts,
+    Admit,
     CatchUpReply,
     CatchUpRequest,
     Compacted,
@@ -29,12 +30,14 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Promise,
     Redirect,
+    Rejoin,
     Replies,
     Reply,
     Request,
     Requests,
     SnapshotChunk,
     SnapshotRequest,
+    TakeSnapshot,
 )
 from paxos_engine.roles.values import (
     MAX_INSTANCE,
@@ -68,6 +71,8 @@ batches = st.lists(
     commands.filter(lambda command: not command.opens_session), min_size=2, max_size=6
 ).map(lambda several: Batch(tuple(several)))
 replies = st.builds(Reply, names, counts, instances, texts)
+disks = st.integers(2, 4)
+tables = st.dictionaries(names, disks, max_size=2).map(lambda table: tuple(sorted(table.items())))
 values = st.just(NOOP) | commands | batches
 
 
@@ -80,7 +85,7 @@ def ranges(draw: st.DrawFn, ends: int) -> list[int]:
 @st.composite
 def prepares(draw: st.DrawFn) -> Prepare:
     first, cursor, last = draw(ranges(3))
-    return Prepare(draw(numbers), first, draw(st.sampled_from([last, None])), cursor)
+    return Prepare(draw(numbers), first, draw(st.sampled_from([last, None])), cursor, draw(tables))
 
 
 @st.composite
@@ -98,6 +103,7 @@ def promises(draw: st.DrawFn) -> Promise:
         draw(st.booleans()),
         draw(counts),
         reports,
+        draw(tables),
     )
 
 
@@ -116,6 +122,9 @@ STRATEGY_BY_TYPE: dict[type[Message], st.SearchStrategy[Any]] = {
     Nack: st.builds(Nack, numbers, instances, numbers),
     Heartbeat: st.builds(Heartbeat, numbers, counts, counts, st.booleans()),
     HeartbeatReply: st.builds(HeartbeatReply, numbers, numbers, counts),
+    Rejoin: st.builds(Rejoin, disks),
+    Admit: st.builds(Admit, numbers, counts, tables),
+    TakeSnapshot: st.builds(TakeSnapshot, instances),
     PreVote: st.builds(PreVote, numbers),
     PreVoteReply: st.builds(PreVoteReply, numbers, counts),
     CatchUpRequest: ranges(2).map(lambda ends: CatchUpRequest(*ends)),

@@ -15,6 +15,7 @@ from paxos_engine.scenarios.wrong_rules import (
     clients,
     durability,
     gaps,
+    new_disks,
     progress,
     promises,
     quorums,
@@ -33,6 +34,7 @@ class WrongRule:
         breaks: "safety" or "liveness".
         rules: the classes that implement the roles under this rule.
         museum: whether Robinson's toy Paxos of 2009 had this bug.
+        needs_new_disks: whether it shows only in runs in which a disk is replaced.
     """
 
     name: str
@@ -41,6 +43,7 @@ class WrongRule:
     breaks: str
     rules: Rules
     museum: bool = False
+    needs_new_disks: bool = False
 
 
 _PMS: Final = "Paxos Made Simple"
@@ -215,6 +218,30 @@ _ALL: Final = (
         "a read goes through the log, like a write (S26, S28)",
         "safety",
         Rules(leader=clients.ReadsLocally),
+    ),
+    WrongRule(
+        "count-old-promise",
+        "a promise still counts after its disk was replaced",
+        "a leader drops a promise if another shows a newer disk of its acceptor (S25)",
+        "safety",
+        Rules(phase_one=new_disks.CountsOldPromises),
+        needs_new_disks=True,
+    ),
+    WrongRule(
+        "admit-at-once",
+        "a new disk is admitted without a phase 1",
+        "a phase 1 finds or stops the votes of the old disk (S25b)",
+        "safety",
+        Rules(leader=new_disks.AdmitsAtOnce),
+        needs_new_disks=True,
+    ),
+    WrongRule(
+        "no-floor",
+        "a new disk reports nothing accepted where the old one may have voted",
+        "a new disk treats every instance up to the floor as compacted (S25c)",
+        "safety",
+        Rules(acceptor=new_disks.IgnoresTheFloor),
+        needs_new_disks=True,
     ),
     WrongRule(
         "claim-at-once",

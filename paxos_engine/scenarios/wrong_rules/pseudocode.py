@@ -101,6 +101,21 @@ PSEUDOCODE: Final[dict[str, Pseudocode]] = {
         "get the read chosen like a write, and then answer",
         "answer at once from your own copy",
     ),
+    "count-old-promise": Pseudocode(
+        "leader, when a promise shows that an acceptor has a new disk:",
+        "drop the promise of its old disk, and ask again",
+        "keep counting the promise of its old disk",
+    ),
+    "admit-at-once": Pseudocode(
+        "primary, when a new disk asks to rejoin:",
+        "run phase 1 under a new number, and then admit it",
+        "admit it at once, for all that is not known as chosen",
+    ),
+    "no-floor": Pseudocode(
+        "acceptor with a new disk, when asked about earlier instances:",
+        "answer that they are compacted",
+        "answer that you have accepted nothing",
+    ),
     "claim-at-once": Pseudocode(
         "leader, when it has to give way to a higher number:",
         "wait a random time before you try again",

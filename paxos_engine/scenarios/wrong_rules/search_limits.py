@@ -16,6 +16,9 @@ BEYOND: Final = {
     "old-copy": "it needs a disk on which somebody puts back an older copy",
     "local-read": "it needs a client that reads after a write, and answers",
     **dict.fromkeys(
+        ("count-old-promise", "admit-at-once", "no-floor"), "it needs a disk that is replaced"
+    ),
+    **dict.fromkeys(
         ("claim-at-once", "never-again", "beat-unheard", "quorum-of-nacks", "no-duplicates"),
         "it only costs progress, and this search checks safety",
     ),

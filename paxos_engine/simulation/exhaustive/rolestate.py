@@ -42,16 +42,16 @@ TIMER_FIELDS: Final[dict[type, set[str]]] = {
 """Timer state, ignored because the search lets any timer fire at any time."""
 
 CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
-    PaxosLeader: {"peers", "quorums", "timing", "_rng"},
-    PaxosAcceptor: {"leaders"},
+    PaxosLeader: {"peers", "quorums", "timing", "_admissions", "_disk", "_rng"},
+    PaxosAcceptor: {"leaders", "disks", "is_joining"},
     PaxosClient: {"leaders", "_rng"},
     PaxosLeaderProtocol: {"quorums"},
     Election: {"timing", "_rng"},
     Learner: {"_quorums", "_timing"},
     InstanceRecord: {"_quorums"},
-    PhaseOne: {"_quorums"},
+    PhaseOne: {"admits", "disks", "_needed", "_quorums"},
 }
-"""Constants, and random generators that only affect timing."""
+"""Constants (the search replaces no disk), and random generators that only affect timing."""
 
 BOOKKEEPING_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"_filling", "_mark", "_required_mark", "_round_mark", "_round_used"},

@@ -456,6 +456,21 @@ class ClusterView(HistoryView):
         node.counters["accepted"] = max(node.counters["accepted"], event.accepted)
         self.matrix.restored(entry.node, event.newest, chosen=node.role == "leader")
         node.written = node.synced = event.mark
+        if node.admitted_at is not None and event.mark < node.admitted_at:
+            node.admitted_at, node.compacted = None, 0  # the admission was not synced
+
+    def _new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
+        self.takeovers.observe(entry)
+        node = self.nodes[entry.node]
+        node.new_disk, node.admitted_at = entry, None
+
+    def _admitted(self, entry: ev.Entry, event: ev.Admitted) -> None:
+        self.takeovers.observe(entry)
+        node = self.nodes[entry.node]
+        node.admitted_at = node.written = event.mark
+
+    def _promise_dropped(self, entry: ev.Entry, event: ev.PromiseDropped) -> None:
+        self.takeovers.observe(entry)
 
     def _faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
         self.faults, self.faults_at = event.plan, entry.seq
@@ -475,6 +490,7 @@ class ClusterView(HistoryView):
         self.matrix.complete_from = NO_INSTANCE
         for node in self.nodes.values():
             invalidate(node)
+            node.new_disk = None  # its admission may be among them
             self._gaps.close_all(node.name, "not seen")
         for node in self.acceptors:  # a missed power cut may have taken these votes back
             self.matrix.forget_unsynced(node.name)
@@ -542,6 +558,9 @@ class ClusterView(HistoryView):
         ev.Resumed: _recovered,
         ev.FaultsChanged: _faults_changed,
         ev.WrittenOff: _leaders_written_off,
+        ev.NewDisk: _new_disk,
+        ev.Admitted: _admitted,
+        ev.PromiseDropped: _promise_dropped,
         ev.Skipped: _skipped,
         ev.Violation: _violated,
         ev.TurnsTaken: _turns_taken,

@@ -63,6 +63,8 @@ class NodeView:
     once_applied: int = 0  # the highest `applied_up_to` before a disk wipe
     status_seen: bool = True  # False while missing events may have changed `status`
     role_seen: bool = True  # False while missing events may have made it primary
+    new_disk: ev.Entry | None = None  # the `NewDisk` entry of its present disk, if it has one
+    admitted_at: int | None = None  # the mark of the record that has admitted that disk
 
     def __post_init__(self) -> None:
         # In the first release `lacks_keys` had the position of `changed`.
@@ -113,6 +115,16 @@ class NodeView:
             words = {"wipe": "wiped", "power cut": "power cut"}
             return words.get(self.status_reason, "crashed")
         return self.status
+
+    @property
+    def is_joining(self) -> bool:
+        """Whether the node has a new disk that waits to be admitted."""
+        return self.new_disk is not None and self.admitted_at is None
+
+    @property
+    def takes_part(self) -> bool:
+        """Whether the node is up and may vote or lead."""
+        return self.status == "up" and not self.is_joining
 
     @property
     def leads(self) -> bool:

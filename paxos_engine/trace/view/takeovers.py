@@ -29,6 +29,7 @@ class Takeover:
         ended: the entry that ended the attempt or the leadership.
         earlier_use: an earlier `Prepared` entry with the same number. Reuse breaks a rule,
             because promises for one attempt count for the other.
+        dropped: the leader's `PromiseDropped` entries; those promises are not in `promises`.
     """
 
     number: ProposalNumber
@@ -38,6 +39,12 @@ class Takeover:
     became_primary: ev.Entry | None = None
     ended: ev.Entry | None = None
     earlier_use: ev.Entry | None = None
+    dropped: tuple[ev.Entry, ...] = ()
+
+    @property
+    def admits_a_disk(self) -> bool:
+        """Whether a primary runs this phase 1 for a new disk."""
+        return getattr(self.prepared.event, "reason", "") == "rejoin"
 
 
 class Takeovers:
@@ -46,11 +53,14 @@ class Takeovers:
     def __init__(self) -> None:
         self.by_number: OrderedDict[ProposalNumber, Takeover] = OrderedDict()
         self._suspected: dict[str, ev.Entry] = {}
+        self._new_disks: dict[str, int] = {}  # node -> `seq` of its latest new disk
+        self._admitted: tuple[str, ProposalNumber] | None = None  # its `Promised` comes next
 
     def copy(self) -> Takeovers:
         """Return an independent copy."""
         clone = Takeovers()
         clone._suspected = {**self._suspected}
+        clone._new_disks, clone._admitted = {**self._new_disks}, self._admitted
         for number, takeover in self.by_number.items():
             clone.by_number[number] = replace(takeover, promises=[*takeover.promises])
         return clone
@@ -62,26 +72,41 @@ class Takeovers:
                 self._suspected[entry.node] = entry
             case ev.Prepared(number, _, None):
                 self._begin(entry, number)
+            case ev.NewDisk():
+                self._new_disks[entry.node] = entry.seq
+            case ev.Admitted(number=number):
+                self._admitted = (entry.node, number)
+            case ev.PromiseDropped(number, acceptor) if number in self.by_number:
+                self._drop(self.by_number[number], entry, acceptor)
+            case ev.Promised(number) if self._admitted == (entry.node, number):
+                self._admitted = None  # part of the admission, and no answer to a prepare
             case ev.Promised(number, _, None):
                 takeover = self.by_number.get(number)
                 if takeover is not None and len(takeover.promises) < MAX_PROMISES:
                     takeover.promises.append(entry)
-            case ev.BecamePrimary(number):
-                if number in self.by_number:
-                    self.by_number[number].became_primary = entry
+            case ev.BecamePrimary(number) if number in self.by_number:
+                self.by_number[number].became_primary = entry
             case ev.Yielded() | ev.Crashed():
-                for takeover in self.by_number.values():
-                    if takeover.prepared.node == entry.node and takeover.ended is None:
-                        takeover.ended = entry
+                self._end(entry)
+
+    def _drop(self, takeover: Takeover, entry: ev.Entry, acceptor: str) -> None:
+        made = self._new_disks.get(acceptor, entry.seq)
+        takeover.promises = [p for p in takeover.promises if p.node != acceptor or p.seq > made]
+        takeover.dropped = (*takeover.dropped, entry)[:MAX_PROMISES]
+
+    def _end(self, entry: ev.Entry) -> None:
+        for takeover in self.by_number.values():
+            if takeover.prepared.node == entry.node and takeover.ended is None:
+                takeover.ended = entry
 
     def _begin(self, entry: ev.Entry, number: ProposalNumber) -> None:
-        for earlier in self.by_number.values():
-            if earlier.prepared.node == entry.node and earlier.ended is None:
-                earlier.ended = entry
+        self._end(entry)
         begun = Takeover(number, entry, self._suspected.pop(entry.node, None))
         same = self.by_number.pop(number, None)
         if same is not None:
-            begun.earlier_use, begun.promises = same.earlier_use or same.prepared, same.promises
+            begun.promises = same.promises
+            if same.prepared.seq > self._new_disks.get(entry.node, -1):  # a new disk may repeat it
+                begun.earlier_use = same.earlier_use or same.prepared
         self.by_number[number] = begun
         while len(self.by_number) > MAX_TAKEOVERS:
             ended_number = next(

@@ -97,6 +97,10 @@ SENTENCES: Final = {
         "WRONG: {leader} proposed {value} under {number} with {count} of the {needed} promises that"
         " it needs. Others may have accepted something else."
     ),
+    "old promise": (
+        "WRONG: {leader} proposed {value} under {number}, relying on a promise that {acceptor} had"
+        " lost with its old disk."
+    ),
     "same number": (
         "WRONG: {leader} proposed {value} under {number}, but had already proposed {other} under"
         " the same number. Votes for one value now count for the other."

@@ -108,6 +108,7 @@ def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: St
                 show,
                 stop,
                 request.quorums,
+                request.has_new_disks,
             )
         report.seconds = time.monotonic() - began
         for saved in _save_failures(report, workers, save, stop):
@@ -131,7 +132,9 @@ def explore_one(request: CampaignRequest, file: Path) -> CampaignReport:
     """
     began = time.monotonic()
     command = request.command(request.seed)
-    tally = record_run(request.seed, file, request.rules, command, request.quorums)
+    tally = record_run(
+        request.seed, file, request.rules, command, request.quorums, request.has_new_disks
+    )
     return CampaignReport(request, tally, time.monotonic() - began, recorded=str(file))
 
 
@@ -148,10 +151,12 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
         OSError: the trace cannot be written.
     """
     began = time.monotonic()
-    tally = play_seeds(request.seeds, request.rules, request.quorums)
+    tally = play_seeds(request.seeds, request.rules, request.quorums, request.has_new_disks)
     broken = next(iter(tally.failures), "")
     shrunk_run = (
-        shrink_failure(broken, [request.seed], request.rules, request.quorums)[1]
+        shrink_failure(
+            broken, [request.seed], request.rules, request.quorums, request.has_new_disks
+        )[1]
         if broken
         else None
     )
@@ -171,7 +176,8 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
 def file_name(request: CampaignRequest, seed: int) -> str:
     """Return the name for the trace of a failing run."""
     rule = f"-{request.rule}" if request.rule else ""
-    return f"failure-seed{seed}{rule}.jsonl.gz"
+    disks = "-new-disks" if request.new_disks else ""
+    return f"failure-seed{seed}{rule}{disks}.jsonl.gz"
 
 
 def _save_failures(
@@ -182,7 +188,7 @@ def _save_failures(
     for broken, failures in report.tally.sorted_failures()[:MAX_SAVED]:
         seeds = [seed for _, seed in failures.shortest]
         shrinking = workers.executor.submit(
-            shrink_failure, broken, seeds, request.rules, request.quorums
+            shrink_failure, broken, seeds, request.rules, request.quorums, request.has_new_disks
         )
         while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
             pass
@@ -193,7 +199,11 @@ def _save_failures(
 
 
 def shrink_failure(
-    broken: str, seeds: Sequence[int], rules: Rules, quorums: Quorums | None
+    broken: str,
+    seeds: Sequence[int],
+    rules: Rules,
+    quorums: Quorums | None,
+    new_disks: bool = False,
 ) -> tuple[int, Shrunk | Stuck | None]:
     """Shrink failing runs; return the seed of the smallest and its shrunk form.
 
@@ -205,10 +215,11 @@ def shrink_failure(
         seeds: the seeds of the runs, shortest run first.
         rules: the classes that implement the roles.
         quorums: see `CampaignRequest`.
+        new_disks: see `CampaignRequest`.
     """
     if broken in (LIVENESS, BREAKS_OFF):
-        return seeds[0], shrunken_plan(seeds[0], rules, quorums)
-    return smallest_of(seeds, rules, quorums=quorums) or (seeds[0], None)
+        return seeds[0], shrunken_plan(seeds[0], rules, quorums, new_disks)
+    return smallest_of(seeds, rules, quorums=quorums, new_disks=new_disks) or (seeds[0], None)
 
 
 def _save(
@@ -220,7 +231,7 @@ def _save(
     saved = partial(SavedFailure, broken, seed, str(path), again)
     match shrunk_run:
         case None:
-            record_run(seed, path, request.rules, command, request.quorums)
+            record_run(seed, path, request.rules, command, request.quorums, request.has_new_disks)
             return saved()
         case Stuck():
             record_stuck(shrunk_run, path, command)
@@ -286,6 +297,7 @@ def explore_command(
     shrunk: bool,
     save: Path,
     as_json: bool,
+    new_disks: bool = False,
 ) -> int:
     """Run `paxos-tui explore`; return the exit code.
 
@@ -295,7 +307,7 @@ def explore_command(
     if runs != 1 and (record or shrunk):
         option = "--record" if record else "--shrunk"
         raise click.UsageError(f"{option} is about a single run: add --runs 1")
-    request = CampaignRequest(runs, seed, rule, quorums)
+    request = CampaignRequest(runs, seed, rule, quorums, new_disks)
     try:
         if record is None:
             save.mkdir(parents=True, exist_ok=True)

@@ -21,12 +21,19 @@ class CampaignRequest:
         seed: the first of the consecutive seeds.
         rule: the name of a wrong rule, or "" for the correct protocol.
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
+        new_disks: whether disks are lost and replaced in every run.
     """
 
     runs: int
     seed: int
     rule: str = ""
     quorums: Quorums | None = None
+    new_disks: bool = False
+
+    @property
+    def has_new_disks(self) -> bool:
+        """Whether disks are replaced: on request, or because the wrong rule is about that."""
+        return self.new_disks or (bool(self.rule) and WRONG_RULES[self.rule].needs_new_disks)
 
     @property
     def seeds(self) -> range:
@@ -50,6 +57,7 @@ class CampaignRequest:
         """Return the shortest command line that reproduces the run of `seed`."""
         words = ["paxos-tui", "explore", "--runs", "1", "--seed", str(seed)]
         words += ["--rule", self.rule] if self.rule else []
+        words += ["--new-disks"] if self.new_disks else []
         for option, size in self.sizes.items():
             words += [f"--{option}", str(size)]
         return shlex.join([*words, "--shrunk"] if shrunk else words)
@@ -122,6 +130,7 @@ class CampaignReport:
             "first_seed": self.request.seed,
             "rule": self.request.rule or None,
             **self.request.sizes,
+            **({"new_disks": True} if self.request.has_new_disks else {}),
             **tally,
             "seconds": round(self.seconds, 3),
             "runs_per_second": round(self.tally.runs / max(self.seconds, 1e-3), 1),

@@ -37,6 +37,12 @@ def _head(report: CampaignReport) -> Iterator[str]:
     yield f"runs       {played}, {which}"
     if sizes := request.sizes:
         yield "acceptors  {acceptors}: {phase1} must promise, {phase2} must accept".format(**sizes)
+    if request.has_new_disks:
+        events = tally.coverage.events
+        yield (
+            f"new disks  {events['new_disk']:,}, with {counted(events['admitted'], 'admission')};"
+            f" {counted(events['promise_dropped'], 'promise')} of old disks dropped"
+        )
     if request.rule:
         yield from _wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
     else:

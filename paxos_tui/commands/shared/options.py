@@ -219,6 +219,7 @@ def campaign_options(command: F) -> F:
             " --exhaustive, which allows up to 5.",
         ),
         *quorum_options(),
+        click.option("--new-disks", is_flag=True, help="Lose and replace disks in every run."),
         click.option(
             "--jobs",
             default=None,

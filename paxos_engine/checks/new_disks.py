@@ -1,0 +1,185 @@
+"""Replaced disks: a new disk counts only after a phase 1, and its predecessor no longer does.
+
+(Michael, Ports, Sharma, Szekeres: "Recovering Shared Objects Without Stable Storage".)
+"""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from dataclasses import dataclass
+from typing import ClassVar, Final, NamedTuple
+
+from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.roles.events import (
+    AcceptedValue,
+    Admitted,
+    Entry,
+    NewDisk,
+    Prepared,
+    Promised,
+    Proposed,
+    Restarted,
+    Sent,
+    Violation,
+)
+from paxos_engine.roles.messages import Promise
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.wording import counted
+
+SILENT: Final = "a new disk is silent until it is admitted"
+FRESH: Final = "an admission rests on fresh promises"
+NOT_REPLACED: Final = "no proposal rests on a replaced disk"
+
+MESSAGES_KEPT: Final = 10_000
+"""The most recent promise messages for open-ended ranges whose senders are remembered."""
+
+_SOURCE: Final = 'Michael and others, "Recovering Shared Objects Without Stable Storage", 2017'
+
+_VERBS: Final = {Promised: "promises", AcceptedValue: "accepts", Prepared: "prepares"}
+
+
+@dataclass(slots=True)
+class _Disk:
+    """A new disk: the `seq` of its event, and the mark of its admission once it has one."""
+
+    seq: int
+    admitted_at: int | None = None
+
+
+class _RangePromise(NamedTuple):
+    """A promise for an open-ended range, whose acceptor has no vote above `highest`."""
+
+    acceptor: str
+    seq: int
+    highest: int
+
+
+class _Replacement(NamedTuple):
+    """The disk that was made at `made_seq` was admitted under `number` at `admitted_seq`."""
+
+    number: ProposalNumber
+    made_seq: int
+    admitted_seq: int
+
+
+class AdmissionCheck(InvariantCheck):
+    """Checks that a new disk does nothing before its admission, and what that rests on.
+
+    A disk that was made before the trace began is not checked.
+
+    Memory: from the first new disk on, one entry per acceptor and prepared number.
+
+    Args:
+        quorums: the acceptors and both quorum sizes.
+    """
+
+    watches: ClassVar[WatchedTypes] = (NewDisk, Admitted, Restarted, *_VERBS)
+    rules: ClassVar[tuple[Invariant, ...]] = (
+        Invariant(
+            SILENT,
+            _SOURCE,
+            "A node with a new disk does not promise, vote or prepare before it is admitted.",
+        ),
+        Invariant(
+            FRESH,
+            _SOURCE,
+            "A new disk is admitted under a number that enough acceptors for a quorum of either"
+            " phase have promised after the disk was made, with no vote above the floor.",
+        ),
+    )
+
+    def __init__(self, quorums: Quorums) -> None:
+        self._needed = quorums.admission
+        self._disks: dict[str, _Disk] = {}
+        self._promises: dict[ProposalNumber, list[_RangePromise]] = {}
+
+    def observe(self, entry: Entry) -> Violation | None:
+        """Check one trace entry, and return the violation that it reveals, if any."""
+        event = entry.event
+        if type(event) is NewDisk:
+            self._disks[entry.node] = _Disk(entry.seq)
+            return None
+        if not self._disks:
+            return None
+        if type(event) is Promised and event.to_instance is None:
+            votes = (report.instance for report in event.reported)
+            highest = max(event.from_instance - 1, event.compacted, *votes)
+            promise = _RangePromise(entry.node, entry.seq, highest)
+            self._promises.setdefault(event.number, []).append(promise)
+        disk = self._disks.get(entry.node)
+        if disk is None:
+            return None
+        if type(event) is Admitted:
+            disk.admitted_at = event.mark
+            return self._check_admission(entry, event, disk)
+        if type(event) is Restarted:
+            if disk.admitted_at is not None and event.mark < disk.admitted_at:
+                disk.admitted_at = None  # the admission was not synced
+        elif disk.admitted_at is None and isinstance(event, Promised | AcceptedValue | Prepared):
+            deed = f"{_VERBS[type(event)]} {event.number}"
+            text = f"{entry.node} {deed}, although its new disk has not been admitted"
+            return Violation(SILENT, (disk.seq, entry.seq), text)
+        return None
+
+    def _check_admission(self, entry: Entry, event: Admitted, disk: _Disk) -> Violation | None:
+        fresh = [each for each in self._promises.get(event.number, ()) if each.seq > disk.seq]
+        acceptors = {each.acceptor for each in fresh}
+        if len(acceptors) < self._needed:
+            promises = counted(len(acceptors), "promise")
+            text = f"{entry.node} joins on {promises}, {self._needed} needed"
+        elif len({each.acceptor for each in fresh if each.highest <= event.floor}) < self._needed:
+            highest = max(each.highest for each in fresh)
+            text = f"{entry.node} joins with floor {event.floor}, below #{highest}"
+        else:
+            return None
+        return Violation(FRESH, (disk.seq, *(each.seq for each in fresh), entry.seq), text)
+
+
+class ReplacedDiskCheck(InvariantCheck):
+    """Checks the promises that a proposal cites against the disks that were replaced.
+
+    Memory: `MESSAGES_KEPT` promise messages, and one entry per admission.
+    """
+
+    watches: ClassVar[WatchedTypes] = (Promise, NewDisk, Admitted, Proposed)
+    needs_messages: ClassVar[bool] = True
+    rules: ClassVar[tuple[Invariant, ...]] = (
+        Invariant(
+            NOT_REPLACED,
+            _SOURCE,
+            "A proposal cites no promise of a disk that was replaced under a lower number: the"
+            " new disk cannot keep a promise that it does not know.",
+        ),
+    )
+
+    def __init__(self) -> None:
+        self._sent: OrderedDict[str, tuple[str, int]] = OrderedDict()  # message -> (node, seq)
+        self._made: dict[str, int] = {}  # node -> `seq` of its latest new disk
+        self._replacements: dict[str, list[_Replacement]] = {}
+
+    def observe(self, entry: Entry) -> Violation | None:
+        """Check one trace entry, and return the violation that it reveals, if any."""
+        event = entry.event
+        if type(event) is Proposed:
+            return self._check_proposal(entry, event) if self._replacements else None
+        if type(event) is Sent and type(event.body) is Promise and event.body.last is None:
+            self._sent[event.message] = (entry.node, entry.seq)
+            if len(self._sent) > MESSAGES_KEPT:
+                self._sent.popitem(last=False)
+        elif type(event) is NewDisk:
+            self._made[entry.node] = entry.seq
+        elif type(event) is Admitted and entry.node in self._made:
+            replacement = _Replacement(event.number, self._made[entry.node], entry.seq)
+            self._replacements.setdefault(entry.node, []).append(replacement)
+        return None
+
+    def _check_proposal(self, entry: Entry, event: Proposed) -> Violation | None:
+        for message in event.promises:
+            acceptor, sent_seq = self._sent.get(message, ("", 0))
+            for number, made_seq, admitted_seq in self._replacements.get(acceptor, ()):
+                if sent_seq < made_seq and number < event.number:
+                    text = f"{entry.node} relies on the old disk of {acceptor}"
+                    evidence = (sent_seq, made_seq, admitted_seq, entry.seq)
+                    return Violation(NOT_REPLACED, evidence, text)
+        return None

@@ -1,0 +1,80 @@
+"""The invariants of replaced disks."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine.checks.new_disks import (
+    FRESH,
+    NOT_REPLACED,
+    SILENT,
+    AdmissionCheck,
+    ReplacedDiskCheck,
+)
+from paxos_engine.checks.numbers import ONE_USE, ProposalNumberCheck
+from paxos_engine.roles.events import Admitted, NewDisk, Restarted
+from paxos_engine.roles.quorum import Quorums
+from tests.checks.histories import QUORUMS, History, cmd, n, report, rules
+
+X = cmd("x")
+
+
+def broken(history: History, quorums: Quorums = QUORUMS) -> set[str]:
+    return rules([AdmissionCheck(quorums), ReplacedDiskCheck(), ProposalNumberCheck()], history)
+
+
+def joining(node: str = "A1") -> History:
+    return History().emit(node, NewDisk(2))
+
+
+def admit(history: History, floor: int = 0) -> History:
+    return history.emit("A1", Admitted(2, n(2), floor, 5))
+
+
+def admitted() -> History:
+    return admit(joining().promise("A2", n(2)).promise("A3", n(2)))
+
+
+def test_a_new_disk_may_not_promise_vote_or_prepare_before_its_admission() -> None:
+    assert broken(joining().promise("A1", n(1))) == {SILENT}
+    assert broken(joining().vote("A1", n(1), 1, X)) == {SILENT}
+    assert broken(joining("L1").prepare("L1", n(1))) == {SILENT}
+    assert broken(admitted().promise("A1", n(2)).vote("A1", n(2), 1, X)) == set()
+
+
+@pytest.mark.parametrize(("mark", "expected"), [(4, {SILENT}), (5, set())])
+def test_a_restart_takes_back_an_unsynced_admission(mark: int, expected: set[str]) -> None:
+    history = admitted().emit("A1", Restarted(n(2), 0, 0, mark))
+    assert broken(history.vote("A1", n(2), 1, X)) == expected
+
+
+def test_an_admission_needs_the_larger_quorum_of_promises_after_the_new_disk() -> None:
+    assert broken(admit(joining().promise("A2", n(2)).promise("A2", n(2)))) == {FRESH}
+    early = joining("L2").promise("A2", n(2)).emit("A1", NewDisk(2)).promise("A3", n(2))
+    assert broken(admit(early)) == {FRESH}
+    assert broken(admitted(), Quorums(("A1", "A2", "A3", "A4"), 2, 3)) == {FRESH}
+
+
+@pytest.mark.parametrize(("floor", "expected"), [(3, {FRESH}), (4, set())])
+def test_the_floor_covers_what_was_reported_or_not_asked(floor: int, expected: set[str]) -> None:
+    voted = joining().promise("A2", n(2), reported=(report(4, n(1), X),)).promise("A3", n(2))
+    assert broken(admit(voted, floor)) == expected
+    not_asked = joining().promise("A2", n(2), first=5).promise("A3", n(2), first=5)
+    assert broken(admit(not_asked, floor)) == expected
+
+
+@pytest.mark.parametrize(("round_", "expected"), [(1, set()), (3, {NOT_REPLACED})])
+def test_an_old_promise_counts_only_below_the_admission(round_: int, expected: set[str]) -> None:
+    number = n(round_, 2)
+    history = History().page("A1", number).emit("A1", NewDisk(2))
+    admit(history.promise("A2", n(2)).promise("A3", n(2)))
+    assert broken(history.propose("L2", number, 1, X)) == expected
+
+
+def test_a_number_is_prepared_once_with_each_disk() -> None:
+    def prepared_again(renewed: str) -> set[str]:
+        history = History().prepare("L1", n(3)).emit(renewed, NewDisk(2)).prepare("L1", n(3))
+        return rules([ProposalNumberCheck()], history)
+
+    assert prepared_again("L1") == set()
+    assert prepared_again("L2") == {ONE_USE}
