@@ -239,6 +239,17 @@ def test_a_rule_said_to_need_three_numbers_is_not_caught_with_two(case: Any) -> 
     assert model.search(fewer, TOOLS, MEMORY_MB).found == "safe"
 
 
+@pytest.mark.soak
+@needs_spin
+@pytest.mark.parametrize("case", model.NEW_DISKS, ids=lambda case: case.title)
+def test_new_disks_are_safe_only_under_the_right_rules(case: Any) -> None:
+    verdict = model.search(case, TOOLS, MEMORY_MB)
+    assert verdict.found == case.expected
+    if verdict.found == "broken":
+        assert "is decided after" in verdict.story[-1]
+        assert f"| `{case.rule}` |" in DOCUMENT
+
+
 @needs_spin
 def test_a_rule_that_does_not_exist_is_no_right_one() -> None:
     with pytest.raises(model.ToolError, match="RULE names none of the wrong rules"):

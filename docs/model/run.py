@@ -1,4 +1,4 @@
-"""Model-checks paxos.pml with SPIN, under the right rules and under each wrong rule.
+"""Model-checks paxos.pml and new_disk.pml with SPIN, under the right and the wrong rules.
 
     make model
     make model ARGS='--story --rule AcceptKeepsThePromise'
@@ -24,7 +24,8 @@ from typing import Final
 
 HERE: Final = Path(__file__).parent
 MODEL: Final = "paxos.pml"
-FILES: Final = (MODEL, "wrong_rules.h")
+NEW_DISK_MODEL: Final = "new_disk.pml"
+FILES: Final = (MODEL, NEW_DISK_MODEL, "wrong_rules.h")
 LEADERS: Final = 2
 COMPILERS: Final = ("gcc", "cc", "clang")
 VALUES: Final = "xyzw"
@@ -34,6 +35,7 @@ VALUES: Final = "xyzw"
 # path; the right rules depth first, which takes less memory.
 COMPLETE: Final = ("-w", "-O2", "-DSAFETY", "-DNOREDUCE")
 SHORTEST: Final = ("-w", "-O0", "-DSAFETY", "-DNOREDUCE", "-DBFS")
+ANY_PATH: Final = ("-w", "-O0", "-DSAFETY", "-DNOREDUCE")  # new_disk.pml is too wide for -DBFS
 DEPTH_MAX: Final = 10_000
 
 
@@ -42,13 +44,14 @@ class Case:
     """One search: its rules, its bounds and the expected verdict.
 
     Args:
-        rule: "right", or a name out of wrong_rules.h.
+        rule: "right", or a name out of wrong_rules.h or new_disk.pml.
         expected: "safe" for the right rules, "broken" for a wrong one, "refuted" for a claim that
             the right rules must disprove.
         acceptors: how many there are.
         numbers: how many proposal numbers there are.
         quorum1: the size of a quorum of phase 1, 0 for a majority.
         quorum2: the size of a quorum of phase 2, 0 for a majority.
+        losses: how often an acceptor loses its disk; above 0, the model is new_disk.pml.
     """
 
     rule: str
@@ -57,6 +60,19 @@ class Case:
     numbers: int = 2
     quorum1: int = 0
     quorum2: int = 0
+    losses: int = 0
+
+    @property
+    def model(self) -> str:
+        """The file of the model."""
+        return NEW_DISK_MODEL if self.losses else MODEL
+
+    @property
+    def title(self) -> str:
+        """The name of the case in the table."""
+        return (
+            f"right, {self.losses + 1} disks" if self.losses and self.rule == "right" else self.rule
+        )
 
     @property
     def quorums(self) -> str:
@@ -70,6 +86,8 @@ class Case:
         said = {"ACCEPTORS": self.acceptors, "NUMBERS": self.numbers, "LEADERS": LEADERS}
         if self.quorum1:
             said |= {"QUORUM1": self.quorum1, "QUORUM2": self.quorum2}
+        if self.losses:
+            said["LOSSES"] = self.losses
         rule = [] if self.rule == "right" else [f"-DRULE={self.rule}"]
         return [f"-D{name}={value}" for name, value in said.items()] + rule
 
@@ -109,6 +127,14 @@ WRONG: Final = (
 )
 """Cases that must fail, each with the smallest bounds that expose the failure."""
 
+NEW_DISKS: Final = (
+    Case("right", "safe", numbers=3, losses=1),
+    Case("CountsOldPromise", losses=1),
+    Case("CountsStalePromise", numbers=3, losses=1),
+    Case("NewDiskNeverVotes", "refuted", losses=1),
+)
+"""The cases in which disks are replaced."""
+
 
 @dataclass(frozen=True, slots=True)
 class Tools:
@@ -126,7 +152,7 @@ class Verdict:
         found: "safe", "broken", "refuted", "unfinished", or "mistake": the model itself is wrong.
         states: the number of distinct states visited.
         seconds: the duration of the search, without compiling.
-        story: the shortest counterexample, one line for each step and each consequence.
+        story: the counterexample, one line for each step and each consequence.
         remark: SPIN's message if the search was inconclusive, otherwise empty.
     """
 
@@ -186,16 +212,16 @@ def search(case: Case, tools: Tools, memory_mb: int) -> Verdict:
         for file in FILES:
             shutil.copy(HERE / file, folder)
         spin = [tools.spin, f"-P{tools.compiler} -E -x c", *case.definitions]
-        flags = COMPLETE if case.expected == "safe" else SHORTEST
-        call([*spin, "-a", MODEL], folder)
+        flags = COMPLETE if case.expected == "safe" else ANY_PATH if case.losses else SHORTEST
+        call([*spin, "-a", case.model], folder)
         call([tools.compiler, *flags, f"-DMEMLIM={memory_mb}", "-o", "pan", "pan.c"], folder)
         start = time.perf_counter()
         printed = call([str(folder / "pan"), f"-m{DEPTH_MAX}", "-w20"], folder, may_fail=True)
         verdict = read_verdict(case, printed, time.perf_counter() - start)
-        trail = f"{MODEL}.trail"
+        trail = f"{case.model}.trail"
         if not (folder / trail).exists():
             return verdict
-        told = call([*spin, "-B", "-k", trail, MODEL], folder, may_fail=True)
+        told = call([*spin, "-B", "-k", trail, case.model], folder, may_fail=True)
         return replace(verdict, story=read_story(case, told))
 
 
@@ -245,7 +271,7 @@ def run(cases: list[Case], tools: Tools, memory_mb: int, story: bool) -> list[Ca
         verdict = search(case, tools, memory_mb)
         steps = f"{verdict.steps:>7}" if verdict.steps else ""
         print(
-            f"{case.rule:<22}{case.acceptors:>9}{case.numbers:>9}{case.quorums:>9}"
+            f"{case.title:<22}{case.acceptors:>9}{case.numbers:>9}{case.quorums:>9}"
             f"  {case.expected:<9}{verdict.found:<9}{verdict.states:>11,}{verdict.seconds:>9.2f}"
             f"{steps}",
             flush=True,
@@ -261,7 +287,9 @@ def run(cases: list[Case], tools: Tools, memory_mb: int, story: bool) -> list[Ca
 def chosen_cases(options: argparse.Namespace) -> list[Case]:
     """Return the cases that the command line asks for."""
     right = {"small": (SMALLEST,), "usual": RIGHT, "deep": (*RIGHT, *DEEP)}[options.bounds]
-    return [case for case in (*right, *WRONG) if not options.rule or case.rule in options.rule]
+    new_disks = () if options.bounds == "small" else NEW_DISKS
+    cases = (*right, *WRONG, *new_disks)
+    return [case for case in cases if not options.rule or case.rule in options.rule]
 
 
 def megabytes(text: str) -> int:
@@ -282,8 +310,8 @@ def arguments() -> argparse.Namespace:
         "--rule",
         action="append",
         metavar="NAME",
-        choices=sorted({case.rule for case in (*RIGHT, *WRONG)}),
-        help="only these rules: right, or one of wrong_rules.h; may be given again",
+        choices=sorted({case.rule for case in (*RIGHT, *WRONG, *NEW_DISKS)}),
+        help="only these rules: right, or a wrong one; may be given again",
     )
     parser.add_argument("--story", action="store_true", help="print each path to a violation")
     parser.add_argument(
