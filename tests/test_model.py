@@ -69,6 +69,12 @@ def test_every_wrong_rule_of_the_model_is_searched() -> None:
     assert set(re.findall(r"^#define (\w+) +\d+$", WRONG_RULES, re.MULTILINE)) == set(blocks())
 
 
+def test_every_wrong_rule_for_new_disks_is_searched() -> None:
+    text = (DOCS / "model" / "new_disk.pml").read_text(encoding="utf-8")
+    rules = set(re.findall(r"^#if RULE == (\w+)$", text, re.MULTILINE))
+    assert {case.rule for case in model.NEW_DISKS} == {"right", *rules}
+
+
 @pytest.mark.parametrize("rule", blocks())
 def test_a_wrong_rule_replaces_exactly_one_rule_of_the_model(rule: str) -> None:
     replaced = set(re.findall(r"^#undef (\w+)", blocks()[rule], re.MULTILINE))
@@ -241,13 +247,30 @@ def test_a_rule_said_to_need_three_numbers_is_not_caught_with_two(case: Any) -> 
 
 @pytest.mark.soak
 @needs_spin
-@pytest.mark.parametrize("case", model.NEW_DISKS, ids=lambda case: case.title)
-def test_new_disks_are_safe_only_under_the_right_rules(case: Any) -> None:
+@pytest.mark.parametrize(
+    "case",
+    [case for case in model.NEW_DISKS if case.rule == "right"],
+    ids=lambda case: f"quorums {case.quorums}, {case.numbers} numbers",
+)
+def test_new_disks_never_decide_two_values_under_the_right_rules(case: Any) -> None:
+    verdict = model.search(case, TOOLS, MEMORY_MB)
+    assert verdict.found == "safe"
+    quorums = case.quorums.replace("+", " and ")
+    assert f"| {case.acceptors} | {quorums} | {case.numbers} | {verdict.states:,} |" in DOCUMENT
+
+
+@needs_spin
+@pytest.mark.parametrize(
+    "case", one_in(6, [c for c in model.NEW_DISKS if c.rule != "right"]), ids=lambda c: c.rule
+)
+def test_a_wrong_rule_for_new_disks_is_caught_after_an_admission(case: Any) -> None:
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == case.expected
+    assert any("is admitted" in line for line in verdict.story)
     if verdict.found == "broken":
         assert "is decided after" in verdict.story[-1]
-        assert f"| `{case.rule}` |" in DOCUMENT
+        (row,) = (line for line in DOCUMENT.splitlines() if line.startswith(f"| `{case.rule}` |"))
+        assert row.endswith(f"| {case.numbers} | {case.losses} |")
 
 
 @needs_spin

@@ -1,131 +1,195 @@
-/* One instance of Paxos in which A1 and L2 lose their disks, and rejoin under their names.
+/* One instance of Paxos in which nodes lose their disks, and rejoin under their names.
  *
- * A message that was sent may arrive at any time, repeatedly or never, also after its sender's disk
- * is gone. Any number may begin at any time, so the primary may change at any step. A leader takes
- * the promises of its quorum in one step, from all that were ever sent. The even numbers belong to
- * L2. Only A1's entry of a disk table is kept. The rules are those of docs/rules.md.
+ * The rules are those of "A new disk" in docs/rules.md. Up to LOSSES disks are lost, at any step:
+ * those of any acceptors, also of one acceptor twice, and that of L2, which owns the even numbers.
+ * A message may arrive late or never, also after its sender's disk is gone. Any number may begin
+ * at any time, so the primary may change at any step.
+ *
+ * Reductions, and why they hide no second value:
+ * - A prepare is sent when it first arrives. A leader proposes as soon as it has a quorum, and an
+ *   admission arrives at once or never. Acting early forces nobody else to act.
+ * - Only promises that are counted are given. Any other would just raise an acceptor's promise and
+ *   table, which make it refuse more and make leaders drop more. So rule 5 refuses a promise here,
+ *   where the program drops it and asks again.
+ * - The floor covers the instance only if a promise reports it, and nobody waits for snapshots. A
+ *   higher floor would only silence the new disk, and waiting would only delay it.
+ * - The acceptors are alike, so the first to lose a disk is A1, and the next one A2.
+ *
+ * Limits: a lost disk never comes back, and a promise is one page. Only admissions compact, and a
+ * leader that hears "compacted" proposes nothing, so the snapshots of rule 6 are assumed. Only one
+ * leader loses a disk, once. A promise from before that loss shows only the disks that counted
+ * promises and admissions have told its acceptor of.
  */
 
 #define CountsOldPromise 1
 #define CountsStalePromise 2
-#define NewDiskNeverVotes 3
+#define SmallAdmission 3
+#define AdmitsNewerDisk 4
+#define ForgetsTable 5
+#define NewDiskNeverVotes 6
+
+#if defined(RULE) && !RULE
+#error "RULE names none of the wrong rules"
+#endif
 
 #ifndef QUORUM1
 #define QUORUM1 (ACCEPTORS / 2 + 1)
 #define QUORUM2 (ACCEPTORS / 2 + 1)
 #endif
 
+/* The first disks of the acceptors come first, then the new ones. A set of disks has a bit for
+ * each. A table is the set of the disks that it shows as replaced. */
+#define DISKS (ACCEPTORS + LOSSES)
+#define has(set, part) (((set) & (part)) == (part))
+#define size(s) ((s & 1) + (s >> 1 & 1) + (s >> 2 & 1) + (s >> 3 & 1) + (s >> 4 & 1) + (s >> 5 & 1))
+#if DISKS > 6 || LOSSES > 2
+#error "at most six disks, of which two are new"
+#endif
+
+/* A prepare names k: a new disk of an acceptor, or one of these. */
+#define NOBODY 0
+#define LEADER DISKS
+#define exists(k) (k == NOBODY || (k == LEADER -> l2_lost : older[k]))
+
 /* Rule 4: an admission meets every quorum of both phases, and counts only fresh promises. */
-#define needed(p) (admits[p] && QUORUM2 > QUORUM1 -> QUORUM2 : QUORUM1)
+#if RULE == SmallAdmission
+#define needed(k) QUORUM1
+#else
+#define needed(k) (k != NOBODY && QUORUM2 > QUORUM1 -> QUORUM2 : QUORUM1)
+#endif
 #if RULE == CountsStalePromise
-#define is_fresh(p, d) true
+#define are_fresh(k) true
 #else
-#define is_fresh(p, d) (admits[p] == LEADER || told[at(p, d)] >= admits[p])
+#define are_fresh(k) has(common[p], older[k])
 #endif
 
-/* Rule 5: a promise of A1 does not count if another shows a newer disk. */
+/* Rule 5: no promise of a quorum shows the disk of another as replaced. */
 #if RULE == CountsOldPromise
-#define is_replaced(d, merged) false
+#define are_current(disks, tables) true
 #else
-#define is_replaced(d, merged) (d < merged)
+#define are_current(disks, tables) !((disks) & (tables))
 #endif
 
-/* Rule 7: a disk takes only the admission whose prepare has named it. */
-#define admitted_disk(p, merged) (merged == admits[p] -> merged : 0)
+/* Rule 7: disk j takes an admission whose table names it, but only the named disk k gets one. */
+#if RULE == AdmitsNewerDisk
+#define is_admitted(j, k) (has(merged[p] | older[k], older[j]) && owner(j) == owner(k))
+#else
+#define is_admitted(j, k) (j == k)
+#endif
 
-/* Disks 0 to LOSSES are those of A1, oldest first. Each other acceptor has one. */
-#define DISKS (LOSSES + ACCEPTORS)
-#define owner(d) (d <= LOSSES -> 1 : d - LOSSES + 1)
-#define at(p, d) ((p - 1) * DISKS + d)
-#define votes_now(d) (d > LOSSES || (d == disk && !joining))
-#define size(set) ((set >> 1 & 1) + (set >> 2 & 1) + (set >> 3 & 1) + (set >> 4 & 1))
+/* Rule 8: the new disk takes over the merged table. */
+#if RULE == ForgetsTable
+#define inherited 0
+#else
+#define inherited merged[p]
+#endif
+
+/* There is one process for each number p and disk d. */
+#define p (_pid / DISKS + 1)
+#define d (_pid % DISKS)
+
 #define COMPACTED 15
-#define LEADER 15
+#define owner(j) (j < ACCEPTORS -> j + 1 : (older[j] & 1 -> 1 : 2))
+#define answers ((d < ACCEPTORS || older[d]) && !((lost | joining) >> d & 1))  /* rule 2 */
+#define may_repeat (l2_lost && p % 2 == 0)  /* two disks of L2 may have prepared this number */
 
-byte disk;                        /* the present disk of A1 */
-bool joining;                     /* rule 2: it answers nothing */
+byte lost, joining;               /* sets of disks */
+byte older[DISKS + 1];            /* the earlier disks of the same acceptor */
 byte promised[DISKS], accepted[DISKS], table[DISKS];
 
-bool l2_joining;
+bool l2_lost;
 byte l2_above;                    /* rule 9: the number under which L2 was admitted */
 
-bool prepare[NUMBERS + 1];        /* the prepare was sent */
-bool collects[NUMBERS + 1];       /* its leader waits for promises */
-bool used[NUMBERS + 1];           /* its leader remembers the number */
-byte admits[NUMBERS + 1];         /* 0, LEADER, or the disk of A1 that the prepare names */
-byte report[NUMBERS * DISKS];     /* 0 for no promise, else 1 + what was accepted */
-byte told[NUMBERS * DISKS];       /* the table in that promise */
-byte admit[NUMBERS + 1];          /* 0, LEADER, or the disk of A1 that may take the admission */
-bool floor[NUMBERS + 1];          /* rule 6: the floor covers the instance */
+byte named[NUMBERS + 1];          /* what the prepare names */
+byte heard[NUMBERS + 1];          /* the disks that have promised */
+byte best[NUMBERS + 1];           /* the highest number that they report, or COMPACTED */
+byte merged[NUMBERS + 1];         /* what any of their tables shows */
+byte common[NUMBERS + 1];         /* what all of their tables show */
+bool done[NUMBERS + 1];           /* phase 1 is complete */
 byte value[NUMBERS + 1], votes[NUMBERS + 1], decided;
+byte i;                           /* 0 between two steps */
 
-byte p, d, count, best, merged, own;  /* scratch, 0 between two steps */
+#define may_promise(k) \
+    (answers && !done[p] && p >= promised[d] && exists(k) && (k != LEADER || p % 2) && \
+     (!heard[p] || named[p] == k || may_repeat) && size(heard[p]) < needed(LEADER) && \
+     !(heard[p] & (1 << d | older[d])) && \
+     are_current(heard[p] | 1 << d, merged[p] | table[d] | older[k]))
 
-inline pick(x, low, high) { x = low; do :: x < high -> x++ :: break od }
+#define is_quorum(k) (size(heard[p]) >= needed(k) && are_fresh(k))
 
-inline begin() {
-    prepare[p] = true; collects[p] = true; used[p] = true;
+inline print_purpose(k) {
     if
-    :: admits[p] = 0; printf("- #%d is prepared\n", p)
-    :: (l2_joining || l2_above) && p % 2 -> admits[p] = LEADER;
-        printf("- #%d is prepared, to admit L2\n", p)
-    :: disk -> pick(d, 1, disk); admits[p] = d;  /* the rejoin may be an old one */
-        printf("- #%d is prepared, to admit disk %d of A1\n", p, d + 1)
+    :: k == NOBODY
+    :: k == LEADER -> printf("= the prepare names the new disk of L2\n")
+    :: else -> printf("= the prepare names disk %d of A%d\n", size(older[k]) + 1, owner(k))
     fi
 }
 
-inline promise() {
-    promised[d] = p;
-    if  /* rule 3 */
-    :: admits[p] != LEADER && admits[p] > table[d] -> table[d] = admits[p]
-    :: else
-    fi;
-    report[at(p, d)] = 1 + accepted[d]; told[at(p, d)] = table[d];
-    printf("- A%d promises #%d\n", owner(d), p)
+inline promise(k) {
+    promised[d] = p; table[d] = table[d] | older[k];  /* rule 3 */
+    named[p] = (may_repeat -> NOBODY : k);
+    common[p] = (heard[p] -> common[p] & table[d] : table[d]);
+    merged[p] = merged[p] | table[d];
+    best[p] = (accepted[d] > best[p] -> accepted[d] : best[p]);
+    heard[p] = heard[p] | 1 << d;
+    printf("- A%d promises #%d\n", owner(d), p); print_purpose(k)
 }
 
-inline hear() {
-    count++;
-    merged = (told[at(p, d)] > merged -> told[at(p, d)] : merged);
-    best = (report[at(p, d)] - 1 > best -> report[at(p, d)] - 1 : best)
+inline admit(k) {
+    if
+    :: k == LEADER && !l2_above ->
+        l2_above = p; printf("= L2 is admitted under #%d\n", p);
+#ifndef RULE
+        for (i : p / 2 + 1 .. NUMBERS / 2) { assert(!done[2 * i]) }  /* the reason for rule 9 */
+#endif
+    :: else
+    fi;
+    for (i : ACCEPTORS .. DISKS - 1) {
+        if
+        :: joining >> i & 1 && older[k] && is_admitted(i, k) ->  /* rules 6 and 8 */
+            joining = joining & ~(1 << i); promised[i] = p; table[i] = table[i] | inherited;
+            accepted[i] = (best[p] -> COMPACTED : 0);
+            printf("= disk %d of A%d is admitted under #%d\n", size(older[i]) + 1, owner(i), p)
+        :: else
+        fi
+    }
+    i = 0
 }
 
 inline propose() {
-    collects[p] = false;
-    printf("- the leader of #%d has enough promises\n", p);
     if
-    :: admits[p] == LEADER -> admit[p] = LEADER
-    :: admits[p] && admits[p] != LEADER -> admit[p] = admitted_disk(p, merged); floor[p] = best > 0
-    :: else
-    fi;
-    if
-    :: best == COMPACTED  /* it fetches a snapshot */
+    :: best[p] == COMPACTED  /* the leader fetches a snapshot instead */
     :: else ->
-        assert(!value[p]);
-        value[p] = (best -> value[best] : p);
-        printf("= it proposes $%d\n", value[p])
+        value[p] = (best[p] -> value[best[p]] : p);
+        printf("= $%d is proposed under #%d\n", value[p], p)
     fi;
-    if  /* unless the number can be repeated, further promises could only prevent something */
-    :: p % 2 || l2_above ->
-        prepare[p] = false; admits[p] = 0;
-        for (d : 0 .. DISKS - 1) { report[at(p, d)] = 0; told[at(p, d)] = 0 }
-    :: else
+    done[p] = true; named[p] = NOBODY; heard[p] = 0; best[p] = 0; merged[p] = 0; common[p] = 0
+}
+
+inline conclude(k) {
+    if
+    :: d_step { k != NOBODY -> admit(k); propose() }
+    :: d_step { propose() }
     fi
 }
 
-inline collect() {
-    merged = (admits[p] == LEADER -> 0 : admits[p]);
-    for (d : 0 .. DISKS - 1) {
+inline answer(k) {
+    atomic {
+        d_step { may_promise(k) -> promise(k) };
         if
-        :: report[at(p, d)] && is_fresh(p, d) && (d > LOSSES || !own) ->
-            hear(); own = (d <= LOSSES -> d + 1 : own)
-        :: true
+        :: !may_repeat && is_quorum(k) -> conclude(k)
+        :: else
         fi
     }
-    if
-    :: count >= needed(p) && !(own && is_replaced(own - 1, merged)) -> propose()
-    :: else
-    fi
+}
+
+/* The new disk of L2 cannot tell the answers to its own prepare from those to the old disk's. */
+inline claim_again(k) {
+    atomic {
+        may_repeat && l2_above && p > l2_above && exists(k) && is_quorum(k) ->
+        printf("- L2 prepares #%d, and counts the promises so far\n", p); print_purpose(k);
+        conclude(k)
+    }
 }
 
 inline vote() {
@@ -135,58 +199,51 @@ inline vote() {
     if
     :: size(votes[p]) >= QUORUM2 ->
         if
-        :: decided && decided != value[p] -> printf("= $%d is decided after $%d\n", value[p], decided)
+        :: decided && decided != value[p] ->
+            printf("= $%d is decided after $%d\n", value[p], decided)
         :: else -> printf("= $%d is decided\n", value[p])
         fi;
         assert(!decided || decided == value[p]);
 #if RULE == NewDiskNeverVotes
-        assert(d == 0 || d > LOSSES);
+        assert(d < ACCEPTORS);
 #endif
         decided = value[p]
     :: else
-    fi
+    fi;
+    /* Votes for the decided value no longer matter. */
+    for (i : 1 .. NUMBERS) { votes[i] = (value[i] == decided -> 0 : votes[i]) }
+    i = 0
 }
 
-inline replace_disk_of_a1() {
-    promised[disk] = 0; accepted[disk] = 0; table[disk] = 0;
-    disk++; table[disk] = disk; joining = true;  /* rule 1 */
-    printf("- A1 gets disk %d\n", disk + 1)
+#define may_lose (size(lost) + l2_lost < LOSSES)
+
+inline replace(old) {  /* rule 1 */
+    i = ACCEPTORS + size(lost);
+    older[i] = older[old] | 1 << old; table[i] = older[i];
+    lost = lost | 1 << old; joining = joining & ~lost | 1 << i;
+    promised[old] = 0; accepted[old] = 0; table[old] = 0;
+    printf("- A%d gets disk %d\n", owner(i), size(older[i]) + 1);
+    i = 0
 }
 
-inline admit_a1() {  /* rule 8 */
-    joining = false; promised[disk] = p; accepted[disk] = (floor[p] -> COMPACTED : 0);
-    printf("- A1 is admitted under #%d\n", p)
+active [NUMBERS * DISKS] proctype message() {
+end: do
+    :: answer(NOBODY)
+    :: answer(LEADER)
+    :: answer(ACCEPTORS)
+#if LOSSES > 1
+    :: answer((ACCEPTORS + 1))
+#endif
+    :: d_step { value[p] && answers && p >= promised[d] && accepted[d] < p -> vote() }
+    :: claim_again(d)
+    od
 }
 
-inline replace_disk_of_l2() {
-    l2_joining = true;
-    for (d : 1 .. NUMBERS / 2) { collects[2 * d] = false; used[2 * d] = false }
-    printf("- L2 gets a new disk\n")
-}
-
-active proctype cluster() {
-    do
-    :: atomic {
-        if
-        :: disk < LOSSES -> replace_disk_of_a1()
-        :: !l2_joining && !l2_above -> replace_disk_of_l2()
-        :: pick(p, 1, NUMBERS);
-            if
-            :: !used[p] && (p % 2 || (!l2_joining && p > l2_above)) -> begin()
-            :: collects[p] -> collect()
-            :: joining && admit[p] == disk -> admit_a1()
-            :: l2_joining && admit[p] == LEADER ->
-                l2_joining = false; l2_above = p; printf("- L2 is admitted under #%d\n", p)
-            :: pick(d, 0, DISKS - 1);
-                if
-                :: votes_now(d) && p >= promised[d] && prepare[p] &&
-                    !(d <= LOSSES && admits[p] != LEADER && admits[p] > d) -> promise()
-                :: votes_now(d) && p >= promised[d] && value[p] && accepted[d] != COMPACTED -> vote()
-                :: else
-                fi
-            fi
-        fi;
-        p = 0; d = 0; count = 0; best = 0; merged = 0; own = 0
-    }
+active proctype operator() {
+end: do
+    :: d_step { may_lose && !lost -> replace(0) }
+    :: d_step { may_lose && lost -> replace(1) }
+    :: d_step { may_lose && lost -> replace(ACCEPTORS) }
+    :: d_step { may_lose && !l2_lost -> l2_lost = true; printf("- L2 gets a new disk\n") }
     od
 }

@@ -35,7 +35,8 @@ VALUES: Final = "xyzw"
 # path; the right rules depth first, which takes less memory.
 COMPLETE: Final = ("-w", "-O2", "-DSAFETY", "-DNOREDUCE")
 SHORTEST: Final = ("-w", "-O0", "-DSAFETY", "-DNOREDUCE", "-DBFS")
-ANY_PATH: Final = ("-w", "-O0", "-DSAFETY", "-DNOREDUCE")  # new_disk.pml is too wide for -DBFS
+ANY_PATH: Final = ("-w", "-O0", "-DSAFETY", "-DNOREDUCE")
+SHORTEST_MAX_NUMBERS: Final = 3  # with more, a breadth-first search takes too much memory
 DEPTH_MAX: Final = 10_000
 
 
@@ -51,7 +52,7 @@ class Case:
         numbers: how many proposal numbers there are.
         quorum1: the size of a quorum of phase 1, 0 for a majority.
         quorum2: the size of a quorum of phase 2, 0 for a majority.
-        losses: how often an acceptor loses its disk; above 0, the model is new_disk.pml.
+        losses: how many disks may be lost; above 0, the model is new_disk.pml.
     """
 
     rule: str
@@ -70,9 +71,15 @@ class Case:
     @property
     def title(self) -> str:
         """The name of the case in the table."""
-        return (
-            f"right, {self.losses + 1} disks" if self.losses and self.rule == "right" else self.rule
-        )
+        is_right = self.losses and self.rule == "right"
+        return f"right, {self.losses} lost disks" if is_right else self.rule
+
+    @property
+    def compiler_flags(self) -> tuple[str, ...]:
+        """The flags that select the kind of search."""
+        if self.expected == "safe":
+            return COMPLETE
+        return SHORTEST if self.numbers <= SHORTEST_MAX_NUMBERS else ANY_PATH
 
     @property
     def quorums(self) -> str:
@@ -128,9 +135,15 @@ WRONG: Final = (
 """Cases that must fail, each with the smallest bounds that expose the failure."""
 
 NEW_DISKS: Final = (
-    Case("right", "safe", numbers=3, losses=1),
+    Case("right", "safe", numbers=3, losses=2),
+    Case("right", "safe", numbers=4, losses=2),
+    Case("right", "safe", acceptors=4, numbers=3, quorum1=2, quorum2=3, losses=2),
+    Case("right", "safe", acceptors=4, numbers=3, quorum1=3, quorum2=2, losses=2),
     Case("CountsOldPromise", losses=1),
-    Case("CountsStalePromise", numbers=3, losses=1),
+    Case("CountsStalePromise", numbers=3, losses=2),
+    Case("SmallAdmission", acceptors=4, quorum1=2, quorum2=3, losses=1),
+    Case("AdmitsNewerDisk", numbers=4, losses=2),
+    Case("ForgetsTable", numbers=3, losses=2),
     Case("NewDiskNeverVotes", "refuted", losses=1),
 )
 """The cases in which disks are replaced."""
@@ -212,7 +225,7 @@ def search(case: Case, tools: Tools, memory_mb: int) -> Verdict:
         for file in FILES:
             shutil.copy(HERE / file, folder)
         spin = [tools.spin, f"-P{tools.compiler} -E -x c", *case.definitions]
-        flags = COMPLETE if case.expected == "safe" else ANY_PATH if case.losses else SHORTEST
+        flags = case.compiler_flags
         call([*spin, "-a", case.model], folder)
         call([tools.compiler, *flags, f"-DMEMLIM={memory_mb}", "-o", "pan", "pan.c"], folder)
         start = time.perf_counter()
