@@ -55,7 +55,7 @@ class DurabilityTracker(Generic[T]):
     """Buffers the items that nodes have written until they are synced.
 
     An item is durable once a `synced` event covers its mark. A crash loses unsynced items, unless
-    the restart shows that they reached the disk anyway.
+    the restart shows that they reached the disk anyway. A wipe loses them for certain.
     """
 
     def __init__(self) -> None:
@@ -78,6 +78,9 @@ class DurabilityTracker(Generic[T]):
         if type(event) is Synced:
             return self._sync(entry.node, event.mark)
         match event:
+            case Crashed(kind="wipe"):  # the marks of a later disk say nothing about this one
+                self._lose_unsynced(entry.node)
+                self._in_doubt.pop(entry.node, None)
             case Crashed(kind=kind) if kind != "crash":  # a process crash keeps written data
                 self._lose_unsynced(entry.node)
             case Failed(kind=kind) if kind != "fail":  # a plain failure keeps the memory

@@ -134,8 +134,7 @@ class PromiseCheck(InvariantCheck):
     """Checks each promise and vote against the acceptor's earlier promises.
 
     A synced promise is binding across crashes; an unsynced one that a crash loses is not. A disk
-    wipe clears all promises. A wiped node should not rejoin, and if it does, the agreement check
-    detects any harm.
+    wipe clears all promises; `new_disks.py` checks how the node rejoins.
 
     Memory: an `IntSet` of instances per acceptor and proposal number.
     """

@@ -100,6 +100,8 @@ class Evidence:
                 self._sync(entry, mark)
             case ev.Crashed(kind=kind) if kind != PROCESS_CRASH:
                 self.lost.update(written.seq for _, written in self._unsynced[entry.node])
+                if kind == "wipe":  # the marks of a later disk say nothing about this one
+                    del self._unsynced[entry.node]
             case ev.Skipped():  # a missed power cut may have taken these back
                 self.lost.update(e.seq for written in self._unsynced.values() for _, e in written)
                 self._unsynced.clear()

@@ -12,8 +12,11 @@ from paxos_engine.checks.new_disks import (
     ReplacedDiskCheck,
 )
 from paxos_engine.checks.numbers import ONE_USE, ProposalNumberCheck
-from paxos_engine.roles.events import Admitted, NewDisk, Restarted
+from paxos_engine.checks.promises import PromiseCheck
+from paxos_engine.roles.events import Admitted, Crashed, NewDisk, Promised, Restarted, Synced
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.why.evidence import Evidence
 from tests.checks.histories import QUORUMS, History, cmd, n, report, rules
 
 X = cmd("x")
@@ -78,3 +81,14 @@ def test_a_number_is_prepared_once_with_each_disk() -> None:
 
     assert prepared_again("L1") == set()
     assert prepared_again("L2") == {ONE_USE}
+
+
+@pytest.mark.parametrize("crashes", [("wipe",), ("power cut", "wipe")])
+def test_the_marks_of_a_new_disk_do_not_make_lost_writes_durable(crashes: tuple[str, ...]) -> None:
+    history = History().emit("A1", Promised(n(3), 1, None, (), 0, 1))
+    for kind in crashes:
+        history.emit("A1", Crashed(kind, ""))
+    history.emit("A1", NewDisk(2)).emit("A1", Synced(1, 1, 0, "memory"))
+    history.emit("A1", Restarted(None, 0, 0, 1)).emit("A1", Promised(n(2), 1, None, (), 0, 3))
+    assert rules([PromiseCheck()], history) == set()
+    assert Evidence(ClusterView(), history.entries).lost == {history.entries[0].seq}
