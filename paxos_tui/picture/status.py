@@ -182,3 +182,9 @@ def _down(view: ClusterView) -> Iterator[Part]:
 def failed_primary(view: ClusterView) -> str | None:
     """Return the leader that failed while it was primary, and has not come back."""
     return next((n.name for n in view.leaders if n.is_primary and n.status == "failed"), None)
+
+
+def wiped_text(nodes: Sequence[str]) -> str:
+    """Return why wiped nodes do not recover, and which key helps."""
+    which = "it" if len(nodes) == 1 else "each"
+    return f"{names(nodes)} {_are(nodes)} wiped. Select {which} and press D to give it a new disk."

@@ -22,7 +22,7 @@ from paxos_tui.console.handlers.network import (
 )
 from paxos_tui.console.handlers.nodes import SLOW_SYNC
 from paxos_tui.console.handlers.submit import numbered_lines, validate_count, validate_lines
-from paxos_tui.picture.status import failed_primary
+from paxos_tui.picture.status import failed_primary, wiped_text
 
 MAX_VALUES: Final = 100
 """The most values that one key submits. Each becomes a row to deliver."""
@@ -116,12 +116,21 @@ class FaultHandler(LabHandler):
         nodes = self.timeline.view.nodes.values()
         if down := [node.name for node in nodes if node.standing not in ("up", "wiped", "broken")]:
             self._do_for(lambda lab: "\n".join(_revive(lab, node) for node in down))
+        elif wiped := [node.name for node in nodes if node.standing == "wiped"]:
+            self.refuse(wiped_text(wiped))
         else:
             self.refuse("There is no node to recover.")
 
     def crash(self, kind: str) -> None:
-        """Crash the selected node, cut its power or wipe its disk."""
-        self.do(f"{kind.replace(' ', '-')} {self.selected_node}")
+        """Crash the selected node, cut its power or wipe its disk; replace a wiped disk."""
+        node, verb = self.selected_node, kind.replace(" ", "-")
+        self._do_for(
+            lambda lab: f"{'new-disk' if kind == 'wipe' and lab.is_wiped(node) else verb} {node}"
+        )
+
+    def new_disk(self) -> None:
+        """Give the selected node a new disk."""
+        self.do(f"new-disk {self.selected_node}")
 
     def write_off(self) -> None:
         """Stop compaction from waiting for the selected leader."""
@@ -209,6 +218,8 @@ def _primary(lab: Lab) -> str:
 
 
 def _revive(lab: Lab, node: str) -> str:
+    if lab.is_wiped(node):
+        raise LabError(wiped_text([node]).rstrip("."))
     verb = {"paused": "resume", "crashed": "restart"}.get(lab.status(node), "recover")
     return f"{verb} {node}"
 
