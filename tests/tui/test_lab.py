@@ -120,7 +120,7 @@ async def test_every_fault_key_is_a_move_without_a_question() -> None:
         *[("d", "slow-disks 0.5 s"), ("d", "slow-disks 0 s"), ("u", "give-up C1")],
         *[("nC", "crash L2"), ("f", "restart L2"), ("K", "power-cut L2"), ("F", "write-off L2")],
         *[("nD", "wipe A1"), ("D", "new-disk A1"), ("Mcut L1->A2\r", "cut L1->A2")],
-        ("b2\r", "submit v23.1 at L1\nsubmit v23.2 at L1"),
+        ("b2\r", "submit v24.1 at L1\nsubmit v24.2 at L1"),
     ]
     async with open_lab() as console:
         console.press_at_once("".join(keys for keys, _ in expected) + "w")
