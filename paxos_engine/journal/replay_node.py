@@ -274,4 +274,4 @@ class ReplayNode:
                 node.break_down(order.text)
             case kind if kind in CRASHES:
                 self._driver.written_off = tuple(order.written_off)
-                node.crash(kind)
+                node.crash(kind, even_if_broken=True)  # it is recorded only if it happened

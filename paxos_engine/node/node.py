@@ -18,6 +18,7 @@ from paxos_engine.roles.disks import FIRST_DISK, disk_of
 from paxos_engine.roles.effects import (
     AcceptRecord,
     ChosenRecord,
+    DisksRecord,
     Effects,
     PromiseRecord,
     Record,
@@ -39,7 +40,13 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import AcceptedReport, Envelope
 from paxos_engine.roles.rejoin import first_record
 from paxos_engine.roles.values import value_size
-from paxos_engine.storage.disk import EMPTY_NOTE, Disk, DiskFailure, StorageError
+from paxos_engine.storage.disk import (
+    EMPTY_NOTE,
+    Disk,
+    DiskFailure,
+    StorageError,
+    empty_disk_records,
+)
 
 Action: TypeAlias = Callable[[float], Effects]
 """A call into the role: now -> effects. It must use `Node.call` to be replayable."""
@@ -125,6 +132,14 @@ class Node:
         """Whether outgoing messages are waiting for a WAL sync."""
         return self._cycle.awaits_sync
 
+    @property
+    def is_joining(self) -> bool:
+        """Whether its new disk waits for an admission, or for the sync of one."""
+        role = self.role
+        if self.disk_number == FIRST_DISK or not isinstance(role, PaxosAcceptor | PaxosLeader):
+            return False
+        return role.is_joining or any(type(record) is DisksRecord for record in self.disk.pending)
+
     def turn(
         self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
     ) -> float | None:
@@ -206,11 +221,14 @@ class Node:
         self.status = "paused"
         self._publish(self.name, Paused())
 
-    def crash(self, kind: str) -> None:
-        """Lose the memory (`crash`), unsynced records too (`power cut`), or the disk (`wipe`)."""
-        if self.status == "broken":
+    def crash(self, kind: str, *, even_if_broken: bool = False) -> None:
+        """Lose the memory (`crash`), unsynced records too (`power cut`), or the disk (`wipe`).
+
+        With `even_if_broken`, a wipe prepares a node whose disk has failed for a new one.
+        """
+        if self.status == "broken" and not even_if_broken:
             return
-        self.status = "crashed"
+        self.status, self.defect, self.error = "crashed", "", None
         forgotten = self.forgets(kind)
         if kind == "wipe":
             try:
@@ -324,7 +342,7 @@ class Node:
         """Begin with an empty disk, if that is allowed; raises StorageError if it is not."""
         if not self._allow_empty:
             raise StorageError(f"the disk of {self.name} was wiped, so it does not vote again")
-        self.disk.renew()
+        self.disk.renew(empty_disk_records(self.name, self.disk_number))
 
     # --- inside --------------------------------------------------------------------------
 

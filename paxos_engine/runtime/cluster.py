@@ -10,14 +10,14 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, Literal
 
 from paxos_engine.checks.base import Invariant
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
 from paxos_engine.node.cycle import Publish
 from paxos_engine.node.inputs import FILL_GAPS, GIVE_UP, Call
-from paxos_engine.node.node import CRASHES, Status
+from paxos_engine.node.node import CRASHES, Node, Status
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged, Violation
@@ -26,11 +26,12 @@ from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures, OutcomeUnknown
-from paxos_engine.runtime.journal_writer import make_journal_writer
+from paxos_engine.runtime.journal_writer import JournalWriter, make_journal_writer
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.lifecycle import Lifecycle
 from paxos_engine.runtime.loop import loops_for
 from paxos_engine.runtime.network import UdpNetwork
+from paxos_engine.runtime.new_disks import NewDisks
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.observers import Observers
 from paxos_engine.runtime.openfiles import allow_open_files, files_needed
@@ -111,13 +112,8 @@ class Cluster:
             publish_messages = self.trace.publish if self._observers.traces_messages else None
             self._pumps = network.pumps(self.config.coalesce_bytes, publish_messages, self.faults)
             self._running = {name: self._new_node(name) for name in everyone}
-            self._journal_writer = make_journal_writer(
-                self.config, self._protocol, self.trace, self._write_offs.names
-            )
-            if self._journal_writer is not None:
-                self._journal_writer.follow(self._observers)
-                for name, running in self._running.items():
-                    self._journal_writer.attach(running, self._pumps[name])
+            self._new_disks = NewDisks(self._running, self._disks, self._failures, self._write_offs)
+            self._journal_writer = self._new_journal_writer()
             scheduler = TurnScheduler([*self._running.values()], self._protocol)
             self.ui_priority = UiPriority()  # lets a UI pause the nodes briefly
             self._observers.watch.yield_cpu = self.ui_priority.wait
@@ -269,11 +265,36 @@ class Cluster:
             raise ValueError(f"there is no crash {kind!r}: choose one of {', '.join(CRASHES)}")
         is_down = self.status(node) in ("crashed", "broken")
         self._node(node).crash(kind)
-        if kind == "wipe" and not is_down and not self.config.allow_empty_disk:
+        if kind != "wipe" or is_down:
+            return
+        if self.config.allow_empty_disk:
+            self._failures.node_admitted(node)  # it may vote at once, even if it was joining
+        else:
             self._failures.node_wiped(node)
-        wiped = kind == "wipe" and node in self.leaders and not is_down
-        if wiped and self._write_offs.remaining_without(node):
+        if node in self.leaders and self._write_offs.remaining_without(node):
             self._write_offs.add(node, f"{node} was wiped")
+        self._new_disks.on_lost(node, "its new disk was wiped")
+
+    def new_disk(self, node: str) -> Future[None]:
+        """Start a leader or an acceptor that has lost its disk with a new, empty one.
+
+        The node must be wiped, or broken because of its disk; a damaged log is moved aside. Its
+        `status` is "joining" until the primary has admitted it, and only then does it vote or lead.
+
+        Returns:
+            A future that is done once the node is admitted. It raises `ClusterFailed` if the
+            cluster fails, and RuntimeError if it stops, or if this node or too many others are
+            lost. Its callbacks may do the same as those of `submit`.
+
+        Raises:
+            KeyError: there is no such node.
+            ValueError: the node needs no new disk, or too few nodes are left to admit one.
+            RuntimeError: the cluster is not running.
+            StorageError: the data directory cannot be written.
+        """
+        self._lifecycle.refuse_fork()
+        self._node(node)
+        return self._new_disks.give(node)
 
     def write_off(self, leader: str) -> None:
         """Stop waiting for the snapshots of a leader that will not come back, until `recover`.
@@ -288,7 +309,7 @@ class Cluster:
 
     def may_write_off(self, leader: str) -> None:
         """Raise ValueError, with the reason in one line, if `leader` cannot be written off."""
-        up = leader in self.leaders and self.status(leader) == "up"
+        up = leader in self.leaders and not self.is_failed(leader)
         self._write_offs.check_add(leader, up)
 
     @property
@@ -305,14 +326,15 @@ class Cluster:
 
         Raises:
             KeyError: there is no such node.
-            ValueError: its disk was wiped or has failed.
+            ValueError: its disk was wiped or has failed; see `new_disk`.
         """
         running = self._node(node)
         disk = running.disk
-        if disk.wiped and not self.config.allow_empty_disk:
+        if running.is_wiped and not self.config.allow_empty_disk:
             did, does = ("prepared", "lead") if node in self.leaders else ("voted", "vote")
             raise ValueError(
                 f"the disk of {node} was wiped: it may have {did}, so it does not {does} again"
+                " without a new disk"
             )
         if running.status == "broken" or (disk.refusal and not disk.wiped):
             raise ValueError(f"{node} stays down: {disk.refusal or 'it broke'}")
@@ -323,12 +345,16 @@ class Cluster:
         """Return why a node is broken; empty if it is not. KeyError if there is no such node."""
         return self._node(node).node.defect
 
-    def status(self, node: str) -> Status:
-        """Return the status of a node. KeyError if there is no such node."""
-        return self._node(node).status
+    def status(self, node: str) -> Status | Literal["joining"]:
+        """Return the status of a node. KeyError if there is no such node.
+
+        A node is "joining" instead of "up" while its new disk waits to be admitted.
+        """
+        status = self._node(node).status
+        return "joining" if status == "up" and self._new_disks.is_joining(node) else status
 
     def is_failed(self, node: str) -> bool:
-        """Return whether `node` is not up, for any reason. KeyError if there is no such node."""
+        """Return whether `node` is neither up nor joining. KeyError if there is no such node."""
         return self._node(node).status != "up"
 
     def fill_gaps(self) -> None:
@@ -437,6 +463,7 @@ class Cluster:
             for running in self._running.values():
                 running.begin()
             self._histories.on_restored()
+            self._new_disks.begin()
             for loop in self._loops:
                 loop.start()
         except Exception as error:
@@ -445,7 +472,7 @@ class Cluster:
 
     def _stop_all(self) -> None:
         steps: list[Callable[[], None]] = [loop.stop for loop in self._loops]
-        steps += [*(loop.join for loop in self._loops), self._disks.close]
+        steps += [*(loop.join for loop in self._loops), self._new_disks.close, self._disks.close]
         if self._journal_writer is None:
             steps += [self._observers.stop]
         else:  # the recording needs the last inputs, and the past needs the last events
@@ -467,6 +494,7 @@ class Cluster:
         """End all commands and subscriptions, because too few nodes are left to answer."""
         assert self._failures.fatal is not None
         self._histories.fail(self._failures.fatal)
+        self._new_disks.close()
         client = self._running[CLIENT]
         if client.status == "broken":
             self._end_submissions()
@@ -477,7 +505,15 @@ class Cluster:
         self._end_submissions()
         return self._give_up(now)
 
+    def _node_broke(self, node: Node) -> None:
+        self._failures.node_broke(node)
+        self._new_disks.on_lost(node.name, node.defect)
+
+    def _after_turn(self, name: str) -> None:
+        self._new_disks.after_turn(name)
+
     def _after_leader_turn(self, name: str) -> None:
+        self._new_disks.after_turn(name)
         self._histories.notify(name)
         self._failures.check_leader(self._histories.leader(name))
 
@@ -510,8 +546,18 @@ class Cluster:
             running = self._running[name]
             running.post(partial(running.node.call, call))
 
+    def _new_journal_writer(self) -> JournalWriter | None:
+        writer = make_journal_writer(
+            self.config, self._protocol, self.trace, self._write_offs.names
+        )
+        if writer is not None:
+            writer.follow(self._observers)
+            for name, running in self._running.items():
+                writer.attach(running, self._pumps[name])
+        return writer
+
     def _new_node(self, name: str) -> RunningNode:
-        after_turn = partial(self._after_leader_turn, name)
+        after_turn = self._after_leader_turn if name in self.leaders else self._after_turn
         running = RunningNode(
             self._factory(name),
             self._disks[name],
@@ -519,13 +565,13 @@ class Cluster:
             self._publisher(name),
             self._clock,
             admits=self._admits if name == CLIENT else lambda: True,
-            after_turn=after_turn if name in self.leaders else lambda: None,
+            after_turn=partial(after_turn, name),
             sync_after=lambda: self.faults.disk_delay_of(name),
             note=self._disks.note(name),
             allow_empty=self.config.allow_empty_disk,
             traces_messages=self._observers.traces_messages,
         )
-        running.on_break = self._failures.node_broke
+        running.on_break = self._node_broke
         return running
 
     def _factory(self, name: str) -> Callable[[], Role]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.storage.disk import Disk, StorageError
 from paxos_engine.storage.memory import MemoryDisk
@@ -28,6 +29,7 @@ class Disks:
         leaders, acceptors = protocol.leader_names, protocol.acceptor_names
         nodes = (*leaders, *acceptors, *protocol.client_names)
         self._disks: dict[str, Disk] = {name: MemoryDisk() for name in nodes}
+        self._numbers: dict[str, int] = {}  # of the disks that were made in this run
         self._data: DataDir | None = None
         if config.data_dir is not None:
             from paxos_engine.storage.datadir import DataDir  # noqa: PLC0415 - slow to import
@@ -52,6 +54,20 @@ class Disks:
     def note(self, node: str) -> str:
         """Return any anomaly found when the node's disk was opened, or ""."""
         return self._data.note(node) if self._data is not None else ""
+
+    def reserve_number(self, node: str, above: int) -> int:
+        """Return a disk number over `above` that `node` has never had. Raises StorageError."""
+        number = max(above, self._numbers.get(node, FIRST_DISK)) + 1
+        if self._data is not None:
+            number = self._data.reserve_number(node, at_least=number)
+        self._numbers[node] = number
+        return number
+
+    def set_aside(self, node: str) -> Disk:
+        """Take a failed disk out of use, and return a blank one. Raises StorageError."""
+        if self._data is not None:
+            self._disks[node] = self._data.set_aside(node)
+        return self._disks[node]
 
     def close(self) -> None:
         """Close and unlock the data directory; idempotent."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 import threading
 from collections.abc import Callable, Iterable
+from typing import Final
 
 from paxos_engine.node.node import Node
 from paxos_engine.roles.config import ProtocolConfig
@@ -13,6 +14,8 @@ from paxos_engine.roles.machine import error_text
 from paxos_engine.storage.disk import StorageError
 
 _log = logging.getLogger(__name__)
+
+_JOINING: Final = "joining"
 
 
 class OutcomeUnknown(Exception):
@@ -46,7 +49,8 @@ class Failures:
         self._reported: set[str] = set()
         self._lost: dict[str, str] = {}  # node -> why it cannot help to answer
         self._history_needed: dict[str, int] = {}  # leader -> the instance that it must fetch
-        self._cause: tuple[str, BaseException | None] | None = None  # of the latest breakdown
+        self._causes: dict[str, tuple[str, BaseException | None]] = {}  # the latest comes last
+        self._fetched: dict[str, int] = {}  # leader with a new disk -> the end of its history
         self._refusals: dict[str, BaseException] = {}  # leader -> why it refused a snapshot
         self._lock = threading.Lock()
 
@@ -69,14 +73,42 @@ class Failures:
             self.report(f"{node.name} is broken", node.error)
         with self._lock:
             self._lost[node.name] = "broken"
-            self._cause = (f"{node.name}: {node.defect}", node.error)
+            self._causes[node.name] = (f"{node.name}: {node.defect}", node.error)
         self._check_fatal()
 
     def node_wiped(self, name: str) -> None:
-        """Note that a node has lost its disk and may not rejoin. That alone is no failure."""
+        """Note that a node has lost its disk and may not vote. That alone is no failure."""
         with self._lock:
-            self._lost.setdefault(name, "wiped")
+            if name not in self._causes:
+                self._lost[name] = "wiped"
         self._check_fatal()
+
+    def node_joining(self, name: str) -> None:
+        """Note that a node has a new disk. It counts as lost until `node_admitted`."""
+        with self._lock:
+            self._lost[name] = _JOINING
+            for stale in (self._causes, self._history_needed, self._refusals):
+                stale.pop(name, None)
+            if name in self._config.leader_names:
+                self._fetched[name] = 0
+
+    def node_admitted(self, name: str) -> None:
+        """Note that a new disk takes part."""
+        with self._lock:
+            if self._lost.get(name) == _JOINING:
+                del self._lost[name]
+
+    def why_no_admission(self, without: str = "") -> str:
+        """Return why the nodes that are left, `without` one, can admit no disk; or ""."""
+        config = self._config
+        with self._lock:
+            lost = {*self._lost, without}
+        if lost.issuperset(config.leader_names):
+            return "no leader is left to admit it"
+        left, needed = len({*config.acceptor_names} - lost), config.quorums.admission
+        if left < needed:
+            return f"too few acceptors are left ({left} of {config.acceptors}, {needed} needed)"
+        return ""
 
     def check_leader(self, leader: PaxosLeader) -> None:
         """Report a failed snapshot, and note whether `leader` depends on a peer's history.
@@ -90,6 +122,8 @@ class Failures:
             self.report(f"{name} refused a snapshot from a peer", error)
         if log.size_error is not None:
             self.report(f"{name} cannot take a snapshot", log.size_error)
+        if name in self._fetched:
+            self._fetched[name] = log.chosen_up_to
         known = self._history_needed.get(name, 0)
         needed = max(known, leader.history_needed)
         if needed > log.chosen_up_to:
@@ -99,7 +133,7 @@ class Failures:
                 self._check_fatal()
         elif known:
             with self._lock:
-                del self._history_needed[name]
+                self._history_needed.pop(name, None)
                 self._refusals.pop(name, None)
 
     def guard_clock(self, clock: Callable[[], float], began: float) -> Callable[[], float]:
@@ -122,7 +156,11 @@ class Failures:
     def _check_fatal(self) -> None:
         """Fail all pending commands and subscriptions if a failure has left too few nodes."""
         with self._lock:
-            cause = self._cause
+            cause = next(reversed(self._causes.values()), None)
+            leaders = self._config.leader_names
+            is_stuck = all(name in self._lost or name in self._history_needed for name in leaders)
+            if cause is None and self._fetched and self._history_needed and is_stuck:
+                cause = ("the history was lost before a new disk had fetched it", None)
             for name in self._history_needed:
                 if (refusal := self._refusals.get(name)) is not None:
                     cause = (f"{name}: {error_text(refusal)}", refusal)
@@ -137,7 +175,11 @@ class Failures:
     def _why_unavailable(self) -> str:
         """Return why no command can be answered any more; empty while one can."""
         config = self._config
-        lost = dict.fromkeys(self._history_needed, "unable to catch up") | self._lost
+        # A joining leader cannot lead, but its peers can fetch from it what it has.
+        joining = (name for name, state in self._lost.items() if state == _JOINING)
+        served = max((self._fetched.get(name, 0) for name in joining), default=0)
+        behind = [name for name, needed in self._history_needed.items() if needed > served]
+        lost = dict.fromkeys(behind, "unable to catch up") | self._lost
 
         def states(names: Iterable[str]) -> str:
             return " or ".join(sorted({lost[name] for name in names if name in lost}))

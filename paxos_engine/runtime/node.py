@@ -6,6 +6,7 @@ loop (`loop.py`). Other threads post actions and status changes, which wakes the
 
 from __future__ import annotations
 
+import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
@@ -16,7 +17,7 @@ from paxos_engine.node.node import Action, Node, Status
 from paxos_engine.roles.effects import Outgoing, Role, earliest
 from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.storage.disk import Disk
+from paxos_engine.storage.disk import Disk, StorageError
 
 MAX_PER_TURN: Final = 512
 """The maximum number of messages, or submissions, handled in one turn."""
@@ -94,6 +95,7 @@ class RunningNode:
         traces_messages: bool = True,
     ) -> None:
         self.status: Status = "up"
+        self.is_wiped = False  # like `status`, it is set before the loop has made the change
         self.node = Node(make_role, disk, pump, publish, sync_after, allow_empty, traces_messages)
         self._deadline: float | None = None  # of the node, after its last turn
         self._note = note
@@ -107,8 +109,10 @@ class RunningNode:
         self.after_each: Callable[[RunningNode], None] | None = None  # called after each turn
         self.posted = False  # something was posted since the last turn took its actions
         self.on_post: Callable[[], None] = lambda: None  # wakes the loop
-        self.on_break: Callable[[Node], None] = lambda node: None  # called once
+        self.on_break: Callable[[Node], None] = lambda node: None  # called once for each breakdown
         self._break_reported = False
+        self._awaits_disk = False  # it is broken, and a new disk is on its way
+        self._break_lock = threading.Lock()
         self._has_begun = False
         self.yield_to_ui: Callable[[], object] = bool  # called between messages
 
@@ -121,6 +125,11 @@ class RunningNode:
     def disk(self) -> Disk:
         """The node's WAL."""
         return self.node.disk
+
+    @property
+    def has_failed_disk(self) -> bool:
+        """Whether the node is broken because of its disk, and not because of a bug."""
+        return isinstance(self.node.error, StorageError)
 
     # --- called from other threads -------------------------------------------------------
 
@@ -139,13 +148,22 @@ class RunningNode:
 
     def crash(self, kind: str) -> None:
         """Make the node lose its memory (`crash`), unsynced records too, or its disk as well."""
-        self._request_status(
-            "crashed", partial(self._apply_crash, kind), when=("up", "failed", "paused")
-        )
+        running: tuple[Status, ...] = ("up", "failed", "paused")
+        if self.status in running:
+            self.is_wiped = kind == "wipe"
+        self._request_status("crashed", partial(self._apply_crash, kind), when=running)
+
+    def new_disk(self, number: int, replacement: Disk | None = None) -> None:
+        """Start a wiped node with disk `number`; a broken one needs a blank `replacement`."""
+        with self._break_lock:
+            self.is_wiped, self._awaits_disk = False, replacement is not None
+            change = partial(self._apply_new_disk, number, replacement)
+            self._request_status("up", change, when=("crashed", "broken"))
 
     def recover(self) -> None:
         """Bring the node back: a failed or paused one as it was, a crashed one from its disk."""
         if self.status in ("failed", "paused", "crashed"):
+            self.is_wiped = False
             self._request_status("up", self.node.recover, when=("failed", "paused", "crashed"))
 
     def forgets(self, kind: str) -> str:
@@ -227,11 +245,15 @@ class RunningNode:
     # --- inside --------------------------------------------------------------------------
 
     def _report_break(self) -> None:
-        if self.node.status == "broken":
+        if self.node.status != "broken":
+            return
+        with self._break_lock:
+            if self._awaits_disk:
+                return
             self.status = "broken"
-            if not self._break_reported:
-                self._break_reported = True
-                self.on_break(self.node)
+            was_reported, self._break_reported = self._break_reported, True
+        if not was_reported:
+            self.on_break(self.node)
 
     def _turn(self) -> None:
         while self._status_changes:
@@ -274,3 +296,14 @@ class RunningNode:
         # Clear first: actions posted while the new role is created are meant for that role.
         self._actions.clear()
         self.node.crash(kind)
+
+    def _apply_new_disk(self, number: int, replacement: Disk | None) -> None:
+        node = self.node
+        if replacement is not None:
+            self._awaits_disk = self._break_reported = False
+            self._actions.clear()
+            node.disk = replacement
+            node.crash("wipe", even_if_broken=True)
+        if node.status != "broken":  # the wipe may have failed
+            node.new_disk(number)
+            node.recover()

@@ -65,6 +65,8 @@ class TurnScheduler:
             if node.node.status != "up":
                 continue
             if isinstance(role, PaxosAcceptor):
+                if role.is_joining:
+                    continue
                 acceptors += 1
                 if acceptors > self._acceptors:
                     continue

@@ -5,10 +5,12 @@ from __future__ import annotations
 import contextlib
 import os
 import secrets
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
+from paxos_engine.roles.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
+from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.recovery import RecoveryCheck
 from paxos_engine.storage.broken import BrokenDisk
@@ -19,7 +21,14 @@ from paxos_engine.storage.device import (
     make_directory,
     unlock_directory,
 )
-from paxos_engine.storage.disk import EMPTY_NOTE, DamagedLog, Disk, InUse, StorageError
+from paxos_engine.storage.disk import (
+    EMPTY_NOTE,
+    DamagedLog,
+    Disk,
+    InUse,
+    StorageError,
+    empty_disk_records,
+)
 from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
 from paxos_engine.storage.manifest import (
@@ -35,11 +44,18 @@ from paxos_engine.storage.wal import SEAL, DurableDisk, log_files, temp_files
 from paxos_engine.storage.wal_format import read_log
 
 
+def disk_record(records: Iterable[Record]) -> DisksRecord:
+    """Return what a node's records say of its disk: its table, and whether it still waits."""
+    tables = [record for record in records if type(record) is DisksRecord]
+    return tables[-1] if tables else DisksRecord((), is_joining=False)
+
+
 class DataDir:
     """Opens, or creates, the WALs of all nodes of one cluster.
 
     A node whose directory is unusable gets a `BrokenDisk`, and `broken` maps it to the reason. The
-    cluster still starts if a leader and a quorum of acceptors remain.
+    cluster still starts if a leader and a quorum of acceptors remain, not counting new disks that
+    wait to be admitted.
 
     Args:
         path: the directory; created if it is missing.
@@ -68,6 +84,8 @@ class DataDir:
         self.path = path
         self.disks: dict[str, Disk] = {}
         self.broken: dict[str, str] = {}
+        self._numbers: DiskTable = ()
+        self._joining: list[str] = []
         self._notes: dict[str, str] = {}
         self._leaders, self._acceptors = list(leaders), list(acceptors)
         self._quorums = quorums or (majority(len(acceptors)), majority(len(acceptors)))
@@ -90,6 +108,7 @@ class DataDir:
             if manifest is None:
                 self._create()
             else:
+                self._numbers = manifest.disks
                 self._open(allow_empty)
         except OSError as error:
             self.close()
@@ -102,6 +121,39 @@ class DataDir:
         """Return any anomaly found when the node's disk was opened, or ""."""
         return self._notes.get(node, "")
 
+    def reserve_number(self, node: str, at_least: int = FIRST_DISK) -> int:
+        """Return a new disk number for `node`, once it is durable. Its present log is then void.
+
+        Raises:
+            StorageError: the manifest cannot be written.
+        """
+        number = max(at_least, disk_of(self._numbers, node) + 1)
+        # Also if the write fails, because it may have reached the device.
+        self._numbers = merge_tables(self._numbers, ((node, number),))
+        with self._giving_disk(node):
+            self._write_manifest("ready")
+        return number
+
+    def set_aside(self, node: str) -> Disk:
+        """Rename the unusable log of `node`, and return a wiped disk; after `reserve_number`.
+
+        Raises:
+            StorageError: the node's directory cannot be used.
+        """
+        assert self._high_water is not None
+        directory, old = self.path / node, self.disks[node]
+        old.close()
+        with self._giving_disk(node):
+            make_directory(directory, self._device)
+            for path in [*log_files(directory), *temp_files(directory)]:
+                aside = f"before-disk-{disk_of(self._numbers, node)}.{path.name}"
+                self._device.rename(path, path.with_name(aside))
+            self._device.sync_directory(directory)
+            self._high_water.reset(node)
+        self.disks[node] = self._disk(node, blank_at=old.mark)
+        self.broken.pop(node, None)
+        return self.disks[node]
+
     def close(self) -> None:
         """Close every disk and unlock the directory; idempotent."""
         with contextlib.ExitStack() as steps:  # one failing close must not skip the others
@@ -110,6 +162,15 @@ class DataDir:
                 steps.callback(self._high_water.close)
             for disk in self.disks.values():
                 steps.callback(disk.close)
+
+    @contextlib.contextmanager
+    def _giving_disk(self, node: str) -> Iterator[None]:
+        try:
+            yield
+        except OSError as error:
+            raise StorageError(
+                f"{node} cannot get a new disk in {self.path}: {error.strerror or error}"
+            ) from error
 
     def _unlock(self) -> None:
         if self._lock >= 0:
@@ -149,7 +210,9 @@ class DataDir:
             )
 
     def _write_manifest(self, state: ManifestState) -> None:
-        manifest = Manifest(self.cluster, state, self._leaders, self._acceptors, self._quorums)
+        manifest = Manifest(
+            self.cluster, state, self._leaders, self._acceptors, self._quorums, self._numbers
+        )
         write_manifest(self.path, manifest, self._device)
 
     # --- an existing cluster -------------------------------------------------------------
@@ -212,28 +275,48 @@ class DataDir:
                     reason = f"{self.path / node} cannot be used: {error.strerror or error}"
                 self.broken[node] = reason
                 self.disks[node] = BrokenDisk(reason)
-        acceptors = sum(node not in self.broken for node in self._acceptors)
-        leaders = sum(node not in self.broken for node in self._leaders)
+        waiting = {node: f"the new disk of {node} has not been admitted" for node in self._joining}
+        unusable = self.broken | waiting
+        acceptors = sum(node not in unusable for node in self._acceptors)
+        leaders = sum(node not in unusable for node in self._leaders)
         needed = max(self._quorums)
         if acceptors < needed or not leaders:
             raise StorageError(
                 f"{acceptors} of {len(self._acceptors)} acceptors and {leaders} of"
                 f" {len(self._leaders)} leaders can be used, and {needed} and 1 are needed: "
-                + "; ".join(self.broken.values())
+                + "; ".join(unusable.values())
             )
 
     def _open_existing(self, node: str, allow_empty: bool) -> DurableDisk:
         directory = self.path / node
         if allow_empty and not (directory.is_dir() and log_files(directory)):
             make_directory(directory, self._device)
-            disk = self._disk(node, create=True)
+            disk = self._disk(node, blank_at=0)
+            with _closing_on_error(disk):
+                disk.renew(empty_disk_records(node, disk_of(self._numbers, node)))
             self._notes[node] = EMPTY_NOTE
-            self._update_high_water(node, 0)
         else:
             disk = self._disk(node)
             self._notes[node] = disk.notice
-            self._check_high_water(node, disk)
+            with _closing_on_error(disk):
+                is_joining = self._check_number(node, disk)
+                self._check_high_water(node, disk)
+            if is_joining:
+                self._joining.append(node)
         return disk
+
+    def _check_number(self, node: str, disk: DurableDisk) -> bool:
+        """Return whether the disk waits to be admitted. Raises DamagedLog if it was replaced."""
+        newest = disk_of(self._numbers, node)
+        if newest == FIRST_DISK:
+            return False
+        record = disk_record(disk.records())
+        if (found := disk_of(record.disks, node)) < newest:
+            raise DamagedLog(
+                f"{disk.directory} holds disk {found} of {node}, which disk {newest} has replaced:"
+                f" put the newest log back, or give {node} a new disk"
+            )
+        return record.is_joining
 
     def _check_high_water(self, node: str, disk: DurableDisk) -> None:
         """Refuse a WAL that ends below its high-water mark.
@@ -244,7 +327,6 @@ class DataDir:
         assert self._high_water is not None
         expected = self._high_water.get(node)
         if not RecoveryCheck().is_whole(disk.mark, expected) and not disk.accepts_loss:
-            disk.close()
             raise DamagedLog(stale_log_message(f"{disk.directory}", node, disk.mark, expected or 0))
         if expected is not None and disk.notice and not disk.accepts_loss:
             self._notes[node] += "; no answer that rests on it had left"
@@ -254,13 +336,23 @@ class DataDir:
         if self._high_water is not None:
             self._high_water.update(node, records)
 
-    def _disk(self, node: str, create: bool = False) -> DurableDisk:
+    def _disk(self, node: str, create: bool = False, blank_at: int | None = None) -> DurableDisk:
         return DurableDisk(
             self.path / node,
             self.cluster,
             node,
             create=create,
+            blank_at=blank_at,
             accept_damaged_tail=self._accept_damaged_tail,
             device=self._injected_device,
             on_synced=partial(self._update_high_water, node),
         )
+
+
+@contextlib.contextmanager
+def _closing_on_error(disk: Disk) -> Iterator[None]:
+    try:
+        yield
+    except BaseException:
+        disk.close()
+        raise

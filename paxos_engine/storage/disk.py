@@ -5,10 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, Protocol
 
-from paxos_engine.roles.effects import Record
+from paxos_engine.roles.disks import FIRST_DISK
+from paxos_engine.roles.effects import DisksRecord, Record
 
 EMPTY_NOTE: Final = "UNSAFE: an empty disk under a known id, by --allow-empty-disk"
 """The trace warning for a node that restarts empty and may have forgotten its votes."""
+
+
+def empty_disk_records(node: str, number: int) -> list[Record]:
+    """Return the records of a disk that is allowed to vote although it is empty.
+
+    It keeps the number of the lost disk, or it would be taken for one that was replaced.
+    """
+    return [DisksRecord(((node, number),), is_joining=False)] if number > FIRST_DISK else []
 
 
 class StorageError(Exception):

@@ -31,7 +31,7 @@ def stale_log_message(location: str, node: str, found: int, expected: int) -> st
         f"{location} holds {found:,} records of {node}, and {expected:,} were on disk:"
         " it was put back from an older copy, or lost its end."
         " It may have voted or led with what is missing, so it does"
-        f" neither; put the newest log back, or leave {node} down and go on with the others"
+        f" neither; put the newest log back, or give {node} a new disk"
     )
 
 
@@ -69,6 +69,12 @@ class HighWaterMarks:
             if records >= self._synced[node] + SYNC_EVERY:
                 self._synced[node] = records
                 os.fsync(self._file)
+
+    def reset(self, node: str) -> None:
+        """Set the node's mark to 0 durably, before it gets a new log. Raises OSError."""
+        os.pwrite(self._file, _SLOT.pack(0, _checksum(0), 0), self._slots[node] * _SLOT.size)
+        os.fsync(self._file)
+        self._synced[node] = 0
 
     def close(self) -> None:
         """Fsync and close the file; idempotent."""

@@ -12,13 +12,14 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, cast
 from zlib import crc32
 
+from paxos_engine.roles.disks import DiskTable
 from paxos_engine.roles.quorum import majority
 from paxos_engine.storage.device import Device, write_atomically
 from paxos_engine.storage.disk import DamagedLog, StorageError
 
-FORMAT: Final = 2
-"""Format 2 adds quorum sizes. It is written only if they are not majorities: older versions then
-refuse the directory, which they would otherwise run with the wrong quorums."""
+FORMAT: Final = 3
+"""Format 2 adds quorum sizes, and format 3 disk numbers. Each is written only if it is needed:
+older versions then refuse the directory, which they would otherwise run by the wrong rules."""
 
 NAME: Final = "cluster.json"
 TEMP_NAME: Final = "cluster.json.new"
@@ -41,6 +42,8 @@ class Manifest:
         leaders: the names of the leaders.
         acceptors: the names of the acceptors.
         quorums: the quorum sizes of phase 1 and phase 2; None for majorities.
+        disks: the highest disk number that each node was given, without first disks. A log with a
+            lower number has been replaced; see `datadir.disk_record`.
     """
 
     cluster: str
@@ -48,6 +51,7 @@ class Manifest:
     leaders: list[str]
     acceptors: list[str]
     quorums: tuple[int, int] | None = None
+    disks: DiskTable = ()
 
     @property
     def quorum_sizes(self) -> tuple[int, int]:
@@ -64,7 +68,9 @@ class Manifest:
             "acceptors": self.acceptors,
         }
         if set(self.quorum_sizes) != {majority(len(self.acceptors))}:
-            fields |= {"format": FORMAT, "quorums": self.quorum_sizes}
+            fields |= {"format": 2, "quorums": self.quorum_sizes}
+        if self.disks:
+            fields |= {"format": 3, "disks": dict(self.disks)}
         return json.dumps({**fields, "checksum": _checksum(fields)}, indent=2).encode()
 
 
@@ -96,7 +102,7 @@ def read_manifest(directory: Path) -> Manifest | None:
             f"{path} has format {version}, and this program knows {FORMAT}: use the later program"
         )
     checksum = found.pop("checksum", None)
-    if checksum != _checksum(found) or version not in (1, FORMAT):
+    if checksum != _checksum(found) or version not in range(1, FORMAT + 1):
         raise DamagedLog(f"{path} is damaged: it does not match its checksum; restore it")
     if found.get("state") not in ("creating", "ready", "retired"):
         raise StorageError(f"{path} has a state that this program does not know: restore it")
@@ -106,6 +112,7 @@ def read_manifest(directory: Path) -> Manifest | None:
         found["leaders"],
         found["acceptors"],
         tuple(found["quorums"]) if "quorums" in found else None,
+        tuple(sorted(found.get("disks", {}).items())),
     )
 
 

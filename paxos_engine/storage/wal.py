@@ -55,6 +55,7 @@ class DurableDisk:
         cluster: the id of the cluster.
         node: the id of the node.
         create: create a WAL if there is none; otherwise an empty directory is an error.
+        blank_at: begin as a wiped disk with this mark, in a directory without a WAL.
         accept_damaged_tail: see `read_log`.
         device: replaces the system calls, for fault injection.
         on_synced: called with the new mark after each sync.
@@ -73,6 +74,7 @@ class DurableDisk:
         node: str,
         *,
         create: bool = False,
+        blank_at: int | None = None,
         accept_damaged_tail: bool = False,
         device: Device | None = None,
         on_synced: Callable[[int], None] = lambda mark: None,
@@ -97,13 +99,16 @@ class DurableDisk:
             files = log_files(directory)
             if files:
                 self._open(files[-1], accept_damaged_tail)
+            elif blank_at is not None:
+                self.mark, self.wiped = blank_at, True
+                self.refusal = f"the disk of {node} was wiped"
             elif create:
                 self._create_file([], mark=0)
             else:
                 raise StorageError(
                     f"{directory} holds no log, and {node} is known in this cluster: it may"
                     " have voted or led before and forgotten it, so it does neither; restore the"
-                    " directory, or give --allow-empty-disk"
+                    f" directory, give {node} a new disk, or give --allow-empty-disk"
                 )
         except BaseException:
             self._release()

@@ -33,7 +33,7 @@ from paxos_engine.storage.disk import DamagedLog, StorageError
 
 FORMAT_VERSION: Final = 1
 
-ADVICE: Final = "leave it down and go on with the others: an older copy lacks what it voted on"
+ADVICE: Final = "leave it down or give it a new disk: an older copy lacks what it voted on"
 """The remedy quoted in error messages about a damaged WAL."""
 
 FILE_MAGIC: Final = b"PAXOSLOG"

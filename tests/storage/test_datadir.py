@@ -74,8 +74,8 @@ def test_a_cluster_json_that_says_nothing_is_a_clear_error(path: Path, text: byt
 
 def test_a_cluster_json_of_a_later_program_is_a_clear_error(path: Path) -> None:
     fields = json.loads((path / "cluster.json").read_text())
-    (path / "cluster.json").write_text(json.dumps({**fields, "format": 3}))
-    with pytest.raises(StorageError, match=r"format 3.*use the later program"):
+    (path / "cluster.json").write_text(json.dumps({**fields, "format": 4}))
+    with pytest.raises(StorageError, match=r"format 4.*use the later program"):
         open_dir(path)
 
 

@@ -1,0 +1,144 @@
+"""Replaces the lost disks of a running cluster, and follows each new one until it is admitted."""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Mapping
+from concurrent.futures import Future
+
+from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.disks import FIRST_DISK, disk_of
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.runtime.disks import Disks
+from paxos_engine.runtime.failures import Failures
+from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.writeoffs import WriteOffs
+
+_log = logging.getLogger(__name__)
+
+
+class NewDisks:
+    """The new disks of one cluster. Any thread may call it.
+
+    Args:
+        nodes: the running nodes, by name.
+        disks: their disks.
+        failures: counts the lost nodes.
+        write_offs: the leaders whose snapshots do not count.
+    """
+
+    def __init__(
+        self,
+        nodes: Mapping[str, RunningNode],
+        disks: Disks,
+        failures: Failures,
+        write_offs: WriteOffs,
+    ) -> None:
+        self._nodes = nodes
+        self._disks = disks
+        self._failures = failures
+        self._write_offs = write_offs
+        self._joining: dict[str, int] = {}  # node -> the number of its disk
+        self._awaited: dict[str, Future[None]] = {}
+        self._is_running = False
+        self._lock = threading.RLock()
+
+    def begin(self) -> None:
+        """Take note of the disks that still wait from an earlier run; before the first turn."""
+        for name, running in self._nodes.items():
+            if running.node.status != "broken" and running.node.is_joining:
+                self._joining[name] = running.node.disk_number
+                self._failures.node_joining(name)
+        self._is_running = True
+
+    def is_joining(self, name: str) -> bool:
+        """Return whether the node has a new disk without a durable admission."""
+        return name in self._joining
+
+    def give(self, name: str) -> Future[None]:
+        """Start a node with a new disk; see `Cluster.new_disk`."""
+        running = self._nodes[name]
+        with self._lock:
+            self._check_give(name)
+            number = self._disks.reserve_number(name, above=self._highest_known(name))
+            disk = self._disks.set_aside(name) if running.status == "broken" else None
+            self._joining[name] = number
+            admitted = self._awaited[name] = Future()
+            admitted.set_running_or_notify_cancel()  # a new disk cannot be taken back
+            self._failures.node_joining(name)
+            running.new_disk(number, disk)
+            self._write_offs.remove(name, f"{name} has a new disk")
+        return admitted
+
+    def after_turn(self, name: str) -> None:
+        """Note an admission once it is durable. Call it on the node's thread."""
+        if name not in self._joining:
+            return
+        node = self._nodes[name].node
+        with self._lock:
+            if self._joining.get(name) != node.disk_number or node.is_joining:
+                return
+            self._failures.node_admitted(name)
+            del self._joining[name]
+            admitted = self._awaited.pop(name, None)
+        if admitted is not None:
+            admitted.set_result(None)
+
+    def on_lost(self, name: str, reason: str) -> None:
+        """End the waits that the loss of a node has made hopeless."""
+        with self._lock:
+            self._joining.pop(name, None)
+            waiting = [*self._awaited]
+        for each in waiting:
+            if obstacle := (reason if each == name else self._failures.why_no_admission()):
+                _log.warning("%s is not admitted: %s", each, obstacle)
+                self._end_wait(each, obstacle)
+
+    def close(self) -> None:
+        """Give no more disks, and end every wait: the cluster has failed or stopped."""
+        with self._lock:
+            self._is_running = False
+            waiting = [*self._awaited]
+        for name in waiting:
+            self._end_wait(name, "the cluster has stopped")
+
+    def _end_wait(self, name: str, reason: str) -> None:
+        # Outside the lock, because it runs the future's callbacks.
+        if (admitted := self._awaited.pop(name, None)) is not None:
+            fatal = self._failures.fatal
+            error = fatal() if fatal else RuntimeError(f"{name} is not admitted: {reason}")
+            admitted.set_exception(error)
+
+    def _check_give(self, name: str) -> None:
+        running = self._nodes[name]
+        if self._failures.fatal is not None:
+            raise ValueError(f"a new disk cannot help any more: {self._failures.fatal()}")
+        if not self._is_running:
+            raise RuntimeError(f"the cluster is not running, so {name} cannot get a new disk")
+        if self.is_joining(name):
+            raise ValueError(f"{name} has a new disk already, which waits to be admitted")
+        if running.status == "broken" and not running.has_failed_disk:
+            raise ValueError(f"a new disk does not help {name}: {running.node.defect}")
+        if running.status != "broken" and not running.is_wiped:
+            raise ValueError(f"{name} is not wiped, so it needs no new disk")
+        obstacle = self._failures.why_no_admission(without=name)
+        if not obstacle and isinstance(running.role, PaxosAcceptor):
+            obstacle = self._why_no_snapshots()
+        if obstacle:
+            raise ValueError(f"a new disk of {name} could not be admitted: {obstacle}")
+
+    def _why_no_snapshots(self) -> str:
+        """Return why a majority of the leaders will never take a snapshot, or "" (rule 6)."""
+        counted = self._write_offs.remaining_without("")
+        broken = [name for name in counted if self._nodes[name].status == "broken"]
+        if not broken or len(counted) - len(broken) > len(counted) // 2:
+            return ""
+        return f"{broken[0]} is broken, so first give it a new disk or write it off"
+
+    def _highest_known(self, name: str) -> int:
+        """Return the highest disk of `name` that any node knows: the manifest may be a backup."""
+        roles = (running.role for running in self._nodes.values())
+        tables = (role.disks for role in roles if isinstance(role, PaxosAcceptor | PaxosLeader))
+        known = max((disk_of(table, name) for table in tables), default=FIRST_DISK)
+        return max(known, self._nodes[name].node.disk_number)
