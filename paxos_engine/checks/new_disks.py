@@ -45,6 +45,7 @@ class _Disk:
 
     seq: int
     admitted_at: int | None = None
+    predates_trace: bool = False
 
 
 class _RangePromise(NamedTuple):
@@ -66,7 +67,8 @@ class _Replacement(NamedTuple):
 class AdmissionCheck(InvariantCheck):
     """Checks that a new disk does nothing before its admission, and what that rests on.
 
-    A disk that was made before the trace began is not checked.
+    A disk that was made before the trace began is checked from the restart that shows it waiting.
+    Its admission is checked only if the prepare comes after that.
 
     Memory: from the first new disk on, one entry per acceptor and prepared number.
 
@@ -93,6 +95,7 @@ class AdmissionCheck(InvariantCheck):
         self._needed = quorums.admission
         self._disks: dict[str, _Disk] = {}
         self._promises: dict[ProposalNumber, list[_RangePromise]] = {}
+        self._prepared: set[ProposalNumber] = set()
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
@@ -100,8 +103,12 @@ class AdmissionCheck(InvariantCheck):
         if type(event) is NewDisk:
             self._disks[entry.node] = _Disk(entry.seq)
             return None
+        if type(event) is Restarted and event.disk:
+            self._disks.setdefault(entry.node, _Disk(entry.seq, predates_trace=True))
         if not self._disks:
             return None
+        if type(event) is Prepared and event.to_instance is None:
+            self._prepared.add(event.number)
         if type(event) is Promised and event.to_instance is None:
             votes = (report.instance for report in event.reported)
             highest = max(event.from_instance - 1, event.compacted, *votes)
@@ -123,6 +130,8 @@ class AdmissionCheck(InvariantCheck):
         return None
 
     def _check_admission(self, entry: Entry, event: Admitted, disk: _Disk) -> Violation | None:
+        if disk.predates_trace and event.number not in self._prepared:
+            return None
         fresh = [each for each in self._promises.get(event.number, ()) if each.seq > disk.seq]
         acceptors = {each.acceptor for each in fresh}
         if len(acceptors) < self._needed:

@@ -228,8 +228,8 @@ class Node:
         """
         if self.status == "broken" and not even_if_broken:
             return
+        forgotten = "its failed disk" if self.status == "broken" else self.forgets(kind)
         self.status, self.defect, self.error = "crashed", "", None
-        forgotten = self.forgets(kind)
         if kind == "wipe":
             try:
                 self.disk.wipe()
@@ -325,9 +325,9 @@ class Node:
             applied, state = role.log.applied_up_to, role.log.state
             newest = role.log.newest()
         reports = _limit_reports(newest) if is_first else ()
-        self._publish(
-            self.name, Restarted(promised, accepted, applied, disk.mark, note, state, reports)
-        )
+        waiting = self.disk_number if is_first and self.is_joining else 0
+        event = Restarted(promised, accepted, applied, disk.mark, note, state, reports, waiting)
+        self._publish(self.name, event)
 
     def break_down(self, reason: str) -> None:
         """Stop permanently and report `reason`: a wrong answer would be worse than none."""

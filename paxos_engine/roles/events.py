@@ -448,7 +448,8 @@ class Restarted(Event, frozen=True):
     `promised` is the highest number promised, `accepted` the number of an acceptor's votes,
     `applied` a leader's last applied instance and `state` its state hash. `mark` counts the records
     ever written. At the start of a trace, `newest` is the tail of the node's log: an acceptor's
-    votes, or a leader's chosen values.
+    votes, or a leader's chosen values. Also only there, `disk` is the number of a new disk that
+    still waits to be admitted.
     """
 
     name: ClassVar[str] = "restarted"
@@ -459,6 +460,7 @@ class Restarted(Event, frozen=True):
     note: str = ""
     state: str = ""
     newest: tuple[AcceptedReport, ...] = ()
+    disk: int = 0
 
 
 class Paused(Event, frozen=True):

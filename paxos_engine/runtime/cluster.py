@@ -17,7 +17,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
 from paxos_engine.node.cycle import Publish
 from paxos_engine.node.inputs import FILL_GAPS, GIVE_UP, Call
-from paxos_engine.node.node import CRASHES, Node, Status
+from paxos_engine.node.node import CRASHES, Status
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged, Violation
@@ -111,8 +111,9 @@ class Cluster:
             self._histories = LeaderLogs(self.leaders, lambda name: self._running[name].role)
             publish_messages = self.trace.publish if self._observers.traces_messages else None
             self._pumps = network.pumps(self.config.coalesce_bytes, publish_messages, self.faults)
-            self._running = {name: self._new_node(name) for name in everyone}
+            self._running: dict[str, RunningNode] = {}
             self._new_disks = NewDisks(self._running, self._disks, self._failures, self._write_offs)
+            self._running.update((name, self._new_node(name)) for name in everyone)
             self._journal_writer = self._new_journal_writer()
             scheduler = TurnScheduler([*self._running.values()], self._protocol)
             self.ui_priority = UiPriority()  # lets a UI pause the nodes briefly
@@ -505,13 +506,6 @@ class Cluster:
         self._end_submissions()
         return self._give_up(now)
 
-    def _node_broke(self, node: Node) -> None:
-        self._failures.node_broke(node)
-        self._new_disks.on_lost(node.name, node.defect)
-
-    def _after_turn(self, name: str) -> None:
-        self._new_disks.after_turn(name)
-
     def _after_leader_turn(self, name: str) -> None:
         self._new_disks.after_turn(name)
         self._histories.notify(name)
@@ -557,7 +551,7 @@ class Cluster:
         return writer
 
     def _new_node(self, name: str) -> RunningNode:
-        after_turn = self._after_leader_turn if name in self.leaders else self._after_turn
+        after_turn = self._after_leader_turn if name in self.leaders else self._new_disks.after_turn
         running = RunningNode(
             self._factory(name),
             self._disks[name],
@@ -571,7 +565,7 @@ class Cluster:
             allow_empty=self.config.allow_empty_disk,
             traces_messages=self._observers.traces_messages,
         )
-        running.on_break = self._node_broke
+        running.on_break = self._new_disks.on_break
         return running
 
     def _factory(self, name: str) -> Callable[[], Role]:

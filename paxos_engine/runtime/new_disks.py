@@ -7,6 +7,7 @@ import threading
 from collections.abc import Mapping
 from concurrent.futures import Future
 
+from paxos_engine.node.node import Node
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.disks import FIRST_DISK, disk_of
 from paxos_engine.roles.leader import PaxosLeader
@@ -47,7 +48,7 @@ class NewDisks:
     def begin(self) -> None:
         """Take note of the disks that still wait from an earlier run; before the first turn."""
         for name, running in self._nodes.items():
-            if running.node.status != "broken" and running.node.is_joining:
+            if running.node.is_joining and running.status != "broken" and not running.is_wiped:
                 self._joining[name] = running.node.disk_number
                 self._failures.node_joining(name)
         self._is_running = True
@@ -85,15 +86,26 @@ class NewDisks:
         if admitted is not None:
             admitted.set_result(None)
 
+    def on_break(self, node: Node) -> None:
+        """Count a node as broken. Call it on the node's thread."""
+        with self._lock:
+            if self._nodes[node.name].awaits_disk:
+                return  # another thread has seen its status first, and has replaced the disk
+            self._failures.node_broke(node)
+            self.on_lost(node.name, node.defect)
+
     def on_lost(self, name: str, reason: str) -> None:
         """End the waits that the loss of a node has made hopeless."""
         with self._lock:
             self._joining.pop(name, None)
-            waiting = [*self._awaited]
-        for each in waiting:
-            if obstacle := (reason if each == name else self._failures.why_no_admission()):
-                _log.warning("%s is not admitted: %s", each, obstacle)
-                self._end_wait(each, obstacle)
+            others = [*self._joining]
+        self._end_wait(name, reason)
+        for other in others:
+            if obstacle := self._failures.why_no_admission():
+                _log.warning("%s is not admitted: %s", other, obstacle)
+                self._end_wait(other, obstacle)
+            elif obstacle := self._why_no_snapshots(other):
+                _log.warning("%s waits to be admitted: %s", other, obstacle)
 
     def close(self) -> None:
         """Give no more disks, and end every wait: the cluster has failed or stopped."""
@@ -104,7 +116,6 @@ class NewDisks:
             self._end_wait(name, "the cluster has stopped")
 
     def _end_wait(self, name: str, reason: str) -> None:
-        # Outside the lock, because it runs the future's callbacks.
         if (admitted := self._awaited.pop(name, None)) is not None:
             fatal = self._failures.fatal
             error = fatal() if fatal else RuntimeError(f"{name} is not admitted: {reason}")
@@ -122,16 +133,16 @@ class NewDisks:
             raise ValueError(f"a new disk does not help {name}: {running.node.defect}")
         if running.status != "broken" and not running.is_wiped:
             raise ValueError(f"{name} is not wiped, so it needs no new disk")
-        obstacle = self._failures.why_no_admission(without=name)
-        if not obstacle and isinstance(running.role, PaxosAcceptor):
-            obstacle = self._why_no_snapshots()
+        obstacle = self._failures.why_no_admission(without=name) or self._why_no_snapshots(name)
         if obstacle:
             raise ValueError(f"a new disk of {name} could not be admitted: {obstacle}")
 
-    def _why_no_snapshots(self) -> str:
-        """Return why a majority of the leaders will never take a snapshot, or "" (rule 6)."""
-        counted = self._write_offs.remaining_without("")
-        broken = [name for name in counted if self._nodes[name].status == "broken"]
+    def _why_no_snapshots(self, name: str) -> str:
+        """Return why an acceptor's admission will lack its snapshots, or "" (rule 6)."""
+        if not isinstance(self._nodes[name].role, PaxosAcceptor):
+            return ""
+        counted = self._write_offs.remaining_without(name)
+        broken = [leader for leader in counted if self._nodes[leader].status == "broken"]
         if not broken or len(counted) - len(broken) > len(counted) // 2:
             return ""
         return f"{broken[0]} is broken, so first give it a new disk or write it off"

@@ -111,7 +111,7 @@ class RunningNode:
         self.on_post: Callable[[], None] = lambda: None  # wakes the loop
         self.on_break: Callable[[Node], None] = lambda node: None  # called once for each breakdown
         self._break_reported = False
-        self._awaits_disk = False  # it is broken, and a new disk is on its way
+        self.awaits_disk = False  # it is broken, and a new disk is on its way
         self._break_lock = threading.Lock()
         self._has_begun = False
         self.yield_to_ui: Callable[[], object] = bool  # called between messages
@@ -156,7 +156,7 @@ class RunningNode:
     def new_disk(self, number: int, replacement: Disk | None = None) -> None:
         """Start a wiped node with disk `number`; a broken one needs a blank `replacement`."""
         with self._break_lock:
-            self.is_wiped, self._awaits_disk = False, replacement is not None
+            self.is_wiped, self.awaits_disk = False, replacement is not None
             change = partial(self._apply_new_disk, number, replacement)
             self._request_status("up", change, when=("crashed", "broken"))
 
@@ -248,7 +248,7 @@ class RunningNode:
         if self.node.status != "broken":
             return
         with self._break_lock:
-            if self._awaits_disk:
+            if self.awaits_disk:
                 return
             self.status = "broken"
             was_reported, self._break_reported = self._break_reported, True
@@ -300,7 +300,7 @@ class RunningNode:
     def _apply_new_disk(self, number: int, replacement: Disk | None) -> None:
         node = self.node
         if replacement is not None:
-            self._awaits_disk = self._break_reported = False
+            self.awaits_disk = self._break_reported = False
             self._actions.clear()
             node.disk = replacement
             node.crash("wipe", even_if_broken=True)

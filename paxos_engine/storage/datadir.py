@@ -40,7 +40,7 @@ from paxos_engine.storage.manifest import (
     read_manifest,
     write_manifest,
 )
-from paxos_engine.storage.wal import SEAL, DurableDisk, log_files, temp_files
+from paxos_engine.storage.wal import SEAL, DurableDisk, log_files, temp_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
 
 
@@ -296,25 +296,30 @@ class DataDir:
                 disk.renew(empty_disk_records(node, disk_of(self._numbers, node)))
             self._notes[node] = EMPTY_NOTE
         else:
+            is_joining = self._check_number(node)
             disk = self._disk(node)
             self._notes[node] = disk.notice
             with _closing_on_error(disk):
-                is_joining = self._check_number(node, disk)
                 self._check_high_water(node, disk)
             if is_joining:
                 self._joining.append(node)
         return disk
 
-    def _check_number(self, node: str, disk: DurableDisk) -> bool:
-        """Return whether the disk waits to be admitted. Raises DamagedLog if it was replaced."""
-        newest = disk_of(self._numbers, node)
-        if newest == FIRST_DISK:
+    def _check_number(self, node: str) -> bool:
+        """Return whether the disk waits to be admitted. Raises DamagedLog if it was replaced.
+
+        It only reads: opening an old copy would remove a newer log that lies beside it.
+        """
+        newest, files = disk_of(self._numbers, node), log_files(self.path / node)
+        if newest == FIRST_DISK or not files:
             return False
-        record = disk_record(disk.records())
+        path = files[-1]
+        log = read_log(path.read_bytes(), str(path), accept_damaged_tail=self._accept_damaged_tail)
+        record = disk_record(unpack_records(log.bodies, path))
         if (found := disk_of(record.disks, node)) < newest:
             raise DamagedLog(
-                f"{disk.directory} holds disk {found} of {node}, which disk {newest} has replaced:"
-                f" put the newest log back, or give {node} a new disk"
+                f"{path} is from disk {found} of {node}, which disk {newest} has replaced:"
+                f" put the newest log in its place, or give {node} a new disk"
             )
         return record.is_joining
 

@@ -47,6 +47,14 @@ def temp_files(directory: Path) -> list[Path]:
     return [path for path in directory.glob("log-*.new") if _TEMP_NAME.fullmatch(path.name)]
 
 
+def unpack_records(bodies: Iterable[bytes | memoryview], path: Path) -> list[Record]:
+    """Decode the frames of the WAL file at `path`. Raises StorageError at an unknown record."""
+    try:
+        return [unpack(body) for body in bodies if body != SEAL]
+    except ValueError as error:
+        raise StorageError(f"{path}: {error}; use the program that wrote it") from error
+
+
 class DurableDisk:
     """The WAL of one node, in its own locked directory.
 
@@ -167,11 +175,7 @@ class DurableDisk:
         except OSError as error:
             raise StorageError(f"{path} cannot be read: {error.strerror or error}") from error
         self._check_unchanged(path, contents)
-        try:
-            bodies = contents.bodies[: self._frames]
-            return [unpack(body) for body in bodies if body != SEAL]
-        except ValueError as error:
-            raise StorageError(f"{path}: {error}; use the program that wrote it") from error
+        return unpack_records(contents.bodies[: self._frames], path)
 
     def power_cut(self) -> None:
         """Simulate a power cut: discard the unsynced records."""

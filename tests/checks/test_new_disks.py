@@ -92,3 +92,12 @@ def test_the_marks_of_a_new_disk_do_not_make_lost_writes_durable(crashes: tuple[
     history.emit("A1", Restarted(None, 0, 0, 1)).emit("A1", Promised(n(2), 1, None, (), 0, 3))
     assert rules([PromiseCheck()], history) == set()
     assert Evidence(ClusterView(), history.entries).lost == {history.entries[0].seq}
+
+
+def test_a_disk_that_waits_at_the_start_of_the_trace_is_checked() -> None:
+    def waiting() -> History:
+        return History().emit("A1", Restarted(n(0), 0, 0, 1, disk=2))
+
+    assert broken(waiting().vote("A1", n(1), 1, X)) == {SILENT}
+    assert broken(admit(waiting().prepare("L1", n(2)).promise("A2", n(2)))) == {FRESH}
+    assert broken(admit(waiting())) == set()  # its promises may be older than the trace

@@ -14,6 +14,7 @@ class DiskStranger(Stranger):
         self.made, self.admitted = {}, {}  # node -> the seq of its disk; the mark of its admission
         self.range_promises = list[Any]()  # (line, the last instance that may hold a vote)
         self.admissions = list[Any]()  # (node, the seq of its disk, number)
+        self.older, self.prepared = set(), set()  # disks that predate the trace; numbers
         self.pages = {}  # message id -> line
 
     def rules(self, e: Any) -> Iterator[tuple[Any, str]]:
@@ -28,14 +29,22 @@ class DiskStranger(Stranger):
             case "new_disk":
                 self.made[name] = e["seq"]
                 self.admitted.pop(name, None)
+                self.older.discard(name)
                 own = [k for k in self.by if k[0] == "prepared" and f"L{k[1][1]}" == name]
                 self.by = {k: v for k, v in self.by.items() if k not in own or k[2]}
+            case "restarted" if e.get("disk") and name not in self.made:
+                self.made[name] = e["seq"]
+                self.older.add(name)
+            case "prepared" if self.made and e["to_instance"] is None:
+                self.prepared.add(tuple(n))
+            case "admitted" if name in self.older and tuple(n) not in self.prepared:
+                self.admitted[name] = e["mark"]
             case "promised" if e["to_instance"] is None:
                 votes = [r["instance"] for r in e["reported"]]
                 self.range_promises.append((e, max(e["from_instance"] - 1, e["compacted"], *votes)))
             case "admitted" if name in self.made:
                 self.admitted[name], since = e["mark"], self.made[name]
-                self.admissions.append((name, since, n))
+                self.admissions += [] if name in self.older else [(name, since, n)]
                 low = [p for p, top in self.range_promises if top <= e["floor"]]
                 fresh = {p["node"] for p in low if p["number"] == n and p["seq"] > since}
                 yield len(fresh) >= max(self.q1, self.q2), "an admission rests on fresh promises"

@@ -18,7 +18,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import fields
 
-from paxos_engine.roles.events import ALL_EVENTS, Entry, Event, Sent
+from paxos_engine.roles.events import ALL_EVENTS, Entry, Event, Restarted, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Prepare, Promise, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.recording.json_schema import decode_usual
@@ -118,6 +118,8 @@ def to_json(entry: Entry) -> dict[str, Any]:
             out[field.key] = field.write(getattr(event.body, field.name))
         if isinstance(event.body, Prepare | Promise) and not event.body.disks:
             del out["disks"]  # as versions without disk tables wrote it
+    elif isinstance(event, Restarted) and not event.disk:
+        del out["disk"]
     return out
 
 

@@ -458,6 +458,8 @@ class ClusterView(HistoryView):
         node.written = node.synced = event.mark
         if node.admitted_at is not None and event.mark < node.admitted_at:
             node.admitted_at, node.compacted = None, 0  # the admission was not synced
+        if event.disk and not node.is_joining:
+            node.new_disk, node.admitted_at = entry, None
 
     def _new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
         self.takeovers.observe(entry)

@@ -63,7 +63,7 @@ class NodeView:
     once_applied: int = 0  # the highest `applied_up_to` before a disk wipe
     status_seen: bool = True  # False while missing events may have changed `status`
     role_seen: bool = True  # False while missing events may have made it primary
-    new_disk: ev.Entry | None = None  # the `NewDisk` entry of its present disk, if it has one
+    new_disk: ev.Entry | None = None  # the first entry of its present disk, if that is new
     admitted_at: int | None = None  # the mark of the record that has admitted that disk
 
     def __post_init__(self) -> None:

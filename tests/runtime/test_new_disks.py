@@ -1,0 +1,217 @@
+"""`Cluster.new_disk`: a node that has lost its disk joins again while the cluster runs."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from paxos_engine import ChosenCommand, Cluster, ClusterConfig, ClusterFailed, judge_trace
+from paxos_engine.roles.events import NewDisk
+from tests.runtime.test_cluster import WAIT_TIMEOUT, until
+from tests.storage.devices import FullDevice
+
+soak = pytest.mark.soak
+
+
+class Counter:
+    """A state machine that counts its commands."""
+
+    def __init__(self) -> None:
+        self.total = 0
+
+    def apply(self, value: str | bytes) -> str:
+        self.total += 1
+        return str(self.total)
+
+    def snapshot(self) -> bytes:
+        return str(self.total).encode()
+
+    def restore(self, snapshot: bytes) -> None:
+        self.total = int(snapshot)
+
+
+def small(**options: Any) -> Cluster:
+    fast = {"acceptors": 3, "election_timeout": 0.2, "heartbeat_every": 0.02}
+    return Cluster(ClusterConfig(**fast | options))
+
+
+def incr(cluster: Cluster) -> int:
+    return int(cluster.submit("incr n").result(WAIT_TIMEOUT).result)
+
+
+def replace(cluster: Cluster, node: str) -> None:
+    """Replace the disk of `node`, and wait until a leader has the history again."""
+    known = max(cluster.applied(leader)[0] for leader in cluster.leaders)
+    cluster.crash(node, "wipe")
+    cluster.new_disk(node).result(WAIT_TIMEOUT)
+    if node in cluster.leaders:
+        until(lambda: cluster.applied(node)[0] >= known)
+
+
+def assert_sound(cluster: Cluster) -> None:
+    assert (cluster.violation, cluster.checked, cluster.failures) == (None, "", ())
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"machine": Counter},
+        pytest.param({"threads": "each"}, marks=soak),
+        pytest.param({"mode": "classic"}, marks=soak),
+        pytest.param({"thrifty": True}, marks=soak),
+        pytest.param({"distinguished": True}, marks=soak),
+        pytest.param({"acceptors": 4, "phase1": 3, "phase2": 2, "leaders": 3}, marks=soak),
+    ],
+    ids=str,
+)
+def test_futures_and_subscriptions_continue_while_every_disk_is_replaced(options) -> None:
+    with small(**options) as cluster:
+        history = cluster.subscribe()
+        for count, node in enumerate(cluster.nodes):
+            assert incr(cluster) == 2 * count + 1
+            assert isinstance(history.get(WAIT_TIMEOUT), ChosenCommand)
+            future = cluster.submit("incr n")
+            replace(cluster, node)
+            assert future.result(WAIT_TIMEOUT).result == str(2 * count + 2)
+            assert history.get(WAIT_TIMEOUT).instance >= future.result().instance
+            assert (cluster.status(node), cluster.written_off) == ("up", ())
+    assert_sound(cluster)
+
+
+def test_wrong_use_is_refused_in_one_line() -> None:
+    cluster = small()
+    with pytest.raises(RuntimeError, match="not running"):
+        cluster.new_disk("A1")
+    with cluster:
+        for name in ("C1", "A9"):
+            with pytest.raises(KeyError, match="there is no node"):
+                cluster.new_disk(name)
+        cluster.crash("A2")
+        for name in ("A1", "A2"):
+            with pytest.raises(ValueError, match="is not wiped"):
+                cluster.new_disk(name)
+        cluster.crash("A1", "wipe")
+        with pytest.raises(ValueError, match="without a new disk"):
+            cluster.recover("A1")
+        admitted = cluster.new_disk("A1")  # it waits for A2
+        assert (cluster.status("A1"), cluster.is_failed("A1")) == ("joining", False)
+        with pytest.raises(ValueError, match="has a new disk already"):
+            cluster.new_disk("A1")
+    with pytest.raises(RuntimeError, match="A1 is not admitted: the cluster has stopped"):
+        admitted.result(0)
+    with pytest.raises(RuntimeError, match="not running"):
+        cluster.new_disk("A1")
+
+
+@pytest.mark.parametrize(
+    ("options", "node", "reason"),
+    [({"acceptors": 2}, "A1", "1 of 2, 2 needed"), ({"leaders": 1}, "L1", "no leader is left")],
+)
+def test_a_disk_that_nobody_could_admit_is_refused(options, node, reason) -> None:
+    with small(**options) as cluster:
+        cluster.crash(node, "wipe")
+        with pytest.raises(ValueError, match=reason):
+            cluster.new_disk(node)
+        assert cluster.status(node) == "crashed"
+
+
+@pytest.mark.parametrize(("lost", "reason"), [("A1", "was wiped"), ("A2", "too few acceptors")])
+def test_a_loss_that_prevents_the_admission_ends_the_wait(lost, reason) -> None:
+    with small() as cluster:
+        cluster.fail("A2")
+        cluster.crash("A1", "wipe")
+        admitted = cluster.new_disk("A1")
+        cluster.crash(lost, "wipe")
+        with pytest.raises(RuntimeError, match=reason):
+            admitted.result(0)
+
+
+def test_a_history_that_is_lost_before_a_new_leader_has_it_fails_the_cluster() -> None:
+    with small() as cluster:
+        incr(cluster)
+        replace(cluster, "A1")  # the acceptors now drop the history
+        until(lambda: all(cluster._running[name].role.compacted for name in cluster.acceptors))
+        cluster._running["L1"].role.learner.receive = lambda *_: []  # L1 serves no history
+        cluster.crash("L2", "wipe")
+        cluster.new_disk("L2").result(WAIT_TIMEOUT)
+        cluster.crash("L1", "wipe")
+        with pytest.raises(ClusterFailed, match="history was lost"):
+            incr(cluster)
+        with pytest.raises(ValueError, match="cannot help any more"):
+            cluster.new_disk("L1")
+
+
+def test_disks_lost_between_runs_are_replaced_and_a_restart_goes_on_joining(tmp_path: Path) -> None:
+    data, record = tmp_path / "data", tmp_path / "run.jsonl"
+    with small(data_dir=data) as cluster:
+        incr(cluster)
+        replace(cluster, "A1")
+        cluster.crash("A1", "wipe")
+        until(lambda: not [*data.glob("A1/log-*")])
+    shutil.rmtree(data / "L2")
+    with small(data_dir=data) as cluster:
+        reader = cluster.trace.reader()
+        with pytest.raises(ValueError, match="L2 is broken, so first"):
+            cluster.new_disk("A1")
+        cluster.new_disk("L2").result(WAIT_TIMEOUT)
+        cluster.fail("A2")
+        cluster.new_disk("A1")
+        until(lambda: [*data.glob("A1/log-????????")])
+        assert cluster.why_down("A1") == ""
+    assert [e.event.disk for e in reader.drain() if type(e.event) is NewDisk] == [2, 3]
+    assert_sound(cluster)
+    cluster = small(data_dir=data, record=record)
+    cluster.fail("A2")
+    with cluster:
+        assert cluster.status("A1") == "joining"
+        cluster.recover("A2")
+        until(lambda: cluster.status("A1") == "up")
+        cluster.fail("A3")
+        assert incr(cluster) == 2
+    assert_sound(cluster)
+    assert judge_trace(record).verdict == "safe"
+
+
+@soak
+def test_a_replaced_disk_no_longer_counts_as_lost(tmp_path: Path) -> None:
+    with small(data_dir=tmp_path) as cluster:
+        for count, node in enumerate(cluster.acceptors):
+            cluster._running[node].disk._device = FullDevice(0)
+            assert incr(cluster) == count + 1
+            until(lambda node=node: cluster.status(node) == "broken")
+            cluster.new_disk(node).result(WAIT_TIMEOUT)
+    assert_sound(cluster)
+
+
+@soak
+@pytest.mark.parametrize("seed", range(2))
+def test_every_real_disk_is_replaced_under_load_on_a_lossy_network(tmp_path: Path, seed) -> None:
+    config = ClusterConfig(data_dir=tmp_path, threads="each", profile="lossy", seed=seed)
+    answers: list[Any] = []
+
+    def again(outcome: Any = None) -> None:
+        if outcome is not None:
+            answers.append(outcome)
+        if is_loaded:
+            cluster.submit_then("incr n", again)
+
+    with Cluster(config) as cluster:
+        is_loaded = True
+        for _ in range(8):
+            again()
+        for node in cluster.nodes:
+            goal = len(answers) + 50
+            until(lambda goal=goal: len(answers) >= goal)
+            replace(cluster, node)
+        is_loaded = False
+        until(lambda: not cluster.unanswered)
+        total = incr(cluster)
+    assert sorted(int(answer.result) for answer in answers) == [*range(1, total)]
+    assert_sound(cluster)
+    with Cluster(config) as cluster:
+        assert incr(cluster) == total + 1
+        until(lambda: cluster.applied("L1") == cluster.applied("L2"))
+    assert_sound(cluster)
