@@ -243,7 +243,8 @@ def test_full_disk_stops_only_that_node_and_reports_why(durable: Cluster, node: 
 
 
 def test_run_command_exits_without_a_traceback_when_disks_fill_up(tmp_path: Path) -> None:
-    program = [sys.executable, "-m", "paxos_tui", "run", "--commands", "2000", "--timeout", "3"]
+    python = [sys.executable, "-B"]  # the limit would truncate the bytecode files that it writes
+    program = [*python, "-m", "paxos_tui", "run", "--commands", "2000", "--timeout", "3"]
     limit = 30_000  # bytes that a file may have: every acceptor's log runs full
 
     def small() -> None:
