@@ -220,6 +220,13 @@ _ALL: Final = (
         Rules(leader=clients.ReadsLocally),
     ),
     WrongRule(
+        "lease-read",
+        "a primary answers a read from its own state while its lease lasts",
+        "a read goes through the log, so no clock has to be right (S27)",
+        "safety",
+        Rules(leader=clients.ReadsUnderALease),
+    ),
+    WrongRule(
         "count-old-promise",
         "a promise still counts after its disk was replaced",
         "a leader drops a promise if another shows a newer disk of its acceptor (S25)",

@@ -21,14 +21,30 @@ class ReadsLocally(PaxosLeader):
     """A primary serves reads from its local state, bypassing the log (S26, S28)."""
 
     def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
-        text = command.value
-        if isinstance(text, str) and text.startswith("get ") and self.state is LeaderState.PRIMARY:
-            result, _ = as_outcome(self.log.machine.apply(text))
-            key = (command.client, command.sequence)
-            effects.send(node, Reply(*key, self.log.applied_up_to, result))
-        else:
-            return super()._on_request(node, command, now, effects)
+        if _answer_read(self, node, command, effects):
+            return False
+        return super()._on_request(node, command, now, effects)
+
+
+class ReadsUnderALease(PaxosLeader):
+    """A primary serves reads from its local state while a quorum has answered recently (S27)."""
+
+    def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
+        if self._heartbeats.has_quorum(now) and _answer_read(self, node, command, effects):
+            return False
+        return super()._on_request(node, command, now, effects)
+
+
+def _answer_read(leader: PaxosLeader, node: str, command: Command, effects: Effects) -> bool:
+    """Let a primary answer a read from its own state; return whether it did."""
+    text = command.value
+    if not (isinstance(text, str) and text.startswith("get ")):
         return False
+    if leader.state is not LeaderState.PRIMARY:
+        return False
+    result, _ = as_outcome(leader.log.machine.apply(text))
+    effects.send(node, Reply(command.client, command.sequence, leader.log.applied_up_to, result))
+    return True
 
 
 class KeepsTheHighestSequence(ReplicatedLog):

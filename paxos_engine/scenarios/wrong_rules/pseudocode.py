@@ -101,6 +101,11 @@ PSEUDOCODE: Final[dict[str, Pseudocode]] = {
         "get the read chosen like a write, and then answer",
         "answer at once from your own copy",
     ),
+    "lease-read": Pseudocode(
+        "primary, when a client asks to read:",
+        "get the read chosen like a write, and then answer",
+        "answer from your own copy if you heard a majority lately",
+    ),
     "count-old-promise": Pseudocode(
         "leader, when a promise shows that an acceptor has a new disk:",
         "drop the promise of its old disk, and ask again",

@@ -14,7 +14,9 @@ BEYOND: Final = {
     "apply-twice": "it needs a client's command in two instances",
     "highest-sequence": "it needs two commands of one session that overtake each other",
     "old-copy": "it needs a disk on which somebody puts back an older copy",
-    "local-read": "it needs a client that reads after a write, and answers",
+    **dict.fromkeys(
+        ("local-read", "lease-read"), "it needs a client that reads after a write, and answers"
+    ),
     **dict.fromkeys(
         ("count-old-promise", "admit-at-once", "no-floor"), "it needs a disk that is replaced"
     ),
