@@ -201,7 +201,7 @@ class LabWorld(ScriptedWorld):
         node = self.node(name)
         leader = node.role
         is_claim = action.kind == "suspect" and node.status == "up"
-        if is_claim and isinstance(leader, SingleInstanceLeader):
+        if is_claim and isinstance(leader, SingleInstanceLeader) and not leader.is_joining:
             if leader.log.knows(INSTANCE):
                 return f"{name} already knows which value is chosen"
             self.cluster.turn(name, [], [leader.claim], self.cluster.clocks[name].local(self.now))

@@ -134,7 +134,7 @@ def event_pattern(text: str) -> EventPattern:
     nodes, words = _take_list(split(text))
     if not words:
         raise PatternError(f'{text!r} is not an event: write for example "A1 accepted instance 3"')
-    event = _EVENTS.get(words[0].lower())
+    event = _EVENTS.get(words[0].lower().replace("-", "_"))
     if event is None:
         raise PatternError(f"there is no event {words[0]!r}{suggestion(words[0], _EVENTS)}")
     rest, message = words[1:], None

@@ -155,9 +155,13 @@ class ScriptedWorld(World):
         node = self.node(name)
         if action.kind == "write off":
             return self._write_off(name)
+        if action.kind == "new disk" and name not in self.cluster.servers:
+            return f"{name} is a client, and has no disk"
         if action.kind in ("suspect", "fill gaps", "snapshot") and node.status == "up":
             if not isinstance(node.role, PaxosLeader):
                 return f"{name} is not a leader"
+            if action.kind == "suspect" and node.role.is_joining:
+                return f"{name} cannot claim until its new disk is admitted"
             if action.kind == "suspect" and node.role.state is not LeaderState.FOLLOWING:
                 return f"{name} is already primary, or in phase 1"
         step_count, old_status = len(self.steps), node.status

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
+from importlib import resources
 
 import pytest
 
@@ -113,6 +114,32 @@ def test_an_impossible_action_ends_the_play_with_its_line() -> None:
     assert "L1 is failed" in play(step("fail L1") + step("fill-gaps L1")).verdict
     assert "C1 is failed" in play(step("fail C1") + step("submit X at L1")).verdict
     assert "no quorum" in play(step("wipe A1") + step("wipe A2")).verdict
+
+
+@pytest.mark.parametrize(
+    ("actions", "reason"),
+    [
+        (["new-disk A1"], "A1 is not wiped, so it needs no new disk"),
+        (["crash A1", "new-disk A1"], "A1 is not wiped, so it needs no new disk"),
+        (["wipe C1", "new-disk C1"], "C1 is a client, and has no disk"),
+        (["wipe L2", "new-disk L2", "claim L2"], "L2 cannot claim until its new disk is admitted"),
+    ],
+)
+def test_an_impossible_action_about_a_new_disk_says_why(actions: list[str], reason: str) -> None:
+    assert play("".join(map(step, actions))).verdict.endswith(f"cannot be played: {reason}")
+
+
+def test_the_action_and_the_event_of_a_new_disk_take_each_others_spelling() -> None:
+    done = play(step("wipe a1") + step("New_Disk a1") + step(when="a1 NEW-DISK disk 2"))
+    assert done.good, done.verdict
+
+
+def test_a_lease_gives_a_stale_read_only_on_a_slow_clock() -> None:
+    text = (resources.files("paxos_engine.scenarios") / "canon/S27.toml").read_text()
+    for rate, is_stale in (("0.5", True), ("1", False)):
+        scenario = parse_scenario(text.replace("clock L2 0.5", f"clock L2 {rate}"), "x.toml")
+        broken = [violation.rule for violation in perform(scenario, wrong=True).violations]
+        assert ("what clients see is linearizable" in broken) == is_stale
 
 
 def test_a_held_message_waits_until_it_is_released_and_later_ones_pass() -> None:
