@@ -20,12 +20,8 @@ from paxos_engine.trace.wording import counted
 
 __all__ = ["SAFETY_RULES", "Finding", "SearchProgress", "break_it"]
 
-SAFETY_RULES: Final = {
-    name: rule
-    for name, rule in WRONG_RULES.items()
-    if rule.breaks == "safety" and not rule.needs_new_disks
-}
-"""The wrong rules that a search can expose. The others only stop progress, or need a new disk."""
+SAFETY_RULES: Final = {name: rule for name, rule in WRONG_RULES.items() if rule.breaks == "safety"}
+"""The wrong rules that a search can expose. The others only stop progress."""
 
 MAX_TRIES: Final = 1_000
 
@@ -124,10 +120,9 @@ def break_it(
             raise LabError("an invariant is broken already: go back before you change the rules")
         note = "An invariant was broken already, so only two chosen values counted."
         progress = replace(progress, stage="looking for two values", note=note)
-    elif rule and WRONG_RULES[rule].needs_new_disks:
-        progress = replace(
-            progress, note="This rule needs a new disk, which the search never tries."
-        )
+    elif _needs_new_disks(rule):
+        note = "This rule needs heartbeats, and enough acceptors to replace the disk of one."
+        progress = replace(progress, note=note)
     elif lab.is_single and rule in BEYOND:
         note = f"One instance may be too little for this rule: {BEYOND[rule]}."
         progress = replace(progress, note=note)
@@ -165,6 +160,11 @@ def _try_branch(
     start: Lab, rng: random.Random, invariant: str, like: tuple[str, ...]
 ) -> Finding | None:
     lab = start.fork()
-    play_random_branch(lab, rng, partial(violation_of, rule=invariant), like)
+    stop = partial(violation_of, rule=invariant)
+    play_random_branch(lab, rng, stop, like, new_disk=_needs_new_disks(lab.wrong_rule))
     violation = violation_of(lab, invariant) or (None if invariant else client_violation(lab))
     return Finding(lab.moves[len(start.moves) :], violation) if violation else None
+
+
+def _needs_new_disks(rule: str) -> bool:
+    return bool(rule) and WRONG_RULES[rule].needs_new_disks

@@ -18,8 +18,10 @@ from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.moves import submit_move
 from paxos_engine.roles import messages as msg
+from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.simulation.cut import LabError
 
 Moves: TypeAlias = Iterator[str]
@@ -34,20 +36,30 @@ RUN_BRIEFLY: Final = "run-on 0.01 s"
 RUN_WITH_RETRIES: Final = "run-on 0.5 s"
 """A plain `run-on` would spend ten virtual seconds in every branch that is stuck."""
 
+MAX_HEARTBEATS: Final = 6
+"""How many heartbeats a branch waits for an admission. With snapshots, one takes four."""
+
 LETTERS: Final = "YZWVUTSRQP"
 
 _ACCEPTS: Final = (msg.Accept, msg.Accepts)
 
 
 def play_random_branch(
-    lab: Lab, rng: random.Random, stop: Callable[[Lab], object], like: Collection[str] = ()
+    lab: Lab,
+    rng: random.Random,
+    stop: Callable[[Lab], object],
+    like: Collection[str] = (),
+    *,
+    new_disk: bool = False,
 ) -> None:
     """Make random moves in `lab`, until the branch ends or `stop` returns a true value.
 
     If `like` holds the moves of an earlier finding, the branch favours the same kinds of faults.
+    With `new_disk`, the branch is built around the replacement of an acceptor's disk.
     """
     verbs = {move.split()[0] for move in like}
-    for move in _RandomBranch(lab, rng, verbs).moves():
+    branch = _NewDiskBranch if new_disk else _RandomBranch
+    for move in branch(lab, rng, verbs).moves():
         with contextlib.suppress(LabError):
             lab.do(move)
         if stop(lab):
@@ -236,3 +248,71 @@ class _RandomBranch:
         role = self._lab.role(leader)
         assert isinstance(role, PaxosLeader)
         return role
+
+
+class _NewDiskBranch(_RandomBranch):
+    """An acceptor votes or promises, loses its disk and is admitted. Then a rival takes over."""
+
+    def moves(self) -> Moves:
+        lab, rng = self._lab, self._rng
+        yield from self._repair()
+        if not lab.primary:
+            yield from self._phase_one(rng.choice(self._leaders))
+        if not (primary := lab.primary):
+            return
+        rival = rng.choice([name for name in self._leaders if name != primary] or [primary])
+        yield from self._phase_two(primary)
+        lost = [name for name in self._acceptors if lab.is_wiped(name) or self._is_joining(name)]
+        acceptor = rng.choice(lost or self._last_voters or self._acceptors)
+        rival_plan = rng.choice(("follows", "claims", "lags"))
+        if rival_plan == "claims":  # only the old disk will know of this number
+            yield f"claim {rival}"
+            yield from self._deliver((msg.Prepare,), rival, acceptor, rival)
+            yield from self._deliver((msg.Promise,), acceptor, rival, rival)
+        elif rival_plan == "lags":
+            yield f"fail {rival}\nwrite-off {rival}"
+        if not lost:
+            yield f"wipe {acceptor}"
+        yield f"new-disk {acceptor}"
+        yield from self._admission(primary, acceptor, hides_compaction=rival_plan == "lags")
+        if rival_plan == "lags":
+            yield f"fail {primary}"
+            yield f"recover {rival}"
+        else:
+            yield from self._phase_two(primary)
+        self._last_voters = [name for name in self._last_voters if name != acceptor]
+        yield f"claim {rival}"
+        yield from self._collect_promises(rival)
+        yield from self._phase_two(rival)
+
+    def _admission(self, primary: str, acceptor: str, hides_compaction: bool) -> Moves:
+        """Deliver what admits the new disk, but no message of the primary's earlier number."""
+        lab, old_number = self._lab, self._role(primary).number
+        for _ in range(MAX_HEARTBEATS):
+            yield f"wait {lab.config.timing.heartbeat_every:f} s"
+            yield from self._deliver_all((msg.Rejoin,))
+            if (number := self._role(primary).number) != old_number:
+                for kinds in ((msg.Prepare,), (msg.Promise,), _ACCEPTS, (msg.Accepted,)):
+                    yield from self._deliver_all(kinds, number)
+            if hides_compaction:  # a heartbeat would tell them that the instances are decided
+                unaware = (name for name in self._acceptors if name not in self._last_voters)
+                yield from (f"cut {primary}->{name}" for name in unaware if name != acceptor)
+                hides_compaction = False
+            yield from self._deliver_all((msg.TakeSnapshot, msg.Admit))
+            if not self._is_joining(acceptor):
+                return
+
+    def _deliver_all(self, kinds: Collection[type], number: ProposalNumber | None = None) -> Moves:
+        """Deliver the held messages of these kinds in one move; with `number`, only its own."""
+        envelopes = [
+            each
+            for each in self._lab.pending()
+            if type(each.message) in kinds
+            and number in (None, getattr(each.message, "number", None))
+        ]
+        if envelopes:
+            yield move_for("deliver", envelopes)
+
+    def _is_joining(self, acceptor: str) -> bool:
+        role = self._lab.role(acceptor)
+        return isinstance(role, PaxosAcceptor) and role.is_joining

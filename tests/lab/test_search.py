@@ -13,7 +13,7 @@ from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
 from tests.work_budget import one_in
 
-QUICK = ("forget-votes", "highest-sequence")
+QUICK = ("forget-votes", "highest-sequence", "admit-at-once")
 
 
 def first_finding(lab, rule):
@@ -56,6 +56,21 @@ def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start,
         break_it(lab)
 
 
+@pytest.mark.soak
+@pytest.mark.parametrize("rule", [r for r in SAFETY_RULES if SAFETY_RULES[r].needs_new_disks])
+def test_a_wrong_rule_about_new_disks_leads_to_two_values(rule):
+    lab = Lab()
+    *_, end = break_it(lab, rule)
+    play(lab, end.two_values)
+
+
+@pytest.mark.parametrize("moves", one_in(2, [["wipe A3"], ["wipe A3", "new-disk A3"]]))
+def test_a_search_replaces_the_disk_that_is_lost_already(moves):
+    lab = Lab()
+    lab.do(*moves)
+    play(lab, first_finding(lab, "admit-at-once"))
+
+
 def test_a_search_continues_from_faults_and_from_a_first_violation():
     lab = Lab()
     lab.do("fail A1,A2", "partition L1", "slow-disks 0.5 s")
@@ -93,6 +108,8 @@ def test_rules_that_the_search_cannot_expose_are_explained():
     with pytest.raises(LabError, match="own-value"):
         break_it(Lab(), "own-valeu")
     assert "in two instances" in next(break_it(Lab.single(), "apply-twice")).summary
+    *_, end = break_it(Lab.single(), "no-floor", max_tries=3)
+    assert "needs heartbeats" in end.summary
 
 
 def test_a_leader_takes_one_snapshot_on_demand():
