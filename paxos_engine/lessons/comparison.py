@@ -9,6 +9,7 @@ from itertools import zip_longest
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.roles import events
+from paxos_engine.roles.messages import Admit
 from paxos_engine.trace.event_text import decision_text
 
 
@@ -102,6 +103,16 @@ def _first_difference(
 def _decisions(entries: Iterable[events.Entry]) -> dict[str, list[str]]:
     by_node: dict[str, list[str]] = {}
     for entry in entries:
-        if text := decision_text(entry.event):
+        if text := decision_text(entry.event) or _admission_text(entry.event):
             by_node.setdefault(entry.node, []).append(text)
     return by_node
+
+
+def _admission_text(event: events.Event) -> str:
+    """Describe what a primary does about a new disk; return "" for any other event."""
+    match event:
+        case events.Sent(body=Admit()):
+            return f"admits {event.to}"
+        case events.Prepared(reason="rejoin"):
+            return f"first runs phase 1 under {event.number}"
+    return ""

@@ -37,6 +37,7 @@ class Feature(StrEnum):
     INSTANCE_TABLE = "instance table"
     SUBMITTING = "submitting"
     FAILURES = "failures"
+    NEW_DISKS = "new disks"
 
 
 @dataclass(frozen=True, slots=True)

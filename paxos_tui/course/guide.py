@@ -40,6 +40,7 @@ TASK_KEYS: Final = (
     Entry("r", "Restart the nodes that are down", Feature.POWER_CUTS),
     Entry("s", "Submit a command", Feature.SUBMITTING),
     Entry("p", "Make the primary fail, or bring it back", Feature.FAILURES),
+    Entry("D", "Wipe the selected node, or give it a new disk", Feature.NEW_DISKS),
     Entry("H", "Show a hint", Feature.MESSAGE_LOG),
     Entry("V", "Watch the solution", Feature.MESSAGE_LOG),
 )
@@ -75,6 +76,9 @@ SIGNS: Final = (
     Entry("◇", "The leader knows a later instance, but not this one", Feature.INSTANCE_TABLE),
     Entry("△", "The node holds another value", Feature.INSTANCE_TABLE),
     Entry("X?", "X has votes, but no majority under one number", Feature.INSTANCE_TABLE),
+    Entry("JOINING", "The node has a new disk, and does not vote yet", Feature.NEW_DISKS),
+    Entry("rejoin", "A request: let my new disk take part", Feature.NEW_DISKS),
+    Entry("admit", "The primary lets a new disk take part", Feature.NEW_DISKS),
 )
 
 

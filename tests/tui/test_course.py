@@ -38,6 +38,7 @@ SOLUTIONS = {
     "same-number": ("T right l > > >", ""),
     "be-the-leader": ("T l . . l . > L T > > >", ""),
     "mystery": ("l l l > T . . . L > . . . L T l l > > >", "L1 proposes Y in #1"),
+    "new-disk": ("n n D . > down . . T . l . > s Y enter >", "L1 first runs phase 1 under 2.L1"),
 }
 """The keys that solve each lesson, and what the right rule then does instead."""
 
@@ -109,7 +110,7 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         await console.keys("V space")
         assert "Solved!" in text(console)
         await console.keys("enter enter")
-        assert "lesson 6 of 16" in console.top()
+        assert "lesson 6 of 17" in console.top()
     assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
 
 
@@ -120,7 +121,7 @@ async def test_the_next_lesson_opens_from_an_explanation() -> None:
         await console.keys("enter")
         await console.until(lambda: console.app.main.why.has_focus)
         await console.keys("J enter")
-        assert "lesson 6 of 16" in console.top()
+        assert "lesson 6 of 17" in console.top()
         assert "Answer with" in text(console)
 
 
@@ -139,7 +140,7 @@ async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
         await console.keys("> >")
         assert "cannot be saved" in console.status()
         await console.keys("U")
-        await console.until(lambda: "1 of 16 done" in painted(console))
+        await console.until(lambda: "1 of 17 done" in painted(console))
 
 
 async def test_a_lecturers_long_text_is_shown_whole_and_as_written(tmp_path: Path) -> None:

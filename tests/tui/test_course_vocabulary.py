@@ -22,7 +22,7 @@ WORDS: Final = (
     *("branch", "tak(e|ing) ?over", "explain", "wrong rule", "client", r"C\d", "command", "submit"),
     *("primary", "backup", "heartbeat", "session", "request", "gap", "no-op", r"from #\d+ on"),
     *("instance table", "timer", "snapshot", "partition", "invariant", "catch.up", "pre-vote"),
-    *("redirect", "decision message", "lab\\b"),
+    *("redirect", "decision message", "lab\\b", "rejoin", "admit", "joining"),
 )
 SIGNS: Final = "●○▷◁▶◀✗▸▼╎★◌□■△◇▫"
 KEYS: Final = {
@@ -56,6 +56,7 @@ DETOURS: Final = {
     "disk": "K > r",
     "log": "down . . . . . .",
     "gap": "p T > > L L .",
+    "new-disk": "n n D . > > down . . n n n",
 }
 """Moves off the main path. Other lessons deliver and lose whatever is marked."""
 

@@ -20,7 +20,7 @@ COURSE = read_course()
 
 def test_the_built_in_course_passes_its_check() -> None:
     code, output, _ = call("learn", "--check")
-    assert (code, output.splitlines()[-1]) == (0, "16 of 16 lessons passed")
+    assert (code, output.splitlines()[-1]) == (0, "17 of 17 lessons passed")
 
 
 def test_no_built_in_lesson_is_solved_by_letting_it_run() -> None:

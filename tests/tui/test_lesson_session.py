@@ -142,7 +142,9 @@ def test_a_feature_is_hidden_until_its_step() -> None:
     first, fifth = COURSE.find("1"), COURSE.find("5")
     assert COURSE.hidden_at(first, 1) == set(Feature)
     assert COURSE.hidden_at(fifth, 2) - COURSE.hidden_at(fifth, 3) == {Feature.BRANCHES}
-    assert not COURSE.hidden_at(COURSE.lessons[-1], 0)
+    last = COURSE.lessons[-1]
+    assert COURSE.hidden_at(last, 0) == {Feature.NEW_DISKS}
+    assert not COURSE.hidden_at(last, last.puzzle.after)
 
 
 def test_a_violation_in_another_instance_does_not_meet_the_goal() -> None:
@@ -176,6 +178,25 @@ def test_a_violation_in_another_instance_does_not_meet_the_goal() -> None:
 def test_an_aside_is_withdrawn_once_it_is_untrue(name: str, dead_end: str, way_out: str) -> None:
     assert "Go back" in COURSE.find(name).aside(attempt(name, dead_end))
     assert not COURSE.find(name).aside(attempt(name, f"{dead_end}; {way_out}"))
+
+
+ADMITTED = "new-disk A1; wait; deliver rejoin A1->L1; deliver admit L1->A1"
+TAKEOVER = "claim L2; deliver prepare L2->*; deliver promise *->L2"
+
+
+@pytest.mark.parametrize(
+    ("moves", "reason"),
+    [
+        ("wipe L1", "wiped another node"),
+        ("new-disk A1; wipe A1", "wiped A1 again"),
+        ("new-disk A1; wait; deliver accept L1->*; deliver accepted *->*", "will skip it"),
+        (f"{ADMITTED}; deliver accept L1->*; {TAKEOVER}", "L2 has heard of X"),
+        (f"{ADMITTED}; {TAKEOVER}; deliver accept L1->*", "get X chosen first"),
+        (f"{ADMITTED}; {TAKEOVER}; submit Y at L2; deliver accept L2->*", "needs a second vote"),
+    ],
+)
+def test_a_wrong_attempt_with_the_new_disk_gets_its_reason(moves: str, reason: str) -> None:
+    assert reason in COURSE.find("new-disk").aside(attempt("new-disk", moves))
 
 
 def test_the_node_state_follows_both_instances_of_a_task() -> None:

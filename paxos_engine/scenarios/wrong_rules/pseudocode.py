@@ -114,7 +114,7 @@ PSEUDOCODE: Final[dict[str, Pseudocode]] = {
     "admit-at-once": Pseudocode(
         "primary, when a new disk asks to rejoin:",
         "run phase 1 under a new number, and then admit it",
-        "admit it at once, for all that is not known as chosen",
+        "admit it at once; it skips only what is known as chosen",
     ),
     "no-floor": Pseudocode(
         "acceptor with a new disk, when asked about earlier instances:",
