@@ -217,3 +217,11 @@ async def test_a_speed_key_claims_no_playback_while_paused_or_in_the_present() -
             console.last_message()
             == "The present runs in real time. The past will play at 0.25x speed."
         )
+
+
+async def test_a_line_about_the_last_event_is_shown_with_the_answer_on_24_lines() -> None:
+    run = story("S25")
+    async with open_run(run, (80, 24)) as console:
+        await console.press("end")
+        expected = f"{run.narration.lines[-1].text} The answer: {run.scenario.answer}"
+        await console.until(lambda: expected in " ".join(console.narration().split()))

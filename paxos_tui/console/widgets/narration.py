@@ -22,11 +22,11 @@ MAX_LINES: Final = 8
 """The pane's height at the end, when the answer is shown too."""
 
 COMPACT_LINES: Final = 6
-"""The height at the end on a 24-line screen, which fits only the answer."""
+"""The height at the end on a 24-line screen, if only the answer is shown."""
 
 STANDARD_SCREEN: Final = 24
 TALL_SCREEN: Final = 30
-"""Minimum screen height for using `MAX_LINES`."""
+"""Minimum screen height for always showing the last line beside the answer."""
 
 
 class NarrationPane(Drawn):
@@ -51,12 +51,15 @@ class NarrationPane(Drawn):
         paint, outcome = "strong", ""
         if is_over:
             height, answer = self.screen.size.height, f"The answer: {story.scenario.answer}"
-            if STANDARD_SCREEN <= height < TALL_SCREEN:
+            # A line about the last event cannot be read at any earlier moment.
+            is_new = story.narration.at(timeline.seq - 1) < at
+            fits = len(wrap_prose(f"{text} {answer}", width, MAX_LINES)) <= MAX_LINES - 2
+            if STANDARD_SCREEN <= height < TALL_SCREEN and not (is_new and fits):
                 text, max_lines = answer, COMPACT_LINES
             else:
                 text, max_lines = (
                     f"{text} {answer}",
-                    MAX_LINES if height >= TALL_SCREEN else DEFAULT_LINES,
+                    MAX_LINES if height >= STANDARD_SCREEN else DEFAULT_LINES,
                 )
             outcome = f"{story.outcome} Press i for more."
             if cell_len(outcome) > width:
