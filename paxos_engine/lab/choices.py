@@ -9,6 +9,7 @@ from typing import Final
 from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, topic_of
 from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles import messages as msg
+from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.messages import KINDS, Envelope
 from paxos_engine.roles.values import Value
 from paxos_engine.scenarios.actions import PassTime
@@ -125,6 +126,8 @@ def _details(held: Sequence[Pending]) -> str:
     match body:
         case msg.Accept():
             return f"{instances} {short_value(body.value)} {body.number}"
+        case msg.Prepare() if body.disks:
+            return f"{body.number} for {describe_table(body.disks)}"
         case msg.Prepare():
             return f"{instances} {body.number}" if body.last else str(body.number)
         case msg.Promise():
@@ -135,6 +138,10 @@ def _details(held: Sequence[Pending]) -> str:
             return short_value(body.command)
         case msg.Requests():
             return f"{len(body.commands)} commands"
+        case msg.Rejoin():
+            return f"with disk {body.disk}"
+        case msg.TakeSnapshot():
+            return f"up to #{body.up_to}"
         case msg.Redirect():
             return f"to {body.primary}" if body.primary else "(no primary known)"
     return f"{instances} {getattr(body, 'number', '')}".strip()

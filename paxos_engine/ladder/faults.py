@@ -42,20 +42,27 @@ class FaultRows:
     def on_node_up(self, entry: ev.Entry, event: ev.Event) -> None:
         """Add a row for a node that is back."""
         self._update_fault_state(down=self._table.fault_state.down - {entry.node})
-        self._table.add_event_row(entry, "is back")
+        last = self._table.last
+        is_new = last is not None and (last.what, last.node) == ("gets a new disk", entry.node)
+        why = "joining, so it does not count yet" if is_new else ""
+        self._table.add_event_row(entry, "is back", why=why)
 
     def on_new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
         """Add a row for a node that gets a new disk."""
-        self._table.add_event_row(entry, "gets a new disk", why="it waits to be admitted")
+        self._table.add_event_row(entry, "gets a new disk", why=f"disk {event.disk}, empty")
 
     def on_admitted(self, entry: ev.Entry, event: ev.Admitted) -> None:
         """Add a row for a new disk that counts from now on."""
-        self._table.add_event_row(entry, "is admitted", why=f"under {event.number}")
+        why = f"under {event.number}"
+        header = self._table.header
+        if event.floor and header is not None and entry.node in header.acceptors:
+            why += f", compacted up to #{event.floor}"
+        self._table.add_event_row(entry, "is admitted", why=why)
 
     def on_promise_dropped(self, entry: ev.Entry, event: ev.PromiseDropped) -> None:
         """Add a row for a leader that drops the promise of a replaced disk."""
-        why = f"{event.acceptor} has a new disk"
-        self._table.add_event_row(entry, "drops a promise", why=why)
+        why = f"old disk, replaced by disk {event.disk}"
+        self._table.add_event_row(entry, f"drops {event.acceptor}'s promise", why=why)
 
     def on_faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
         """Add a row that describes a change of the network."""

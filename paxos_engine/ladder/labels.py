@@ -26,9 +26,10 @@ from paxos_engine.ladder.reply_labels import (
     promise_label,
     report_parts,
 )
-from paxos_engine.ladder.rounds import RESPONSE_KINDS, requested_keys
+from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, RESPONSE_KINDS, requested_keys
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
-from paxos_engine.roles.messages import Prepare, PreVoteReply, Redirect
+from paxos_engine.roles.disks import describe_table
+from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
 from paxos_engine.trace.event_text import LOSSES
 from paxos_engine.trace.wording import counted
 
@@ -80,6 +81,8 @@ def _content(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
             return _pre_vote_reply(row, messages)
         case "redirect":
             return _redirect(row, messages)
+        case "rejoin" | "take-snapshot" | "admit":
+            return _admission(row, messages)
     return _other(row)
 
 
@@ -185,11 +188,35 @@ def _arrival(row: Row, messages: list[RowMessage], brevity: Brevity) -> Iterator
 def _prepare(row: Row) -> Iterator[LabelPart]:
     yield LabelPart("prepare", "what")
     yield LabelPart(str(row.number), "number")
-    if row.single:
+    body = row.letters[0].body
+    if isinstance(body, Prepare) and body.disks:
+        names = format_nodes(node for node, _ in body.disks)
+        yield LabelPart(f"for {describe_table(body.disks)}", "count", f"for {names}")
+        if row.quorum:
+            needs = f"needs {counted(row.quorum, 'promise')}"
+            yield LabelPart(needs, "why", f"needs {row.quorum}")
+    elif row.single:
         yield LabelPart("asks what was accepted", "why", "")
-    elif isinstance(body := row.letters[0].body, Prepare):
+    elif isinstance(body, Prepare):
         asked = format_range(body.cursor, body.last)
         yield LabelPart(f"asks what was accepted {asked}", "why", asked.replace("in ", "for "))
+
+
+def _admission(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
+    """Label the messages that a waiting disk causes with every heartbeat."""
+    yield LabelPart(row.what, "what")
+    match row.letters[0].body:
+        case Rejoin(disk):
+            yield LabelPart(f"with disk {disk}", "count", f"disk {disk}")
+        case TakeSnapshot(up_to):
+            yield LabelPart(f"up to #{up_to}", "number", f"#{up_to}")
+        case Admit(number, floor):
+            yield LabelPart(str(number), "number")
+            if row.letters[0].to.startswith("A"):  # a leader has no use for the floor
+                yield LabelPart(f"floor #{floor}", "count")
+    if (tries := _tries(messages)) > 1:
+        more = "+" if len(messages) >= MAX_MESSAGES_PER_ROW else ""
+        yield LabelPart(f"{tries}{more} times", "why", f"{tries}x{more}")
 
 
 def _lost(links: list[RowMessage], at: int) -> Iterator[LabelPart]:

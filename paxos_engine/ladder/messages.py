@@ -17,6 +17,7 @@ from paxos_engine.ladder.merging import RowMerger
 from paxos_engine.ladder.reasons import ProposalReasons
 from paxos_engine.ladder.rounds import (
     MAX_MESSAGE_GAP,
+    REPEATED_KINDS,
     RESPONSE_KINDS,
     Round,
     instances_of,
@@ -35,6 +36,7 @@ from paxos_engine.roles.messages import (
     Heartbeat,
     HeartbeatReply,
     Message,
+    Prepare,
     Promise,
     Redirect,
     Replies,
@@ -139,7 +141,7 @@ class MessageRows:
         # An answer or a retry that could only arrive late begins a new row; a broadcast goes on.
         nodes = (
             {message.sender, message.to}
-            if row.what in RESPONSE_KINDS or row.again
+            if row.what in RESPONSE_KINDS or row.what in REPEATED_KINDS or row.again
             else {message.sender}
         )
         if row.what == "accepted":
@@ -164,6 +166,8 @@ class MessageRows:
         match body:
             case Accept(number=number, instance=instance) | Accepts(number=number, first=instance):
                 row.why, row.wrong = self._reasons.get(number, instance)
+            case Prepare(disks=disks) if disks and self._table.header is not None:
+                row.quorum = max(self._table.header.quorum)
             case Reply() as reply:
                 row.seconds = self._clients.slow_latency(reply, row.t)
             case Replies(replies=replies):
@@ -199,6 +203,8 @@ class MessageRows:
         row = self._table.open.get(seq)
         if row is None:
             return True
+        if row.what in REPEATED_KINDS and _has_arrived_before(row, message):
+            return False  # one more of the same tells nothing new
         scripted = message.why == "hold" or (bool(message.why) and not self._table.merges_rows)
         return self._table.open.is_late(
             row, message, now, held=scripted or now >= message.t + SLOW_REPLY_SECONDS
@@ -248,3 +254,7 @@ class MessageRows:
             else:
                 message.why, message.delayed = event.by, message.delayed or entry.seq
             self._table.version += 1
+
+
+def _has_arrived_before(row: Row, message: RowMessage) -> bool:
+    return any(each.to == message.to and each.fate == "delivered" for each in row.letters)

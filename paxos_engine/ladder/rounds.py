@@ -14,6 +14,7 @@ from paxos_engine.roles.messages import (
     Accept,
     Accepted,
     Accepts,
+    Admit,
     CatchUpReply,
     CatchUpRequest,
     Compacted,
@@ -24,12 +25,14 @@ from paxos_engine.roles.messages import (
     PreVoteReply,
     Promise,
     Redirect,
+    Rejoin,
     Replies,
     Reply,
     Request,
     Requests,
     SnapshotChunk,
     SnapshotRequest,
+    TakeSnapshot,
 )
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.value_text import words
@@ -55,6 +58,9 @@ ROW_KINDS: Final[dict[type[Message], str]] = {
 
 RESPONSE_KINDS: Final = frozenset({"promise", "accepted", "nack", "compacted", "pre-vote-reply"})
 """The row kinds in which the responses of several nodes to one request share a row."""
+
+REPEATED_KINDS: Final = frozenset({"rejoin", "take-snapshot", "admit"})
+"""The row kinds that are sent again with every heartbeat, for as long as a new disk waits."""
 
 _Links: TypeAlias = frozenset[tuple[str, str]]
 
@@ -88,8 +94,15 @@ def topic_of(message: RowMessage) -> Hashable:
         case PreVoteReply():
             key = (message.to, body.number)
         case _:
-            key = getattr(body, "number", None)
+            key = _other_key(message)
     return (kind, key) if ROW_KINDS[kind] in RESPONSE_KINDS else (kind, key, message.sender)
+
+
+def _other_key(message: RowMessage) -> Hashable:
+    body = message.body
+    if isinstance(body, Rejoin | Admit):
+        return message.to, body
+    return body.up_to if isinstance(body, TakeSnapshot) else getattr(body, "number", None)
 
 
 @lru_cache(1_024)  # thousands of rounds share the same few sets
@@ -122,7 +135,7 @@ class Round(Struct, frozen=True, gc=False):
             return False
         if {message.sender, message.to} & (row.setting.down - fault_state.down):
             return False
-        if row.what == "snapshot":
+        if row.what == "snapshot" or row.what in REPEATED_KINDS:
             return True
         if isinstance(message.body, Redirect):
             return is_last or row.again  # otherwise it may result from later rows

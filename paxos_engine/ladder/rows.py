@@ -129,7 +129,8 @@ class Row:
         active: the nodes that send, receive or act in this row.
         kind: the kind of its messages, which differs from `what` in an arrival.
         sent: for an arrival, the entry by which its first message left.
-        quorum: for votes, how many choose a value; 0 if unknown.
+        quorum: for votes, how many choose a value; for a prepare, how many promises admit its new
+            disk. It is 0 if unknown.
         single: whether it belongs to the textbook case, which has no ranges of instances.
     """
 

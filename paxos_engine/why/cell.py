@@ -9,6 +9,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.view.matrix import Cell, CellState
 from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.why.admission import admission_reasons, joining_reason
 from paxos_engine.why.broken_rules import broken_promise, refused_wrongly
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
@@ -66,7 +67,7 @@ def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]
         yield _vote_outcome(evidence, instance, cell.number, cell.value)
     accepted = cell.number if cell.value is not None else None
     promised = evidence.promised_by(node.name, instance)
-    if node.standing != "wiped" and not node.is_joining and promised > (accepted or ZERO):
+    if not node.has_lost_its_disk and promised > (accepted or ZERO):
         yield _broken_promise(evidence, node.name, instance) or because(
             "promised there", number=promised
         )
@@ -96,8 +97,10 @@ def _why_no_vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[
     refused = [(entry, event) for entry, event in refusals if entry.node == node.name]
     if node.status != "up":
         yield because("was away", [node.changed], node=node.name, standing=node.standing)
-    elif node.is_joining and node.new_disk is not None:
-        yield because("joining", [node.new_disk], node=node.name, t=node.new_disk.t)
+    elif node.is_joining:
+        yield joining_reason(node)
+    elif instance <= node.floor:
+        yield from admission_reasons(node)
     elif instance <= node.compacted:
         yield because("dropped there", last=node.compacted)
     elif lost := _accepted(evidence, node.name, instance):
@@ -151,8 +154,9 @@ def _learned(evidence: Evidence, node: NodeView, instance: int, cell: Cell) -> R
     """Explain how a leader learned the value, or that it did so wrongly."""
     value = cell.value
     fields = {"node": node.name, "value": value, "instance": instance}
+    since = evidence.disk_since(node.name)
     for entry, event in reversed([*evidence.about(instance, ev.Learned)]):
-        if (entry.node, event.value) != (node.name, value):
+        if (entry.node, event.value) != (node.name, value) or entry.seq < since:
             continue
         if wrong := learned_wrongly(evidence, entry, event):
             return wrong

@@ -11,6 +11,7 @@ from paxos_engine.roles import messages as msg
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import instance_of
 from paxos_engine.trace.wording import counted
+from paxos_engine.why.admission import explain_step
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
@@ -32,7 +33,7 @@ def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
         evidence: the run up to the moment that is asked about; the event is part of it.
         entry: the event.
     """
-    found = _of_event(evidence, entry)
+    found = explain_step(evidence, entry) or _of_event(evidence, entry)
     if found is not None:
         return found
     if entry.node in evidence.view.nodes and evidence.view.nodes[entry.node].role != "client":
@@ -93,7 +94,7 @@ def _of_message(
             return _redirect(evidence, entry, (client, sequence), primary)
         case msg.Prepare(_, first, last) | msg.Promise(_, first, last) if last is not None:
             return explain_instance(evidence, first)
-        case msg.Prepare(number) | msg.Promise(number) | msg.Admit(number):
+        case msg.Prepare(number) | msg.Promise(number):
             return explain_takeover(evidence, number)
         case msg.Request() | msg.Requests():
             first_command = body.commands[0]

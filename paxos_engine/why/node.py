@@ -9,6 +9,12 @@ from paxos_engine.roles.values import MAX_INSTANCE, ZERO
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.trace.wording import counted
+from paxos_engine.why.admission import (
+    admission_reasons,
+    explain_joining,
+    explain_wiped,
+    joining_reason,
+)
 from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.heard import promises_heard, unheard_promises
@@ -35,14 +41,15 @@ def explain_node(evidence: Evidence, name: str) -> Explanation:
     node = evidence.view.nodes[name]
     if unseen := unseen_node(node):
         return Explanation(unseen)
+    if node.standing == "wiped":
+        return explain_wiped(evidence, _unavailable(node), node)
     if node.status != "up":
-        return Explanation(_unavailable(node))
-    if node.is_joining and node.new_disk is not None:
-        return Explanation(because("joining", [node.new_disk], node=name, t=node.new_disk.t))
-    if node.role == "acceptor":
-        return Explanation(_acceptor_status(evidence, node), (*_disk(evidence, node),))
-    reasons = [*_leader(evidence, node)]
-    return Explanation(reasons[0], (*reasons[1:], *_disk(evidence, node)))
+        return Explanation(_unavailable(node), (joining_reason(node),) if node.is_joining else ())
+    if node.is_joining:
+        return explain_joining(evidence, node)
+    is_acceptor = node.role == "acceptor"
+    title, *reasons = [_acceptor_status(evidence, node)] if is_acceptor else _leader(evidence, node)
+    return Explanation(title, (*reasons, *admission_reasons(node), *_disk(evidence, node)))
 
 
 def _unavailable(node: NodeView) -> Reason:

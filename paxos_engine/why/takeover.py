@@ -8,6 +8,7 @@ from itertools import islice
 from typing import TypeAlias
 
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.view.takeovers import Takeover
@@ -54,8 +55,15 @@ def explain_takeover(evidence: Evidence, number: ProposalNumber) -> Explanation 
         )
     title = _title(evidence, takeover)
     return Explanation(
-        title, (because("what a promise is"), *_describe_promises(evidence, takeover))
+        title, (_purpose(evidence, takeover), *_describe_promises(evidence, takeover))
     )
+
+
+def _purpose(evidence: Evidence, takeover: Takeover) -> Reason:
+    if not takeover.admits_a_disk:
+        return because("what a promise is")
+    disk = describe_table(takeover.admits) or "a new disk"
+    return because("admitting phase", disk=disk, needed=promises_needed(evidence, takeover))
 
 
 def _title(evidence: Evidence, takeover: Takeover) -> Reason:
@@ -116,11 +124,16 @@ def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reaso
     heard = promises_heard(evidence, takeover)
     found = [*_conclusions(evidence, takeover, heard)]
     yield count_promises(evidence, takeover, heard)
+    room = MAX_DETAILS - len(found)
     for entry in takeover.dropped[-1:]:
         assert isinstance(entry.event, ev.PromiseDropped)
         yield because("promise dropped", [entry], leader=entry.node, acceptor=entry.event.acceptor)
-    yield from found
-    yield from islice(unheard_promises(evidence, takeover, heard), max(0, MAX_DETAILS - len(found)))
+        room -= 1
+        if room > 0:
+            yield because("why dropped")
+            room -= 1
+    yield from found[: MAX_DETAILS - bool(takeover.dropped)]
+    yield from islice(unheard_promises(evidence, takeover, heard), max(0, room))
 
 
 def _conclusions(evidence: Evidence, takeover: Takeover, heard: Heard) -> Iterator[Reason]:

@@ -56,6 +56,8 @@ def unseen_node(node: NodeView) -> Reason | None:
         return because("status unseen", node=node.name)
     if node.status != "up":
         return because("failure unseen", node=node.name) if node.changed is None else None
-    if node.phase == UNSEEN:
+    if not node.admission_seen:
+        return because("admission unseen", node=node.name)
+    if node.phase == UNSEEN and not node.is_joining:
         return because("role unseen", node=node.name)
     return None

@@ -93,7 +93,7 @@ def recovery_remedy(nodes: Iterable[NodeView], count: int) -> tuple[str, ...] | 
 
 
 def _can_recover(node: NodeView) -> bool:
-    return node.status != "broken" and node.standing != "wiped" and not node.is_joining
+    return node.status != "broken" and not node.has_lost_its_disk
 
 
 def few_acceptors(wait: WaitContext) -> Cause | None:
@@ -108,11 +108,25 @@ def few_acceptors(wait: WaitContext) -> Cause | None:
     reason = because(
         "few acceptors", _status_entries(unavailable), count=count, total=total, needed=enough
     )
-    more = [*_status_reasons(unavailable)]
+    more = [*status_reasons(unavailable)]
     if leader is not None:
         reached = tuple(node.name for node in wait.reachability.acceptors(leader))
         more.append(because("reaches", leader=leader.name, acceptors=reached))
-    return Cause(reason, recovery_remedy(unavailable, enough - count), (*more,))
+    return Cause(reason, _remedy_or_admission(view, unavailable, enough - count), (*more,))
+
+
+def _remedy_or_admission(
+    view: ClusterView, nodes: list[NodeView], count: int
+) -> tuple[str, ...] | None:
+    """Return how to get `count` of `nodes` back, also by an admission that is under way."""
+    if remedy := recovery_remedy(nodes, count):
+        return remedy
+    from paxos_engine.why import admission_causes as causes  # noqa: PLC0415 - it imports this
+
+    for node in nodes:
+        if node.is_joining and node.status == "up" and not causes.never_admitted(view, node):
+            return causes.admission_cause(view, node).remedy
+    return None
 
 
 def no_leader(wait: WaitContext) -> Cause | None:
@@ -120,8 +134,9 @@ def no_leader(wait: WaitContext) -> Cause | None:
     if wait.up:
         return None
     leaders = sorted(wait.view.leaders, key=lambda node: -node.applied_up_to)
-    reason = because("no leader", _status_entries(leaders))
-    return Cause(reason, recovery_remedy(leaders, 1), (*_status_reasons(leaders),))
+    kind = "no admitted leader" if any(node.status == "up" for node in leaders) else "no leader"
+    reason = because(kind, _status_entries(leaders))
+    return Cause(reason, _remedy_or_admission(wait.view, leaders, 1), (*status_reasons(leaders),))
 
 
 def full_logs(wait: WaitContext) -> Cause | None:
@@ -163,7 +178,7 @@ def lost_history(wait: WaitContext) -> Cause | None:
     if wait.leader is not None:
         return None
     dropped = max((node.compacted for node in wait.view.acceptors), default=0)
-    holders = [node for node in wait.up if node.applied_up_to >= dropped]
+    holders = [n for n in wait.view.leaders if n.status == "up" and n.applied_up_to >= dropped]
     if any(
         wait.reachability.connected(node.name, other.name)
         for node in wait.candidates
@@ -188,7 +203,7 @@ def lost_history(wait: WaitContext) -> Cause | None:
     return Cause(reason, remedy)
 
 
-def _status_reasons(nodes: Iterable[NodeView]) -> Iterator[Reason]:
+def status_reasons(nodes: Iterable[NodeView]) -> Iterator[Reason]:
     """Yield one sentence per status, naming the unavailable nodes that have it."""
     found: dict[str, list[NodeView]] = {}
     for node in nodes:

@@ -12,7 +12,7 @@ from paxos_tui.activity.intervals import Mark, MarkKind
 
 FAULT_EVENTS: Final = (
     *(ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted),
-    *(ev.FaultsChanged, ev.BecamePrimary, ev.Yielded),
+    *(ev.FaultsChanged, ev.BecamePrimary, ev.Yielded, ev.NewDisk, ev.Admitted),
 )
 
 _DOWN_WORDS: Final = {
@@ -37,6 +37,7 @@ class FaultTracker:
         self._nodes = (*header.leaders, *header.acceptors)
         self._plan: dict[str, Any] = header.faults
         self._down: dict[str, float] = {}  # node -> since when
+        self._joining: set[str] = set()  # nodes whose new disks do not count yet
         self._has_yielded = False
         self._has_missed_events = False
         self._misdirected: tuple[float, str] | None = None  # the last retry to a failed leader
@@ -45,6 +46,7 @@ class FaultTracker:
         """Forget what missing events may have changed."""
         self.primary, self._has_missed_events = "", True
         self._down.clear()
+        self._joining.clear()
 
     def apply(self, entry: ev.Entry, t: float) -> Mark | None:
         """Apply one of `FAULT_EVENTS`, and return its mark if it changes anything."""
@@ -60,8 +62,13 @@ class FaultTracker:
                 was_down = self._down.pop(node, None) is not None
                 is_restart = isinstance(event, ev.Restarted)  # nodes also report their first start
                 self._has_yielded |= is_restart and node == self.primary
-                if was_down or not is_restart:
+                if (was_down or not is_restart) and node not in self._joining:
                     return Mark(t, "recovery", node, f"{node} is back")
+            case ev.NewDisk():
+                self._joining.add(node)
+            case ev.Admitted():
+                self._joining.discard(node)
+                return Mark(t, "recovery", node, f"{node} is admitted with a new disk")
             case ev.BecamePrimary() if node != self.primary or self._has_yielded:
                 self.primary, self._has_yielded = node, False
                 return Mark(t, "takeover", node, f"{node} leads")
@@ -88,15 +95,20 @@ class FaultTracker:
         """Return a sentence for each fault that can keep commands from being answered now."""
         header, found = self._header, []
         down = [name for name in header.acceptors if name in self._down]
+        joining = [name for name in header.acceptors if name in self._joining - {*down}]
         has_primary = self.primary and self.primary not in self._down and not self._has_yielded
         needed = header.quorum[1] if has_primary else max(header.quorum)
-        if (up := len(header.acceptors) - len(down)) < needed:
+        if (up := len(header.acceptors) - len(down) - len(joining)) < needed:
+            groups = (("down", down), ("joining", joining))
+            missing = ", ".join(f"{listed(names)} {state}" for state, names in groups if names)
             found.append(
                 f"There was no quorum: {up} of {len(header.acceptors)} acceptors up,"
-                f" {needed} needed ({listed(down)} down)."
+                f" {needed} needed ({missing})."
             )
         if all(name in self._down for name in header.leaders):
             found.append("Every leader was down.")
+        elif all(name in self._down or name in self._joining for name in header.leaders):
+            found.append("Every leader was down or joining.")
         elif self.primary in self._down:
             since = self._down[self.primary]
             found.append(f"The primary, {self.primary}, went down at {since:,.3f} s.")

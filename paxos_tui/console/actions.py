@@ -82,7 +82,7 @@ _NODES: Final = (
     ),
     Action(
         *("nodes.crash", "D", "D", "wipe disk"),
-        "Wipe the disk of the selected node for good; you have to type yes",
+        "Wipe the disk of the selected node, if you type yes; again: give it a new disk",
         ("wipe",),
     ),
     Action(
@@ -253,7 +253,13 @@ _COURSE: Final = (
 ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LAB, *_COURSE, *_DISPLAY)
 """All actions, in the order of the help screen."""
 
+NEW_DISK: Final = Action(
+    *("nodes.new_disk", "", "", "new disk"),
+    "Replace the lost disk of the selected node, so that it can rejoin; D does the same",
+)
+
 PALETTE_ACTIONS: Final = (
+    NEW_DISK,
     Action(
         *("network.make_gap", "", "", "make a gap: value found"),
         "Let one acceptor accept X, get Y chosen after it, and fail the primary",

@@ -203,7 +203,7 @@ def view_fingerprint(view: ClusterView) -> object:
     nodes = [
         (
             *(node.standing, node.status_reason, node.phase, node.number, node.is_primary),
-            *(node.applied_up_to, node.fetched, node.written, node.synced),
+            *(node.applied_up_to, node.fetched, node.written, node.synced, node.is_joining),
         )
         for node in view.nodes.values()
     ]

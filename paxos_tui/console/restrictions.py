@@ -37,8 +37,8 @@ def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
         return ""
     if timeline.cluster.readonly and handler in CHANGING_HANDLERS:
         return READ_ONLY
-    if name == "nodes.crash" and "wipe" in args:
-        return "Wiping a disk is not available when attached. Try it in plain paxos-tui."
+    if name == "nodes.new_disk" or (name == "nodes.crash" and "wipe" in args):
+        return "Wiping is not available when attached. For a lost disk, run paxos-tui replace."
     if name in _UNAVAILABLE:
         return _UNAVAILABLE[name]
     sets_faults = name == "nodes.slow_disks" or (handler == "network" and "gaps" not in name)

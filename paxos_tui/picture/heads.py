@@ -124,7 +124,7 @@ def _states(view: ClusterView, columns: Columns, *, elections: bool, phases: boo
     cells: dict[int, Labels] = {}
     for x, node in _servers(view, columns).items():
         cells[x] = _status_labels(node, elections, phases)
-        if sides and node.status == "up" and node.status_seen:
+        if sides and node.takes_part and node.status_seen and node.admission_seen:
             if node.name not in with_quorum:
                 cells[x] = CUT_OFF
             elif node.role == "acceptor":
@@ -217,10 +217,12 @@ def _status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple
         return ("not seen", "?"), "dim"
     if node.status != "up":
         return STATUS_LABELS[node.standing], "down"
-    if not phases:
-        return ("up",), "dim"
+    if not node.admission_seen:
+        return ("not seen", "?"), "dim"
     if node.is_joining:
         return STATUS_LABELS["joining"], "down"
+    if not phases:
+        return ("up",), "dim"
     if node.role == "leader" and not elections:
         return PROPOSER_PHASES.get(node.phase, ("idle", "up")), "dim"
     if node.role == "leader":
@@ -231,4 +233,5 @@ def _status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple
 def _has_quorum(view: ClusterView, side: list[str]) -> bool:
     """Return whether a side of a partition has enough acceptors to choose values."""
     primary = next((node for node in view.leaders if node.is_primary and node.name in side), None)
-    return sum(node.name in side for node in view.acceptors) >= required_quorum(view, primary)
+    able = (node for node in view.acceptors if not node.has_lost_its_disk)
+    return sum(node.name in side for node in able) >= required_quorum(view, primary)

@@ -83,6 +83,7 @@ def instance_legend(used: Container[str], glyphs: Glyphs, width: int, *, verbose
     """Explain the `used` glyphs, and the most common ones too if `width` allows."""
     # These come first, so that the rest of a right-aligned legend stays in place.
     transient = {glyphs.unsynced: "not on disk", glyphs.gap: "open", glyphs.proposed: "proposed"}
+    transient[glyphs.compacted] = "compacted"
     short = {glyph: text for glyph, text in transient.items() if glyph in used}
     short |= {glyphs.knows: "chosen", glyphs.accepted: "accepted", glyphs.differs: "another value"}
     full = short | {glyphs.knows: "knows it is chosen", glyphs.accepted: "has accepted it"}
@@ -109,7 +110,8 @@ def cell_glyph(
     cell = view.cell(node, instance)
     state = cell.state
     is_leader = view.nodes[node].role == "leader"
-    if not is_leader and state is not CellState.PROMISED and view.is_unsynced(node, instance):
+    has_vote = state not in (CellState.PROMISED, CellState.COMPACTED)
+    if not is_leader and has_vote and view.is_unsynced(node, instance):
         return glyphs.unsynced, "fault"
     if state in HOLDS and shown is not None and cell.value != shown:
         return glyphs.differs, "accepted"
@@ -122,6 +124,8 @@ def cell_glyph(
             return glyphs.proposed, "accepted"
         case CellState.GAP:
             return glyphs.gap, "gap"
+        case CellState.COMPACTED:
+            return glyphs.compacted, "dim"
         case CellState.UNSEEN:
             return " ", "dim"
     return glyphs.nothing, "dim"

@@ -29,6 +29,7 @@ LEGEND: Final = {
     "unsynced": ("fault", "accepted, but not on disk yet: a power cut would lose it"),
     "proposed": ("accepted", "this leader has proposed a value"),
     "gap": ("gap", "still open for this leader, although later instances are chosen"),
+    "compacted": ("dim", "this acceptor's new disk calls the instance compacted, and has no vote"),
     "nothing": ("dim", "nothing yet; in the heartbeats, a missed one"),
     "beat": ("primary", "a heartbeat was sent or heard; a dot in its place was missed"),
     "tall_beat": ("primary", "a heartbeat too: about every fifth is taller, to show time passing"),
@@ -59,7 +60,7 @@ STATUS: Final = {
     "CRASHED": "it lost its memory, but not its disk",
     "NO POWER": "it lost its memory, and what was not on disk yet",
     "PAUSED": "it does not run, and messages to it wait",
-    "WIPED": "it lost its disk, and neither votes nor leads without a new one",
+    "WIPED": "it lost its disk, and neither votes nor leads until D gives it a new one",
     "JOINING": "it has a new disk, and neither votes nor leads until it is admitted",
     "BROKEN": "it stopped because of an error, which Enter explains",
     "quorum": "it is on the side of a partition that has a quorum of acceptors",
@@ -119,7 +120,7 @@ AREAS: Final = {
         *("sender", "right", "left", "flying_right", "flying_left", "sent_earlier", "lost"),
         *("down", "cut_off", "fails", "other", "leads", "across"),
     ),
-    "instances": ("knows", "accepted", "differs", "unsynced", "proposed", "gap"),
+    "instances": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "compacted"),
     "heads": ("leads", "focus"),
 }
 """The glyphs that an explanation defines, by area: in ASCII, one character has several uses."""

@@ -162,7 +162,8 @@ def _add_acceptor(
         lines["accepted"].cells[name] = _number(state.accepted, paint)
         lines["value"].cells[name] = Part(visible(words(state.value), 200), paint)
     else:
-        missing = Part("compacted", "dim") if is_exact else UNKNOWN
+        is_known = is_exact or state.instance <= view.nodes[name].floor
+        missing = Part("compacted", "dim") if is_known else UNKNOWN
         for line in (lines["accepted"], lines["value"]):
             line.cells[name] = missing if state.compacted else NOTHING
 
@@ -184,7 +185,9 @@ def _observed(view: ClusterView, instance: int) -> Iterator[AcceptorState]:
     for node in view.acceptors:
         cell = view.cell(node.name, instance)
         vote = (cell.number, cell.value) if cell.state in HOLDS else (None, None)
-        is_gone = cell.state is CellState.UNSEEN or not view.is_kept(instance)
+        is_gone = cell.state in (CellState.UNSEEN, CellState.COMPACTED) or not view.is_kept(
+            instance
+        )
         yield AcceptorState(node.name, node.status, instance, node.number, *vote, is_gone)
 
 

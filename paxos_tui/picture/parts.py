@@ -47,6 +47,7 @@ class Glyphs(NamedTuple):
     flying_left: str = "◁"
     sent_earlier: str = "○"
     tall_beat: str = "┃"
+    compacted: str = "░"
 
 
 GLYPHS: Final = Glyphs()
@@ -54,7 +55,7 @@ GLYPHS: Final = Glyphs()
 ASCII: Final = Glyphs(
     *("|", ":", ".", "-", "o", ">", "<", "x", "v", "*", "!", "="),
     *("#", "+", "%", "o", ".", "_", "~", "i", ">"),
-    *("}", "{", "^", "|"),
+    *("}", "{", "^", "|", "c"),
 )
 """For terminals that cannot draw the Unicode glyphs, or draw them two cells wide."""
 

@@ -25,6 +25,8 @@ PAINTS: Final = {
     "promise": "promised",
     "accept": "accepted",
     "accepted": "chosen",
+    "rejoin": "promised",
+    "admit": "promised",
     "nack": "fault",
     "leads": "primary",
     "tries to lead": "primary",

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from paxos_engine import ClusterView, why_kept, why_pending
+from paxos_engine import ClusterView, NodeView, why_kept, why_pending
 from paxos_engine.ladder.network import count_links
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.parts import Part
@@ -35,6 +35,7 @@ def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Pa
     yield _leading(view)
     yield from _waiting(view, is_over=is_over)
     yield from _gaps(view)
+    yield from _joining(view)
     yield from _down(view)
     if why_kept(view):
         yield Part(f"{_capitalised(why_kept(view))}.", "fault")
@@ -48,13 +49,15 @@ def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Pa
 def standing(view: ClusterView) -> Iterator[list[Part]]:
     """Yield ever shorter ways to say who leads and who is down."""
     leading, down, primaries = _leading(view), _down_names(view), view.primaries
-    yield [leading, *([Part(f"{names(down)} {_are(down)} down.")] if down else [])]
+    groups = {"down": down, "joining": [node.name for node in _joining_nodes(view)]}
+    groups = {state: nodes for state, nodes in groups.items() if nodes}
+    yield [leading, *(Part(f"{names(it)} {_are(it)} {state}.") for state, it in groups.items())]
     if primaries:
         leading = leading._replace(text=f"{names(primaries)} primary.")
     elif not view.is_primary_unseen:
         leading = leading._replace(text="No primary.")
-    listed = names(down).replace(" and", ",") if down else ""
-    yield [leading, *([Part(f"{listed} down.")] if down else [])]
+    listed = {state: names(nodes).replace(" and", ",") for state, nodes in groups.items()}
+    yield [leading, *(Part(f"{nodes} {state}.") for state, nodes in listed.items())]
 
 
 def is_routine(sentence: Part) -> bool:
@@ -89,7 +92,8 @@ def active_faults(view: ClusterView) -> Iterator[str]:
     sides = partition_sides(view)
     if sides:
         acceptors = {node.name for node in view.acceptors}
-        together = len(acceptors.intersection(sides[0]))
+        lost = {node.name for node in view.acceptors if node.has_lost_its_disk}
+        together = len(acceptors.intersection(sides[0]) - lost)
         yield f"SPLIT: {together} of {len(acceptors)} connected"
     if cuts := view.faults.get("cuts"):
         yield f"{counted(count_links(cuts), 'link')} cut".upper()
@@ -162,6 +166,25 @@ def _down_names(view: ClusterView) -> list[str]:
     return [node.name for node in seen if node.status != "up"]
 
 
+def _joining_nodes(view: ClusterView) -> list[NodeView]:
+    seen = [node for node in (*view.leaders, *view.acceptors) if node.status_seen]
+    return [node for node in seen if node.is_joining and node.status == "up"]
+
+
+def _joining(view: ClusterView) -> Iterator[Part]:
+    nodes = _joining_nodes(view)
+    if not nodes:
+        return
+    from paxos_engine.why.admission_causes import why_joining  # noqa: PLC0415 - seldom needed
+
+    listed, made = [node.name for node in nodes], nodes[0].new_disk
+    is_late = len(nodes) == 1 and made is not None and view.now - made.t >= GRACE_SECONDS
+    if is_late and (why := why_joining(view, nodes[0])):
+        yield Part(f"{listed[0]} is joining: {why}.", "fault")
+    else:
+        yield Part(f"{names(listed)} {_are(listed)} joining.", "plain")
+
+
 def _down(view: ClusterView) -> Iterator[Part]:
     down = _down_names(view)
     if down:
@@ -171,10 +194,10 @@ def _down(view: ClusterView) -> Iterator[Part]:
             yield Part(f"{node.name} is broken: {visible(node.status_reason, 60)}.", "fault")
     if view.header is None:
         return
-    up = sum(node.status == "up" and node.status_seen for node in view.acceptors)
+    up = sum(n.takes_part and n.status_seen and n.admission_seen for n in view.acceptors)
     spare = up - max(view.header.quorum)
     is_connected = not (partition_sides(view) or view.faults.get("cuts"))
-    if down and spare >= 0 and is_connected:
+    if (down or _joining_nodes(view)) and spare >= 0 and is_connected:
         more = f"{spare} more" if spare else "No further"
         yield Part(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")
 

@@ -15,6 +15,7 @@ from textual.widget import Widget
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.main import MIN_SIZE
 from paxos_tui.console.screens.work import WorkScreen
+from paxos_tui.timeline.lab import LabTimeline
 from tests.tui.driving import ConsoleDriver
 
 TEXTS = (
@@ -58,6 +59,7 @@ class RandomUser:
             self._drag: 1,
             self._scroll: 1,
             self._resize: 1,
+            self._replace_disk: 1,
         }
         for _ in range(bursts):
             count = self._rng.choice([1, 1, self._rng.randint(2, MAX_BURST)])
@@ -116,6 +118,14 @@ class RandomUser:
         nodes = [self._app.screen, self._app.focused or self._app.screen]
         keys = {key for node in nodes for key in node._bindings.key_to_bindings}
         self.press(self._rng.choice(sorted({*keys, *OTHER_KEYS})))
+
+    def _replace_disk(self) -> None:
+        """Wipe the selected node and press D again, which single gestures hardly ever do."""
+        self.press("D")
+        if not isinstance(self._app.viewer.timeline, LabTimeline):
+            for key in (*"yes", "enter"):
+                self.press(key)
+        self.press("D")
 
     def _type(self) -> None:
         text = self._rng.choice(TEXTS)

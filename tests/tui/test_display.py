@@ -99,7 +99,7 @@ async def test_a_node_is_put_into_focus_and_told_about_in_its_list() -> None:
             assert f"▸{node}" in console.screen()
             assert str(console.pane("node").border_title).startswith(f" {node}  port ")
         assert "accepted 14" in str(console.pane("node").border_subtitle)
-        assert "□ chosen    2.L1      left open 5" in console.rows("node")[0]
+        assert "□ chosen     2.L1      left open 5" in console.rows("node")[0]
 
 
 async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(

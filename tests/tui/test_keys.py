@@ -101,28 +101,32 @@ async def test_keys_break_nodes_and_bring_them_back() -> None:
         await console.wait_for_node("L2", "up")
 
 
-async def test_a_wiped_node_stays_down_and_says_why() -> None:
+async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
     async with open_console() as console:
         for node, did in (("A3", "voted"), ("L1", "prepared")):
             console.app.main.select_node(node)
             await console.press("D")
-            await console.wait_for_question(f"Type yes to wipe {node} for good.")
+            await console.wait_for_question(f"Type yes to wipe {node}.")
             assert f"may have {did}" in console.question_text()
             await console.type("no")
             await console.wait_for_status(f"{node} was not wiped")
             assert console.cluster.status(node) == "up"
             await console.press("D")
             await console.type("yes")
-            await console.wait_for_status(f"{node} is wiped and stays down")
+            await console.wait_for_status(f"{node} is wiped. D gives it a new disk")
             await console.wait_for_node(node, "crashed")
             await console.wait_for_text("WIPED")
-            await console.press("D")
-            await console.wait_for_status(f"{node} is already down: wiped.")
+            await console.wait_for_text("D new disk")
             await console.press("f")
-            await console.wait_for_status(f"it may have {did}")
+            await console.wait_for_status(f"{node} is wiped. Select it and press D")
         await console.press("5", "r")
-        await console.wait_for_status("A3 (wiped) cannot recover. Every other node is up.")
+        await console.wait_for_status("A3 are wiped. Select each and press D")
         assert not console.cluster.is_failed("A5")
+        for node in ("L1", "A3"):
+            console.app.main.select_node(node)
+            await console.press("D")
+            await console.wait_for_status(f"{node} has a new disk")
+        await console.until(lambda: all(n.takes_part for n in console.view.nodes.values()))
 
 
 @pytest.mark.soak

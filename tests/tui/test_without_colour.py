@@ -23,7 +23,16 @@ GLYPHS_BY_AREA = {
         *("alive", "down", "cut_off", "line", "sender", "right", "left", "lost"),
         *("fails", "leads", "other", "across", "flying_right", "flying_left", "sent_earlier"),
     ),
-    "an instance": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "nothing"),
+    "an instance": (
+        "knows",
+        "accepted",
+        "differs",
+        "unsynced",
+        "compacted",
+        "proposed",
+        "gap",
+        "nothing",
+    ),
     "the name of a node": ("leads", "focus"),
     "how a node hears": ("beat", "tall_beat", "nothing"),
 }

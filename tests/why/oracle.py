@@ -6,6 +6,7 @@ from typing import Final
 
 from paxos_engine.why.reason import Explanation, Reason
 from tests.why import (
+    oracle_admissions,
     oracle_broken,
     oracle_cells,
     oracle_commands,
@@ -17,11 +18,14 @@ from tests.why.oracle_instances import SENTENCE_CHECKS
 from tests.why.trace_prefix import TracePrefix
 
 assert all((
-    *(oracle_broken, oracle_cells, oracle_commands),
+    *(oracle_admissions, oracle_broken, oracle_cells, oracle_commands),
     *(oracle_heard, oracle_nodes, oracle_waits),
 )), "each adds its readings to the others"  # fmt: skip
 
-GENERAL_KINDS: Final = {"until", "would take over", "nobody told", "what a promise is"}
+GENERAL_KINDS: Final = {
+    *("until", "would take over", "nobody told", "what a promise is"),
+    *("snapshot rule", "why dropped"),
+}
 """Sentence kinds that describe Paxos in general and make no claim about the run."""
 
 

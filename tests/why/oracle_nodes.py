@@ -11,7 +11,7 @@ from tests.why.oracle_heard import heard_in_time
 from tests.why.oracle_instances import SentenceFields, confirms
 from tests.why.trace_prefix import DOWN, UP, TracePrefix
 
-WRITTEN = (ev.Prepared, ev.Promised, ev.AcceptedValue, ev.Learned, ev.SnapshotMade)
+WRITTEN = (ev.Prepared, ev.Promised, ev.AcceptedValue, ev.Learned, ev.SnapshotMade, ev.Admitted)
 """The events that write a record to disk."""
 
 # --- a leader --------------------------------------------------------------------------------
@@ -85,14 +85,14 @@ def _led_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("promised so far")
 def _promised_so_far(moment: TracePrefix, given: SentenceFields) -> bool:
-    names, needed = {*given["acceptors"]}, moment.header.quorum[0]
+    names, needed = {*given["acceptors"]}, promises_needed(moment, given)
     sizes = (given["count"], given["needed"]) == (len(names), needed)
     return sizes and heard_in_time(moment, given) == names
 
 
 @confirms("promised by few")
 def _promised_by_few(moment: TracePrefix, given: SentenceFields) -> bool:
-    names, needed = {*given["acceptors"]}, moment.header.quorum[0]
+    names, needed = {*given["acceptors"]}, promises_needed(moment, given)
     sizes = (given["count"], given["needed"]) == (len(names), needed)
     return sizes and promisers(moment, given) == names
 
@@ -255,11 +255,22 @@ def _only_follows(moment: TracePrefix, given: SentenceFields) -> bool:
 
 def promisers(moment: TracePrefix, given: SentenceFields) -> set[str]:
     """Return the acceptors that made an open-ended promise for the number."""
+    number = given["number"]
+    dropped = [event for _, event in moment.all(ev.PromiseDropped) if event.number == number]
+    made = {(entry.node, event.disk): entry.seq for entry, event in moment.all(ev.NewDisk)}
+    counts_from = {event.acceptor: made[event.acceptor, event.disk] for event in dropped}
     return {
         entry.node
         for entry, event in moment.all(ev.Promised)
-        if event.number == given["number"] and event.to_instance is None
+        if event.number == number and event.to_instance is None
+        if entry.seq > counts_from.get(entry.node, 0)
     }
+
+
+def promises_needed(moment: TracePrefix, given: SentenceFields) -> int:
+    """Return how many promises the phase 1 needs: for a new disk, the larger quorum."""
+    reasons = [it.reason for _, it in moment.all(ev.Prepared) if it.number == given["number"]]
+    return max(moment.header.quorum) if reasons[-1:] == ["rejoin"] else moment.header.quorum[0]
 
 
 def last_applied(moment: TracePrefix, leader: str) -> int:
@@ -296,16 +307,3 @@ def unsynced(moment: TracePrefix, node: str) -> list[ev.Entry]:
     begun, mark = back.seq if back else 0, getattr(synced.event, "mark", 0) if synced else 0
     written = [entry for kind in WRITTEN for entry, _ in moment.all(kind) if entry.node == node]
     return [e for e in written if e.seq > begun and getattr(e.event, "mark", 0) > mark]
-
-
-@confirms("joining")
-def _joining(moment: TracePrefix, given: SentenceFields) -> bool:
-    made = [entry for entry, _ in moment.all(ev.NewDisk) if entry.node == given["node"]][-1]
-    later = [entry for entry, _ in moment.all(ev.Admitted) if entry.seq > made.seq]
-    return made.t == given["t"] and all(entry.node != made.node for entry in later)
-
-
-@confirms("promise dropped")
-def _promise_dropped(moment: TracePrefix, given: SentenceFields) -> bool:
-    dropped = [(entry.node, event.acceptor) for entry, event in moment.all(ev.PromiseDropped)]
-    return (given["leader"], given["acceptor"]) in dropped

@@ -22,7 +22,7 @@ DUEL_WINDOW = 3.0
 
 @confirms("few acceptors")
 def _few_acceptors(moment: TracePrefix, given: SentenceFields) -> bool:
-    count, total = len(up(moment, moment.header.acceptors)), len(moment.header.acceptors)
+    count, total = len(taking_part(moment, moment.header.acceptors)), len(moment.header.acceptors)
     needs = {required_quorum(moment, leader) for leader in moment.header.leaders}
     stated = (given["count"], given["total"]) == (count, total) and given["needed"] in needs
     return stated and count < given["needed"]
@@ -35,6 +35,8 @@ def _no_leader(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("away")
 def _away(moment: TracePrefix, given: SentenceFields) -> bool:
+    if given["standing"] == "joining":
+        return all(moment.is_up(name) and moment.is_joining(name) for name in given["nodes"])
     words = {"crash": "crashed", "wipe": "wiped", "power cut": "power cut"}
     found = []
     for name in given["nodes"]:
@@ -249,7 +251,7 @@ def _help_wait(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("no help")
 def _no_help(moment: TracePrefix, given: SentenceFields) -> bool:
     nodes = (*moment.header.leaders, *moment.header.acceptors)
-    return any(is_gone(moment, name) for name in nodes)
+    return any(is_gone(moment, name) or moment.is_joining(name) for name in nodes)
 
 
 # --- what several of them ask ----------------------------------------------------------------
@@ -258,6 +260,11 @@ def _no_help(moment: TracePrefix, given: SentenceFields) -> bool:
 def up(moment: TracePrefix, names: Iterable[str]) -> list[str]:
     """Return those of some nodes that are up."""
     return [name for name in names if moment.is_up(name)]
+
+
+def taking_part(moment: TracePrefix, names: Iterable[str]) -> list[str]:
+    """Return those of some nodes that are up, and have a disk that counts."""
+    return [name for name in up(moment, names) if not moment.is_joining(name)]
 
 
 def can_send(moment: TracePrefix, sender: str, to: str) -> bool:
@@ -274,7 +281,7 @@ def are_connected(moment: TracePrefix, one: str, other: str) -> bool:
 
 def answering(moment: TracePrefix, leader: str) -> list[str]:
     """Return the acceptors that can answer a leader."""
-    acceptors = up(moment, moment.header.acceptors)
+    acceptors = taking_part(moment, moment.header.acceptors)
     return [name for name in acceptors if are_connected(moment, leader, name)]
 
 
@@ -286,7 +293,8 @@ def required_quorum(moment: TracePrefix, leader: str) -> int:
 
 def can_lead(moment: TracePrefix, leader: str) -> bool:
     """Say whether enough acceptors can answer a leader."""
-    return len(answering(moment, leader)) >= required_quorum(moment, leader)
+    is_enough = len(answering(moment, leader)) >= required_quorum(moment, leader)
+    return is_enough and not moment.is_joining(leader)
 
 
 def leading(moment: TracePrefix) -> list[str]:

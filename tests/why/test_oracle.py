@@ -11,6 +11,7 @@ import pytest
 from paxos_engine import Entry
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import RIGHT, Rules
+from paxos_engine.roles.messages import Admit, Rejoin, TakeSnapshot
 from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, shipped_scenarios
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
@@ -24,6 +25,7 @@ from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
 from paxos_engine.why.sentences import SENTENCES, unseen
 from paxos_engine.why.takeover import explain_takeover
+from paxos_engine.why.waits import explain_wait
 from tests.bundled_scenarios import played
 from tests.why.oracle import GENERAL_KINDS, unconfirmed
 from tests.why.oracle_instances import SENTENCE_CHECKS
@@ -49,10 +51,10 @@ PLAYS = [
 ]
 
 
-def run(seed: int, rules: Rules = RIGHT) -> list[Entry]:
+def run(seed: int, rules: Rules = RIGHT, *, new_disks: bool = False) -> list[Entry]:
     """Return the trace of a simulated run with faults of every kind."""
     entries: list[Entry] = []
-    run_plan(generate_plan(seed, rules), (entries.append,))
+    run_plan(generate_plan(seed, rules, new_disks=new_disks), (entries.append,))
     return entries
 
 
@@ -141,6 +143,35 @@ def test_what_is_said_of_nodes_commands_and_events_is_true_whatever_happens(seed
         short = [entry for entry in entries if not isinstance(entry.event, MESSAGES)]
         partly = false_sentences(short, moments(short, seed), ask=everything_else)
         assert partly == [], f"{seed}, without messages"
+
+
+@seeds(2, many=60)
+def test_what_is_said_of_new_disks_is_true(seeds: range) -> None:
+    def admissions(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Explanation]:
+        view = evidence.view
+        for node in (*view.leaders, *view.acceptors):
+            yield explain_node(evidence, node.name)
+            yield explain_cell(evidence, node.name, max(1, node.floor))
+        for entry in [*filter(is_admission_step, entries)][-4:]:
+            yield explain_event(evidence, entry)
+        yield from filter(None, [explain_wait(view)])
+
+    for seed in seeds:
+        entries = run(seed, new_disks=True)
+        for trace in (entries, [e for e in entries if not isinstance(e.event, MESSAGES)]):
+            steps = [at + 1 for at, entry in enumerate(trace) if is_admission_step(entry)]
+            when = sorted({*random.Random(seed).sample(steps, min(8, len(steps))), len(trace)})
+            assert false_sentences(trace, when, ask=admissions) == [], seed
+
+
+def is_admission_step(entry: Entry) -> bool:
+    """Return whether an entry is about a new disk, or may be."""
+    event = entry.event
+    if isinstance(event, ev.Sent):
+        return isinstance(event.body, Rejoin | TakeSnapshot | Admit)
+    is_phase_one = isinstance(event, ev.Prepared) and event.reason == "rejoin"
+    kinds = (ev.NewDisk, ev.Admitted, ev.PromiseDropped, ev.SnapshotMade, ev.Restarted)
+    return is_phase_one or isinstance(event, kinds)
 
 
 @pytest.mark.parametrize("seed", [3317, 3449, 30_157])

@@ -6,11 +6,19 @@ import pytest
 
 from paxos_engine.roles.values import NOOP, Batch, Command, Value
 from paxos_engine.why.reason import because
-from paxos_engine.why.sentences import SENTENCES, commands, instances, nodes, unseen, waits
+from paxos_engine.why.sentences import (
+    SENTENCES,
+    admissions,
+    commands,
+    instances,
+    nodes,
+    unseen,
+    waits,
+)
 
 
 def test_no_kind_of_sentence_stands_in_two_tables() -> None:
-    tables = [table.SENTENCES for table in (commands, instances, nodes, unseen, waits)]
+    tables = [table.SENTENCES for table in (admissions, commands, instances, nodes, unseen, waits)]
     assert sum(map(len, tables)) == len(SENTENCES)
 
 

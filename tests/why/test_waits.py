@@ -250,7 +250,8 @@ def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> Non
 
 
 def test_every_cause_is_tried_here() -> None:
-    assert {case.kind for case in (*CASES, *TRANSIENT)} | {"claim", "lost", "duel"} == {*CAUSES}
+    tried_apart = {"claim", "lost", "duel", "no admitted leader"}
+    assert {case.kind for case in (*CASES, *TRANSIENT)} | tried_apart == {*CAUSES}
 
 
 def test_explaining_one_command_names_the_same_cause() -> None:
@@ -268,3 +269,18 @@ def test_explaining_one_command_names_the_same_cause() -> None:
 def test_without_a_command_nothing_waits() -> None:
     assert explain_wait(ClusterView()) is None
     assert explain_wait(SimulatedCluster(USUAL).view) is None
+
+
+def test_a_joining_leader_cannot_stand_in_for_the_primary() -> None:
+    cluster = SimulatedCluster(USUAL)
+    cluster.run(2.0)
+    cluster.inject("wipe", "L1")
+    cluster.inject("fail", "L2")
+    cluster.inject("new disk", "L1")
+    cluster.submit("x")
+    cluster.run(1.0)
+    explained = cluster.explain_wait()
+    assert (explained.reasons[0].kind, explained.remedy) == (
+        "no admitted leader",
+        ("recover", "L2"),
+    )

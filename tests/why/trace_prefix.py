@@ -202,6 +202,15 @@ class TracePrefix:
         last = max(done, key=lambda entry: entry.seq, default=None)
         return last is None or isinstance(last.event, UP)
 
+    def is_joining(self, node: str) -> bool:
+        """Return whether `node` has a new disk whose admission is missing, or was lost."""
+        made = [entry.seq for entry, _ in self.all(ev.NewDisk) if entry.node == node]
+        admitted = [e for e, _ in self.all(ev.Admitted) if e.node == node and e.seq > max(made)]
+        if not admitted:
+            return bool(made)
+        restarts = [e for e, _ in self.all(ev.Restarted) if e.node == node]
+        return restarts[-1].seq > admitted[-1].seq and self.on_disk(admitted[-1]) is None
+
     def knows(self, leader: str, instance: int, value: Value) -> bool:
         """Return whether `leader` has learned `value`, or has a state that includes it."""
         learned = self.about(ev.Learned, instance)

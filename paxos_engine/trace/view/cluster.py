@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Final, Protocol, runtime_checkable
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.attributes import copy_attributes
-from paxos_engine.roles.messages import Heartbeat, SnapshotChunk
+from paxos_engine.roles.messages import Heartbeat, Prepare, Rejoin, SnapshotChunk, TakeSnapshot
 from paxos_engine.roles.values import commands_of
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
@@ -40,6 +40,8 @@ COUNT_ONLY_EVENTS: Final = (
     *(ev.Waiting, ev.SessionOpened),
 )
 """Events that a view only counts, per node."""
+
+_ADMISSION_MESSAGES: Final = frozenset({Prepare, Rejoin, TakeSnapshot})
 
 
 @dataclass(slots=True)
@@ -256,7 +258,14 @@ class ClusterView(HistoryView):
             sender.counters["sent"] += 1
             if type(event.body) is Heartbeat and self._is_first_acceptor(event.to):
                 sender.beat(entry.t, entry.node)
+            elif type(event.body) in _ADMISSION_MESSAGES:
+                self._sent_for_admission(entry, sender, event)
         self.messages.sent(entry.seq, entry.t, entry.node, event)
+
+    def _sent_for_admission(self, entry: ev.Entry, sender: NodeView, event: ev.Sent) -> None:
+        self.takeovers.observe_message(sender.name, event.body)
+        if type(event.body) is Rejoin and sender.new_disk is None:  # made before what was seen
+            sender.new_disk, sender.admission_seen = entry, True
 
     def _is_first_acceptor(self, node: str) -> bool:
         # A heartbeat is broadcast, so count only the copy to the first acceptor.
@@ -437,6 +446,7 @@ class ClusterView(HistoryView):
             node.written = node.synced = node.disk_bytes = node.counters["accepted"] = 0
             node.number, node.applied_up_to, node.chosen_up_to, node.state_hash = None, 0, 0, ""
             node.snapshot = node.compacted = 0
+            node.admitted = None
         elif event.kind != "crash":
             node.written = node.synced
             node.counters["accepted"] -= self.matrix.forget_unsynced(entry.node)
@@ -457,19 +467,24 @@ class ClusterView(HistoryView):
         self.matrix.restored(entry.node, event.newest, chosen=node.role == "leader")
         node.written = node.synced = event.mark
         if node.admitted_at is not None and event.mark < node.admitted_at:
-            node.admitted_at, node.compacted = None, 0  # the admission was not synced
+            node.admitted_at, node.admitted, node.compacted = None, None, 0  # it was not synced
         if event.disk and not node.is_joining:
-            node.new_disk, node.admitted_at = entry, None
+            node.new_disk, node.admitted_at, node.admitted = entry, None, None
+        node.admission_seen |= bool(event.disk)
 
     def _new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
         self.takeovers.observe(entry)
         node = self.nodes[entry.node]
-        node.new_disk, node.admitted_at = entry, None
+        node.new_disk, node.admitted_at, node.admitted = entry, None, None
+        node.admission_seen = True
+        node.items.clear()
 
     def _admitted(self, entry: ev.Entry, event: ev.Admitted) -> None:
         self.takeovers.observe(entry)
         node = self.nodes[entry.node]
         node.admitted_at = node.written = event.mark
+        node.new_disk, node.admitted = node.new_disk or entry, entry
+        node.admission_seen = True
 
     def _promise_dropped(self, entry: ev.Entry, event: ev.PromiseDropped) -> None:
         self.takeovers.observe(entry)
@@ -492,7 +507,6 @@ class ClusterView(HistoryView):
         self.matrix.complete_from = NO_INSTANCE
         for node in self.nodes.values():
             invalidate(node)
-            node.new_disk = None  # its admission may be among them
             self._gaps.close_all(node.name, "not seen")
         for node in self.acceptors:  # a missed power cut may have taken these votes back
             self.matrix.forget_unsynced(node.name)

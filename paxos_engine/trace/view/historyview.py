@@ -49,6 +49,10 @@ class HistoryView:
         holder = self.nodes.get(node)
         if holder is None:
             return cell
+        if instance <= holder.floor:
+            return Cell(CellState.COMPACTED)
+        if holder.role == "acceptor" and holder.has_lost_its_disk:
+            return EMPTY_CELL  # a matrix from the recording has the votes of the old disk
         if instance < matrix.complete_from and (
             cell.value is None or cell.state is CellState.PROPOSED
         ):

@@ -32,6 +32,7 @@ class CellState(Enum):
     NOOP = "no-op"
     GAP = "gap"
     UNSEEN = "not seen"
+    COMPACTED = "compacted"  # by an acceptor whose new disk was admitted with a floor
 
 
 class Cell(NamedTuple):

@@ -65,6 +65,8 @@ class NodeView:
     role_seen: bool = True  # False while missing events may have made it primary
     new_disk: ev.Entry | None = None  # the first entry of its present disk, if that is new
     admitted_at: int | None = None  # the mark of the record that has admitted that disk
+    admitted: ev.Entry | None = None  # the `Admitted` entry of that disk
+    admission_seen: bool = True  # False while missing events may have changed `is_joining`
 
     def __post_init__(self) -> None:
         # In the first release `lacks_keys` had the position of `changed`.
@@ -120,6 +122,17 @@ class NodeView:
     def is_joining(self) -> bool:
         """Whether the node has a new disk that waits to be admitted."""
         return self.new_disk is not None and self.admitted_at is None
+
+    @property
+    def has_lost_its_disk(self) -> bool:
+        """Whether the node is wiped, or its new disk does not count yet."""
+        return self.is_joining or self.standing == "wiped"
+
+    @property
+    def floor(self) -> int:
+        """The last instance that a new acceptor calls compacted since its admission; else 0."""
+        event = self.admitted.event if self.admitted and self.role == "acceptor" else None
+        return event.floor if isinstance(event, ev.Admitted) else 0
 
     @property
     def takes_part(self) -> bool:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import Heartbeat
+from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.view.nodeview import NodeView
 
@@ -28,6 +28,9 @@ _ROLE_CHANGES: Final = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
 def invalidate(node: NodeView) -> None:
     """Mark a node's status and role as unknown, because events are missing."""
     node.status_seen = False
+    if node.has_lost_its_disk:  # its admission may be among them
+        node.admission_seen = False
+    node.new_disk = node.admitted_at = None
     node.heartbeats.clear()  # or those that were not seen would look missed
     node.counters["addressed"] -= node.backlog
     if node.role == "leader":
@@ -44,6 +47,8 @@ def resync(nodes: Mapping[str, NodeView], entry: ev.Entry, *, has_messages: bool
         return
     if not node.status_seen:
         _infer_status(node, event)
+    if (node.is_joining or not node.admission_seen) and _shows_admission(node, event):
+        node.new_disk, node.admission_seen = None, True
     if isinstance(event, _ROLE_CHANGES):
         node.role_seen = True
     match event:
@@ -54,6 +59,13 @@ def resync(nodes: Mapping[str, NodeView], entry: ev.Entry, *, has_messages: bool
                 node.phase = "following"
             if not has_messages and sender in nodes:
                 _infer_primary(nodes[sender], number)
+
+
+def _shows_admission(node: NodeView, event: ev.Event) -> bool:
+    """Return whether a node would not do this while its disk waits to be admitted."""
+    if isinstance(event, ev.Sent):  # a joining leader replies too, but sends `rejoin` first
+        return type(event.body) is HeartbeatReply and not node.is_joining
+    return isinstance(event, ev.Promised | ev.AcceptedValue | ev.Prepared)
 
 
 def _infer_status(node: NodeView, event: ev.Event) -> None:

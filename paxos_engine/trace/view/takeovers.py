@@ -7,6 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.disks import DiskTable
+from paxos_engine.roles.messages import Message, Prepare, TakeSnapshot
 from paxos_engine.roles.values import ProposalNumber
 
 MAX_TAKEOVERS: Final = 64
@@ -30,6 +32,8 @@ class Takeover:
         earlier_use: an earlier `Prepared` entry with the same number. Reuse breaks a rule,
             because promises for one attempt count for the other.
         dropped: the leader's `PromiseDropped` entries; those promises are not in `promises`.
+        admits: the new disk that the prepare names, if the trace shows it.
+        least_floor: the highest instance for which the leader has asked for snapshots since.
     """
 
     number: ProposalNumber
@@ -40,6 +44,12 @@ class Takeover:
     ended: ev.Entry | None = None
     earlier_use: ev.Entry | None = None
     dropped: tuple[ev.Entry, ...] = ()
+    admits: DiskTable = ()
+    least_floor: int | None = None
+
+    def may_be_for(self, node: str) -> bool:
+        """Return whether the trace does not show this phase 1 to be for another node's disk."""
+        return all(name == node for name, _ in self.admits)
 
     @property
     def admits_a_disk(self) -> bool:
@@ -88,6 +98,21 @@ class Takeovers:
                 self.by_number[number].became_primary = entry
             case ev.Yielded() | ev.Crashed():
                 self._end(entry)
+
+    def observe_message(self, sender: str, body: Message) -> None:
+        """Note what only messages show: the disk of a phase 1, and its floor."""
+        match body:
+            case Prepare(number, disks=disks) if disks and number in self.by_number:
+                self.by_number[number].admits = disks
+            case TakeSnapshot(up_to):
+                self._note_floor(sender, up_to)
+
+    def _note_floor(self, leader: str, floor: int) -> None:
+        """Note the floor of an admission, which no later one of the same primary is below."""
+        own = (each for each in reversed(self.by_number.values()) if each.prepared.node == leader)
+        last = next((each for each in own if each.admits_a_disk), None)
+        if last is not None and last.promises:
+            last.least_floor = max(floor, last.least_floor or 0)
 
     def _drop(self, takeover: Takeover, entry: ev.Entry, acceptor: str) -> None:
         made = self._new_disks.get(acceptor, entry.seq)

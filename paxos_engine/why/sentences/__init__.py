@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.why.sentences import commands, instances, nodes, unseen, waits
+from paxos_engine.why.sentences import admissions, commands, instances, nodes, unseen, waits
 
 SENTENCES: Final = {
+    **admissions.SENTENCES,
     **instances.SENTENCES,
     **nodes.SENTENCES,
     **commands.SENTENCES,
@@ -14,5 +15,5 @@ SENTENCES: Final = {
     **waits.SENTENCES,
 }
 
-IN_SHORT: Final = {**waits.IN_SHORT, **unseen.IN_SHORT}
+IN_SHORT: Final = {**admissions.IN_SHORT, **waits.IN_SHORT, **unseen.IN_SHORT}
 """Short forms of some sentences, for status lines."""

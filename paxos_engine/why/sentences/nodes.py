@@ -53,8 +53,6 @@ SENTENCES: Final = {
     "crashed": "{node} crashed at {t}. What is on its disk is kept.",
     "power cut": "{node} lost power at {t}. Only what was synced to its disk is kept.",
     "wiped": "{node} lost its disk at {t}. Everything that it knew is gone.",
-    "joining": "{node} got a new disk at {t}. It neither votes nor leads until it is admitted.",
-    "promise dropped": "{leader} dropped the promise of {acceptor}, whose disk was replaced.",
     "broken": "{node} stopped at {t}: {reason}.",
     # --- its disk ------------------------------------------------------------------------
     "all on disk": "A power cut now would lose nothing: everything is on its disk.",

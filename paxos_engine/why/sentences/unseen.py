@@ -13,6 +13,7 @@ SENTENCES: Final = {
     "cell unseen": "What {node} holds for #{instance} was not seen.",
     "status unseen": "The status of {node} was not seen. It may be up or down.",
     "failure unseen": "{node} is down. When and how that happened was not seen.",
+    "admission unseen": "{node} had lost its disk. Whether a new one was admitted was not seen.",
     "role unseen": "{node} is up. Whether it leads was not seen.",
     "heartbeat unseen": "{node} does not lead. Which leader it follows was not seen.",
     "promises unseen": "{node} votes. Its latest promise was not seen.",

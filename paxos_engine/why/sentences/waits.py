@@ -11,6 +11,10 @@ CAUSES: Final = {
         "{count} of {total} acceptors up, {needed} needed",
     ),
     "no leader": ("No leader is up, so nobody can propose anything.", "no leader is up"),
+    "no admitted leader": (
+        "No leader that is up may lead: a new disk must be admitted first.",
+        "no leader may lead",
+    ),
     # --- compaction and gaps -------------------------------------------------------------
     "full logs": (
         "The logs are full: nothing can be dropped from them without a snapshot from {leaders}.",

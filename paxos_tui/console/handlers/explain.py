@@ -156,11 +156,15 @@ class ExplainHandler(Handler):
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         main = self.main
-        action = "nodes.write_off" if "write off" in explanation.remedy else "nodes.toggle"
+        verb = explanation.remedy[0] if explanation.remedy else ""
+        action = REMEDIES[verb] if verb in ("write off", "new disk") else "nodes.toggle"
         can_act = self.timeline.is_live and not refusal(self.timeline, action)
         can_act |= isinstance(self.timeline, LabTimeline)
         keys = keys_for(explanation.remedy) if can_act else ""
         remedy = f"Press {keys}." if keys else ""
+        nodes = explanation.remedy[1:]
+        if keys and action != "nodes.toggle" and nodes and main.selected_node not in nodes:
+            remedy = f"Select {nodes[0]} with n, and press {keys}."
         main.explain(explanation, more, remedy, headings or main.active)
 
 
@@ -192,6 +196,8 @@ def keys_for(remedy: Sequence[str]) -> str:
     if not remedy:
         return ""
     verb, *nodes = remedy
+    if verb == "new disk":  # the key that wipes a disk also replaces it
+        return next(action.key_label for action in ACTIONS if "wipe" in action.args)
     node_keys = [a.key_label for a in ACTIONS if a.name == "nodes.toggle" and a.args[0] in nodes]
     if verb in ("recover", "fail") and len(node_keys) == len(nodes):
         return " and ".join(node_keys)
@@ -204,6 +210,7 @@ REMEDIES: Final = {
     "heal": "network.heal",
     "calm": "network.adversary",
     "write off": "nodes.write_off",
+    "new disk": "nodes.new_disk",
     "fast disks": "nodes.slow_disks",
     "fill gaps": "network.fill_gaps",
 }

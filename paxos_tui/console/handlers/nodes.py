@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from paxos_engine import Cluster
+from paxos_engine import Cluster, StorageError
 from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.live_cluster import LiveCluster
-from paxos_tui.picture.status import failed_primary
+from paxos_tui.picture.status import failed_primary, wiped_text
 from paxos_tui.text import sentence
 
 SLOW_SYNC = 0.5
@@ -32,7 +32,8 @@ class NodeHandler(ClusterHandler):
         try:
             self.cluster.recover(node)
         except ValueError as error:
-            self.dialogs.show_status(sentence(error), warning=True)
+            text = wiped_text([node]) if self._why_down(node) == "wiped" else sentence(error)
+            self.dialogs.show_status(text, warning=True)
             return False
         return True
 
@@ -59,16 +60,20 @@ class NodeHandler(ClusterHandler):
         """Recover every node that can come back, and name the others."""
         cluster = self.cluster
         down = [node for node in cluster.nodes if cluster.is_failed(node)]
-        still_down = []
+        still_down: dict[str, str] = {}
         for node in down:
             try:
                 cluster.recover(node)
             except ValueError:
-                still_down.append(f"{node} ({self._why_down(node)})")
-        if still_down:
-            self.dialogs.show_status(
-                f"{', '.join(still_down)} cannot recover. Every other node is up.", warning=True
+                still_down[node] = self._why_down(node)
+        if {*still_down.values()} == {"wiped"}:
+            self.dialogs.show_status(wiped_text([*still_down]), warning=True)
+        elif still_down:
+            listed = ", ".join(f"{node} ({why})" for node, why in still_down.items())
+            hint = (
+                "D gives a new disk" if "wiped" in still_down.values() else "Every other node is up"
             )
+            self.dialogs.show_status(f"{listed} cannot recover. {hint}.", warning=True)
         else:
             self.dialogs.show_status("Every node is up again." if down else "Every node is up.")
 
@@ -81,7 +86,10 @@ class NodeHandler(ClusterHandler):
     def crash(self, kind: str) -> None:
         """Crash the selected node, after a confirmation that lists the state it will lose."""
         cluster, node = self.local_cluster, self.selected_node
-        if cluster.status(node) in ("crashed", "broken"):
+        is_down = cluster.status(node) in ("crashed", "broken")
+        if is_down and kind == "wipe":
+            self.new_disk()
+        elif is_down:
             self.dialogs.show_status(
                 f"{node} is already down: {self._why_down(node)}.", warning=True
             )
@@ -97,6 +105,16 @@ class NodeHandler(ClusterHandler):
                 lambda: self._crash(cluster, node, kind),
             )
 
+    def new_disk(self) -> None:
+        """Give the selected node a new disk. That destroys nothing, so it does not ask."""
+        node = self.selected_node
+        try:
+            self.local_cluster.new_disk(node)
+        except (ValueError, RuntimeError, StorageError) as error:
+            self.dialogs.show_status(sentence(error), warning=True)
+            return
+        self.dialogs.show_status(f"{node} has a new disk. It counts once a primary admits it.")
+
     def _crash(self, cluster: Cluster, node: str, kind: str) -> None:
         cluster.crash(node, kind)
         words = "crashed" if kind == "crash" else "lost power"
@@ -105,7 +123,9 @@ class NodeHandler(ClusterHandler):
         )
 
     def _ask_to_wipe(self, cluster: Cluster, node: str) -> None:
-        does, done = ("lead", "prepared") if node in cluster.leaders else ("vote", "voted")
+        from paxos_tui.picture.wipe_warnings import wipe_outlook  # noqa: PLC0415 - seldom needed
+
+        done = "prepared" if node in cluster.leaders else "voted"
 
         def answered(text: str) -> None:
             if text.strip().lower() != "yes":
@@ -115,12 +135,12 @@ class NodeHandler(ClusterHandler):
                 return
             cluster.crash(node, "wipe")
             self.dialogs.show_status(
-                f"{node} is wiped and stays down. {availability_text(cluster, node)}"
+                f"{node} is wiped. D gives it a new disk. {availability_text(cluster, node)}"
             )
 
         self.dialogs.ask(
-            f"Type yes to wipe {node} for good. It loses {cluster.forgets(node, 'wipe')}; since it"
-            f" may have {done}, it will never {does} again.",
+            f"Type yes to wipe {node}. It loses {cluster.forgets(node, 'wipe')}. It may have"
+            f" {done}, so it stays down. {wipe_outlook(self.view, node)}",
             answered,
         )
 
@@ -163,7 +183,7 @@ class NodeHandler(ClusterHandler):
             case "paused":
                 cluster.recover(node)
                 self.dialogs.show_status(f"{node} is running again.")
-            case "up":
+            case "up" | "joining":
                 cluster.pause(node)
                 self.dialogs.show_status(f"{node} is paused. Press v to resume it.")
             case _:
@@ -184,9 +204,9 @@ class NodeHandler(ClusterHandler):
 def availability_text(cluster: LiveCluster, node: str) -> str:
     """Describe how many nodes of `node`'s role are up, and for acceptors the quorum size."""
     if node in cluster.leaders:
-        up = sum(not cluster.is_failed(name) for name in cluster.leaders)
+        up = sum(cluster.status(name) == "up" for name in cluster.leaders)
         return f"{up} of {len(cluster.leaders)} leaders are up."
-    up = sum(not cluster.is_failed(name) for name in cluster.acceptors)
+    up = sum(cluster.status(name) == "up" for name in cluster.acceptors)
     count, needed = len(cluster.acceptors), cluster.quorums.phase2
     phase1 = cluster.quorums.phase1
     takeover = f" ({phase1} for a takeover)" if phase1 > needed else ""

@@ -8,7 +8,7 @@ from typing import Final
 from textual.command import DiscoveryHit, Hit, Hits
 from textual.system_commands import SystemCommandsProvider
 
-from paxos_tui.console.actions import ACTIONS, CHART, PALETTE_ACTIONS, Action
+from paxos_tui.console.actions import ACTIONS, CHART, NEW_DISK, PALETTE_ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
@@ -42,6 +42,7 @@ def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Actio
     if isinstance(timeline, LabTimeline):
         replaced = {action.key_label for action in LAB_ACTIONS}
         actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
+        actions.append(NEW_DISK)
         panes = CODE_SIDE if timeline.has_user_code else LAB_SIDE
     lists = [
         Action("look.show_pane", "", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
@@ -70,6 +71,7 @@ def _called_for(timeline: Timeline) -> Iterator[str]:
         reasons |= {
             "time.now": not timeline.follows,
             "nodes.recover_all": any(n.standing not in ("up", "wiped", "broken") for n in nodes),
+            "nodes.new_disk": any(node.standing == "wiped" for node in nodes),
             "network.heal": view.faults.get("groups") or view.faults.get("cuts"),
             "network.adversary": view.faults.get("profile", "calm") != "calm",
             "network.fill_gaps": view.open_gaps,

@@ -102,12 +102,16 @@ def mode_of(timeline: Timeline) -> Mode:
     return Mode.CLUSTER if can_change else Mode.RECORDING
 
 
-def footer_actions(timeline: Timeline) -> list[FooterEntry]:
+def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEntry]:
     """Return the footer's entries from left to right."""
     lesson = as_lesson(timeline)
     labels, actions = (
         _TABLES[mode_of(timeline)] if lesson is None else _lesson_tables(lesson.session)
     )
+    node = timeline.latest.nodes.get(selected_node)
+    is_wiped = node is not None and node.standing == "wiped"
+    if is_wiped and mode_of(timeline) is not Mode.RECORDING and is_offered(timeline, "D"):
+        labels, actions = {"D": "new disk", **labels}, {**actions, "D": _USUAL_ACTIONS["D"]}
     last = {"?": "help", "q": "quit"}
     if timeline.violation and lesson is None:
         last = {"!": "violation", **last}
@@ -142,7 +146,7 @@ def is_offered(timeline: Timeline, key: str) -> bool:
     if key == "R":
         return timeline.story is not None and bool(timeline.story.scenario.wrong_rule)
     action = _USUAL_ACTIONS.get(key)
-    return action is None or refusal(timeline, action.name) in ("", FOREIGN_FAULTS)
+    return action is None or refusal(timeline, action.name, action.args) in ("", FOREIGN_FAULTS)
 
 
 def _lesson_tables(session: LessonSession) -> tuple[Mapping[str, str], Mapping[str, Action]]:

@@ -287,7 +287,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         message = self.status_message()
         self._status.show(timeline, notes, message)
         self.set_class(timeline.story is not None and bool(message.text or notes), "-message")
-        self.footer.show(footer_actions(timeline))
+        self.footer.show(footer_actions(timeline, self.selected_node))
 
     def show_heartbeats(self, view: ClusterView) -> None:
         """Update only the heartbeat strips, because nothing else has changed."""

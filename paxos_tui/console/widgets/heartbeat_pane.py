@@ -14,7 +14,8 @@ class HeartbeatPane(LineTable):
 
     def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with each heartbeat."""
-        return (heartbeat_step(view), [(node.standing, node.leads) for node in view.nodes.values()])
+        states = [(node.standing, node.leads, node.is_joining) for node in view.nodes.values()]
+        return (heartbeat_step(view), states)
 
     def row_count(self) -> int:
         """Return how many nodes there are."""
@@ -34,6 +35,8 @@ class HeartbeatPane(LineTable):
         sender = node.heartbeat_from
         if sender in ("", node.name):
             sender = "(primary)" if node.leads else "nobody"
+        if node.is_joining:
+            sender = STATUS_LABELS["joining"][0]
         parts = [
             column(name, 5, "primary" if node.leads else "strong"),
             column(STATUS_LABELS[node.standing][0] if failed else sender, 9, "plain"),

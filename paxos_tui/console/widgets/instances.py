@@ -133,7 +133,7 @@ class NodeTable(InstanceTable):
 
     def heading(self, width: int) -> list[Part]:
         """Return the names of the columns."""
-        return [column("instance", 8), column("state", 10), column("number", 8), Part("value")]
+        return [column("instance", 8), column("state", 11), column("number", 8), Part("value")]
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one instance on this node."""
@@ -144,12 +144,12 @@ class NodeTable(InstanceTable):
         if instance > self.view.before_trace and not self.view.is_kept(instance):
             return [name, Part(GONE, "dim")]
         glyph, paint = cell_glyph(self.view, self.node, instance, self.glyphs)
-        free = max(1, width - 32)
+        free = max(1, width - 33)
         is_older = cell.state is CellState.UNSEEN and instance <= self.view.before_trace
         text = NOT_SEEN if is_older else value_text(cell.value, free)
         return [
             name,
-            column(f"{glyph} {cell.state.value}", 10, paint),
+            column(f"{glyph} {cell.state.value}", 11, paint),
             column(str(cell.number or ""), 8, "plain"),
             Part(fit(text, free), paint),
         ]
