@@ -176,6 +176,21 @@ def test_disks_lost_between_runs_are_replaced_and_a_restart_goes_on_joining(tmp_
 
 
 @soak
+def test_a_new_disk_ends_a_write_off_from_the_start(tmp_path: Path) -> None:
+    with small(data_dir=tmp_path) as cluster:
+        incr(cluster)
+    shutil.rmtree(tmp_path / "L2")
+    with small(data_dir=tmp_path, written_off=("L2",)) as cluster:
+        replace(cluster, "A1")
+        cluster.new_disk("L2").result(WAIT_TIMEOUT)
+        assert cluster.written_off == ()
+        replace(cluster, "A2")  # this waits for a snapshot of L2
+        cluster.crash("L1", "wipe")
+        assert incr(cluster) == 2
+    assert_sound(cluster)
+
+
+@soak
 def test_a_replaced_disk_no_longer_counts_as_lost(tmp_path: Path) -> None:
     with small(data_dir=tmp_path) as cluster:
         for count, node in enumerate(cluster.acceptors):
