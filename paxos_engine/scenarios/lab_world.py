@@ -270,12 +270,14 @@ class LabWorld(ScriptedWorld):
         return all(t > end for t, _ in self._wakes.values()) and self.is_quiet
 
     def _is_settled(self) -> bool:
-        """Return whether every command is answered and there is an idle primary."""
+        """Return whether every command is answered, no new disk waits, and a primary is idle."""
         if self.unanswered or not self.is_quiet:
             return False
         active = [leader for leader in self.leaders if leader.state is not LeaderState.FOLLOWING]
         if not self.has_timers:
             return True
+        if any(node.status == "up" and node.is_joining for node in self.cluster.nodes.values()):
+            return False
         work = ("retransmission", "promises", "gap")
         newest = max(active, key=lambda leader: leader.number, default=None)
         return newest is not None and all(newest.timers[name] is None for name in work)

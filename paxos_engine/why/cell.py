@@ -47,6 +47,10 @@ def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
 
 def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
     cell = evidence.view.cell(node.name, instance)
+    if cell.state is CellState.COMPACTED:
+        yield because("below the floor", [node.admitted], node=node.name, instance=instance)
+        yield from admission_reasons(node)
+        return
     if cell.value is None or cell.number is None:
         yield because("no vote", node=node.name, instance=instance)
         yield from _why_no_vote(evidence, node, instance)
@@ -99,8 +103,6 @@ def _why_no_vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[
         yield because("was away", [node.changed], node=node.name, standing=node.standing)
     elif node.is_joining:
         yield joining_reason(node)
-    elif instance <= node.floor:
-        yield from admission_reasons(node)
     elif instance <= node.compacted:
         yield because("dropped there", last=node.compacted)
     elif lost := _accepted(evidence, node.name, instance):

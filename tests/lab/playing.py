@@ -41,6 +41,7 @@ def random_move(lab: Lab, rng: random.Random) -> None:
     node, other = rng.sample([*config.leader_names, *config.acceptor_names], 2)
     moves = [
         *(f"{verb} {node}" for verb in ("fail", "crash", "power-cut", "pause", "wipe")),
+        *(f"new-disk {node}", f"wipe {node}\nnew-disk {node}"),
         *[f"recover {node}", f"claim {leader}"] * 4,
         *(f"submit '{text}' at {leader}" for text in (f"set k {rng.randrange(9)}", "get k")),
         *(f"power-cut {node}\nrestart {node}", f"tear {node} 0.5", f"clock {leader} 2"),

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Lab, LabError
-from paxos_engine.roles.events import HeartbeatHeard, Lost
+from paxos_engine.roles.events import Admitted, HeartbeatHeard, Lost
 from paxos_engine.scenarios import WRONG_RULES
 from tests.lab.playing import assert_saves_and_repeats, press
 
@@ -178,3 +178,14 @@ def test_progress_can_cancel_a_move_and_does_not_change_its_events():
     assert entries == Lab().do("run-on 1 s")
     assert reports == sorted(reports)
     assert 500 < reports[-1][0] <= reports[-1][1] == 1000
+
+
+@pytest.mark.parametrize("node", ["A1", "L2", "L1"])
+def test_run_on_admits_a_new_disk_and_the_branch_can_be_saved_and_undone(node, tmp_path):
+    lab = Lab()
+    for move in (f"wipe {node}", f"new-disk {node}", "run-on"):
+        lab.do(move)
+    assert [entry.node for entry in lab.entries if isinstance(entry.event, Admitted)] == [node]
+    assert_saves_and_repeats(lab, tmp_path / "disk.toml")
+    lab.rewind(1)
+    assert lab.is_wiped(node)

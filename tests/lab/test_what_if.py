@@ -152,3 +152,12 @@ def test_a_reply_that_is_lost_within_a_move_delays_the_answer():
     summary = what_if(lab, ids(lab.do("run-on"), Reply)).summary
     assert summary.startswith("The same values are chosen. C1#1 is answered 0.")
     assert summary.endswith(" s later.")
+
+
+def test_a_later_new_disk_is_repeated(tmp_path):
+    text = STORY.replace('"power-cut A2"', '"wipe A2"').replace('"restart A2"', '"new-disk A2"')
+    (tmp_path / "story.toml").write_text(text)
+    scenario = read_scenario(tmp_path / "story.toml")
+    entries = perform(scenario).entries
+    lab = what_if(scenario, ids(entries, Accept, instance=2)[:1]).lab
+    assert [entry.node for entry in lab.entries if isinstance(entry.event, ev.NewDisk)] == ["A2"]

@@ -125,7 +125,7 @@ async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
         for node in ("L1", "A3"):
             console.app.main.select_node(node)
             await console.press("D")
-            await console.wait_for_status(f"{node} has a new disk")
+            await console.wait_for_status(f"{node} got a new disk")
         await console.until(lambda: all(n.takes_part for n in console.view.nodes.values()))
 
 

@@ -180,6 +180,12 @@ def _floor(moment: TracePrefix, given: SentenceFields) -> bool:
     return entry is not None and getattr(entry.event, "floor", 0) == given["last"]
 
 
+@confirms("below the floor")
+def _below_the_floor(moment: TracePrefix, given: SentenceFields) -> bool:
+    entry = last_of(moment, given["node"], ev.Admitted)
+    return entry is not None and getattr(entry.event, "floor", 0) >= given["instance"]
+
+
 @confirms("fresh rounds")
 def _fresh_rounds(moment: TracePrefix, given: SentenceFields) -> bool:
     entry = last_of(moment, given["node"], ev.Admitted)

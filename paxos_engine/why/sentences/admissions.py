@@ -15,7 +15,7 @@ SENTENCES: Final = {
         "{node} waits for acceptors: {count} can answer, and an admission needs {needed}."
     ),
     "admit: rejoin": (
-        "{node} answers each heartbeat with rejoin, until {leader} has run a phase 1 for its disk."
+        "{node} waits for {leader} to run a phase 1 for its disk, and asks at every heartbeat."
     ),
     "admit: phase 1": (
         "{leader} began a phase 1 for a new disk under {number}. {node} waits for its admit."
@@ -62,6 +62,7 @@ SENTENCES: Final = {
         "Its floor is #{last}. The old disk may have voted up to there, so the new one calls those"
         " instances compacted, and never says that it accepted nothing."
     ),
+    "below the floor": "{node} calls #{instance} compacted, and does not vote there.",
     "fresh rounds": "It uses only higher rounds, so it cannot repeat a proposal of the old disk.",
 }
 

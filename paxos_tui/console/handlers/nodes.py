@@ -113,7 +113,7 @@ class NodeHandler(ClusterHandler):
         except (ValueError, RuntimeError, StorageError) as error:
             self.dialogs.show_status(sentence(error), warning=True)
             return
-        self.dialogs.show_status(f"{node} has a new disk. It counts once a primary admits it.")
+        self.dialogs.show_status(f"{node} got a new disk.")
 
     def _crash(self, cluster: Cluster, node: str, kind: str) -> None:
         cluster.crash(node, kind)
