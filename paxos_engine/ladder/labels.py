@@ -212,7 +212,7 @@ def _admission(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
             yield LabelPart(f"up to #{up_to}", "number", f"#{up_to}")
         case Admit(number, floor):
             yield LabelPart(str(number), "number")
-            if row.letters[0].to.startswith("A"):  # a leader has no use for the floor
+            if floor and row.letters[0].to.startswith("A"):  # a leader has no use for the floor
                 yield LabelPart(f"floor #{floor}", "count")
     if (tries := _tries(messages)) > 1:
         more = "+" if len(messages) >= MAX_MESSAGES_PER_ROW else ""

@@ -24,6 +24,8 @@ def joining_reason(node: NodeView) -> Reason:
 
 def explain_joining(evidence: Evidence, node: NodeView) -> Explanation:
     """Explain what a node that is up and joining waits for."""
+    if evidence.wording.is_textbook:
+        return Explanation(joining_reason(node), (because("nobody admits"),))
     view = evidence.view
     cause = admission_cause(view, node)
     reasons, remedy = [cause.reason, *cause.details], cause.remedy or ()

@@ -25,6 +25,11 @@ def _rejoining(moment: TracePrefix, given: SentenceFields) -> bool:
     return moment.is_joining(given["node"])
 
 
+@confirms("nobody admits")
+def _nobody_admits(moment: TracePrefix, given: SentenceFields) -> bool:
+    return not moment.end.all(ev.Admitted)
+
+
 @confirms("needs a disk", "help: new disk")
 def _needs_a_disk(moment: TracePrefix, given: SentenceFields) -> bool:
     return all(is_wiped(moment, name) for name in given.get("nodes", [given["node"]]))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine import ClusterView, Entry, Evidence, Explanation, Ladder, explain_node
+from paxos_engine import ClusterView, Entry, Evidence, Explanation, Lab, Ladder, explain_node
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import ProtocolConfig
@@ -154,3 +154,12 @@ def test_a_long_wait_adds_no_rows_to_the_ladder() -> None:
     assert labels[first + 2 : first + 4] == ["rejoin disk 2 200x+", "prepare 2.L2 for A1 needs 2"]
     assert labels[-2:] == ["admit 2.L2 floor #2", "A1 is admitted under 2.L2"]
     assert len(labels) - first < 16
+
+
+def test_the_textbook_case_admits_no_disk() -> None:
+    lab = Lab.single()
+    lab.do("wipe A1", "new-disk A1", "claim L1", "run-on")
+    entries = [*lab.history(), *lab.entries]
+    explanation = explain_node(Evidence(view_of(entries), entries), "A1")
+    assert [reason.kind for reason in explanation.reasons] == ["nobody admits"]
+    assert unconfirmed(TracePrefix(entries), explanation) == []

@@ -8,6 +8,7 @@ SENTENCES: Final = {
     "joining": "{node} got a new disk at {t}. It neither votes nor leads until it is admitted.",
     "rejoining": "{node} has a new disk. It neither votes nor leads until it is admitted.",
     "needs a disk": "It comes back only with a new disk, which a primary must admit.",
+    "nobody admits": "Plain Paxos has no rule that admits a new disk, so that never happens here.",
     # --- what it waits for ---------------------------------------------------------------
     "admit: no primary": "{node} waits for a primary, which must run a phase 1 for its disk.",
     "admit: cut off": "{node} waits for the primary, {leader}: the two cannot reach each other.",
