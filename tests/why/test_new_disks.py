@@ -163,3 +163,8 @@ def test_the_textbook_case_admits_no_disk() -> None:
     explanation = explain_node(Evidence(view_of(entries), entries), "A1")
     assert [reason.kind for reason in explanation.reasons] == ["nobody admits"]
     assert unconfirmed(TracePrefix(entries), explanation) == []
+
+
+def test_the_list_of_single_messages_names_the_disk_and_the_floor() -> None:
+    lines = {(line.kind, line.instance, line.value) for line in replaced("A1").view.log}
+    assert {("rejoin", "", "disk 2"), ("take-snapshot", "1..2", ""), ("admit", "1..2", "")} <= lines

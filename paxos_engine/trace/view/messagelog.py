@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from itertools import groupby
 from typing import Final
 
+from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.events import Delayed, Delivered, Duplicated, Lost, Refused, Sent
 from paxos_engine.roles.messages import (
     KINDS,
@@ -15,6 +16,7 @@ from paxos_engine.roles.messages import (
     Accepted,
     AcceptedReport,
     Accepts,
+    Admit,
     CatchUpRequest,
     Decision,
     Heartbeat,
@@ -23,10 +25,12 @@ from paxos_engine.roles.messages import (
     Nack,
     Prepare,
     Promise,
+    Rejoin,
     Replies,
     Reply,
     Request,
     Requests,
+    TakeSnapshot,
     span,
 )
 from paxos_engine.trace.value_text import format_values, words
@@ -75,6 +79,8 @@ class LogLine:
                 return str(instance)
             case Replies(replies=replies):
                 return ",".join(_spans(sorted({reply.instance for reply in replies})))
+            case TakeSnapshot(up_to=last) | Admit(floor=last) if last:
+                return span(1, last)
             case _:
                 return ""
 
@@ -87,6 +93,10 @@ class LogLine:
     def value(self) -> str | bytes:
         """The value or result that the message carries, unescaped."""
         match self.body:
+            case Rejoin(disk=disk):
+                return f"disk {disk}"
+            case Prepare(disks=disks) if disks:
+                return describe_table(disks)
             case Accept(value=value) | Request(command=value):
                 return words(value)
             case Requests(commands=commands):

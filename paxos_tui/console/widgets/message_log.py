@@ -94,6 +94,7 @@ SHORT_KINDS = {
     "catch-up-reply": "catch-up",
     "snapshot-request": "asks snap",
     "snapshot-chunk": "snapshot",
+    "take-snapshot": "take snap",
 }
 """Abbreviations for message kinds that are wider than their column."""
 
