@@ -17,7 +17,7 @@ def test_the_examples_run_one_after_the_other_in_one_folder(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    assert len(EXAMPLES) == 5
+    assert len(EXAMPLES) == 6
     for example in EXAMPLES:
         exec(example, {"__name__": "example"})  # each has its own imports
 
