@@ -9,6 +9,7 @@ from __future__ import annotations
 import io
 import pickle
 import zlib
+from collections.abc import Callable
 from types import FunctionType
 from typing import Any, Final, Generic, NamedTuple, TypeVar
 
@@ -66,15 +67,23 @@ class Packable(Generic[T]):
 class _Compressor:
     """A file for `pickle`, which writes 64 KiB at a time. Other threads run in between."""
 
+    yield_cpu: Callable[[], None] = staticmethod(lambda: None)
+
     def __init__(self) -> None:
         self._stream = zlib.compressobj(COMPRESSION_LEVEL)
         self._parts: list[bytes] = []
 
     def write(self, data: bytes) -> None:
         self._parts.append(self._stream.compress(data))
+        _Compressor.yield_cpu()
 
     def finish(self) -> bytes:
         return b"".join([*self._parts, self._stream.flush()])
+
+
+def yield_packing_to(wait: Callable[[], None]) -> None:
+    """Let all packing in this process call `wait` between two pieces, so that a UI comes first."""
+    _Compressor.yield_cpu = wait
 
 
 class _Reference:
