@@ -47,6 +47,7 @@ LAZY_COMMANDS: Final = {
     "status": "Processes",
     "submit": "Processes",
     "attach": "Processes",
+    "replace": "Processes",
     "help": "Other commands",
     "bench": "Other commands",
 }

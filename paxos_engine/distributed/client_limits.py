@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from typing import Final, TypeVar
 
 from paxos_engine.runtime.openfiles import raise_file_limit
+from paxos_engine.storage.disk import StorageError
 
 T = TypeVar("T")
 
@@ -57,8 +58,9 @@ class FileReserve:
         while True:
             try:
                 return open_()
-            except OSError as error:
-                if error.errno != errno.EMFILE or time.monotonic() > deadline:
+            except (OSError, StorageError) as error:
+                cause = error if isinstance(error, OSError) else error.__cause__
+                if getattr(cause, "errno", None) != errno.EMFILE or time.monotonic() > deadline:
                     raise
             self._sweep(grace=0)
             time.sleep(0.001)  # ZeroMQ's thread closes them

@@ -8,6 +8,7 @@ from msgspec import Meta, Struct
 
 from paxos_engine.distributed.events.eventlog import EventChunk, Position
 from paxos_engine.node.node import Status
+from paxos_engine.roles.disks import FIRST_DISK, DiskTable
 
 Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps"]
 
@@ -23,7 +24,7 @@ class NodeStatus(Struct, frozen=True):
         status: whether it is up.
         reason: why it is not.
         pid: its process, if it has one.
-        incarnation: how often it has been started.
+        incarnation: see `NodeState`.
         leading: whether it is a primary that a quorum has answered lately.
         applied: the last instance that a leader has applied.
         log_full: whether a leader refuses commands until other leaders take snapshots.
@@ -35,6 +36,10 @@ class NodeStatus(Struct, frozen=True):
         heard_at: when a leader last heard from each peer, or a client from each leader's
             supervisor. Both are times on that leader's `clock`.
         size_error: set while a leader's state is too large for a snapshot.
+        disks: the numbers of the disks in `seen`. Both are durable.
+        joining: whether its new disk waits to be admitted. Its status is "up" meanwhile.
+        lagging: whether a leader with a new disk has yet to fetch the history.
+        directory: the absolute path of the cluster directory, on its machine.
     """
 
     name: str
@@ -52,6 +57,15 @@ class NodeStatus(Struct, frozen=True):
     clock: float = 0.0
     heard_at: dict[str, float] = {}
     size_error: str = ""
+    disks: DiskTable = ()
+    joining: bool = False
+    lagging: bool = False
+    directory: bytes = b""
+
+    @property
+    def takes_part(self) -> bool:
+        """Whether the node is up, and counts towards a quorum or may lead."""
+        return self.status == "up" and not self.joining
 
 
 class GetStatus(Struct, tag=True):
@@ -76,6 +90,12 @@ class SetFaults(Struct, tag=True):
     reason: str = ""
 
 
+class ReplaceDisk(Struct, tag=True):
+    """Gives a node without a process the new disk `number`; the reply is a `NodeStatus`."""
+
+    number: Annotated[int, Meta(gt=FIRST_DISK, lt=1 << 32)]
+
+
 class ReadEvents(Struct, tag=True):
     """Asks for an `EventsReply`; see `read_events`. With `status_only` it has no chunk."""
 
@@ -93,4 +113,4 @@ class EventsReply(Struct):
     now: float
 
 
-ControlRequest: TypeAlias = GetStatus | GetSettings | Control | SetFaults | ReadEvents
+ControlRequest: TypeAlias = GetStatus | GetSettings | Control | SetFaults | ReadEvents | ReplaceDisk

@@ -3,16 +3,23 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import secrets
+import time
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 import msgspec
 
-from paxos_engine.distributed.disk_ids import DISK_ID_BYTES
+from paxos_engine.distributed.disk_ids import DISK_ID_BYTES, KnownDisk, known_disk
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, describe_difference
-from paxos_engine.roles.effects import Record
+from paxos_engine.roles.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
+from paxos_engine.roles.effects import DisksRecord, Record
+from paxos_engine.roles.rejoin import first_record
+from paxos_engine.storage.datadir import aside_path, disk_record, set_logs_aside
 from paxos_engine.storage.device import (
     Device,
     SystemDevice,
@@ -22,24 +29,53 @@ from paxos_engine.storage.device import (
     write_atomically,
 )
 from paxos_engine.storage.disk import DamagedLog, Disk, InUse, StorageError
+from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
 from paxos_engine.storage.memory import MemoryDisk
-from paxos_engine.storage.wal import DurableDisk, log_files
+from paxos_engine.storage.wal import DurableDisk, log_files, unpack_records
+from paxos_engine.storage.wal_format import read_log
+
+INCARNATION_STRIDE: Final = 1_000_001
+"""A node that has lost its count of starts continues at a multiple of this, above any it had.
+
+It is odd, so that the low bits, from which message ids are made, differ too.
+"""
 
 
-class NodeState(msgspec.Struct):
+class NodeState(msgspec.Struct, omit_defaults=True):
     """The contents of node.json.
 
     Args:
         identity: `ClusterSpec.identity` when the disk was created.
-        incarnation: how often the node has been started.
-        seen: the ids of its own disk and of all that it has heard of, by node. These nodes must not
-            get a new, empty disk.
+        incarnation: how often the node has been started; see also `INCARNATION_STRIDE`.
+        seen: the ids of its own disk and of all that it has heard of, by node. Only `replace` may
+            give these nodes another disk.
+        disks: the numbers of those disks. They include the table in the WAL.
+        superseded_by: the number of another disk of this node that a peer has shown, if any.
+        is_new: whether the node's events have yet to show its new disk.
     """
 
     identity: dict[str, str]
     incarnation: int = 0
     seen: dict[str, bytes] = {}
+    disks: DiskTable = ()
+    superseded_by: int = 0
+    is_new: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class StoredDisk:
+    """What a node's own files say of its disk.
+
+    Args:
+        number: the highest disk number that they show for the node.
+        sound: the disk, if the node could start from it.
+        is_joining: whether that disk waits to be admitted.
+    """
+
+    number: int
+    sound: KnownDisk | None = None
+    is_joining: bool = False
 
 
 @contextlib.contextmanager
@@ -51,19 +87,31 @@ def storage_errors(path: Path) -> Iterator[None]:
         raise StorageError(f"{path} cannot be used: {error.strerror or error}") from error
 
 
+@contextlib.contextmanager
+def _suppress_damage() -> Iterator[None]:
+    """Suppress the errors of a damaged file or device, but not those of a wrong setup."""
+    try:
+        yield
+    except DamagedLog:
+        pass
+    except (StorageError, OSError) as error:
+        if getattr(error.__cause__ or error, "errno", None) != errno.EIO:
+            raise
+
+
 class NodeStore:
     """One node's files. As a context manager, it locks them against a second supervisor.
 
-    Every method may raise StorageError.
+    Every method may raise StorageError. `device` replaces the system calls.
     """
 
-    def __init__(self, spec: ClusterSpec, name: str) -> None:
+    def __init__(self, spec: ClusterSpec, name: str, device: Device | None = None) -> None:
         self.name = name
         self.note = ""  # any anomaly found by `open_disk`
         self._spec = spec
         self._data_dir, self._state_dir = spec.data_dir(name), spec.state_dir(name)
         self._state_file = self._state_dir / "node.json"
-        self._device = SystemDevice()
+        self._device = device or SystemDevice()
         self._resources = contextlib.ExitStack()
 
     def __enter__(self) -> NodeStore:
@@ -81,6 +129,11 @@ class NodeStore:
     def __exit__(self, *error: object) -> None:
         self.close()
 
+    def renew_lock(self) -> None:
+        """Take the lock again, whose file may have been lost with the disk."""
+        self.close()
+        self.__enter__()
+
     def close(self) -> None:
         """Close the disk and release the lock."""
         self._resources.close()
@@ -91,6 +144,11 @@ class NodeStore:
         with storage_errors(self._data_dir):
             return self._data_dir.is_dir() and bool(log_files(self._data_dir))
 
+    @property
+    def replace_command(self) -> str:
+        """The command that gives the node a new disk."""
+        return f"paxos-tui replace {self._spec.directory} {self.name}"
+
     def read_state(self) -> NodeState | None:
         """Return the node's state, or None if it has none; refuse that of another cluster."""
         with storage_errors(self._state_file):
@@ -99,13 +157,21 @@ class NodeStore:
             except FileNotFoundError:
                 return None
             except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-                raise DamagedLog(f"{self._state_file} is damaged: restore it") from error
+                raise DamagedLog(
+                    f"{self._state_file} is damaged: restore it, or run {self.replace_command}"
+                ) from error
         if difference := describe_difference(self._spec.identity, state.identity):
             raise StorageError(
                 f"{self._spec.directory / CLUSTER_FILE} differs from the disk of {self.name}"
                 f" ({difference}): restore the file; only init --from can change this"
             )
         return state
+
+    def require_state(self) -> NodeState:
+        """Return the node's state. Only a client may begin with a new one."""
+        if (state := self.read_state()) is None and self.name not in self._spec.clients:
+            raise self.missing_disk()
+        return state or NodeState(self._spec.identity)
 
     def create(self, records: Sequence[Record] = ()) -> None:
         """Create the WAL with `records` in it, and then the state. Clients have no WAL."""
@@ -125,29 +191,41 @@ class NodeStore:
                     disk.sync()
         self._write_state(state)
 
+    def recreate_client(self) -> None:
+        """Create the state of a client that has run before. It has no disk number to count from."""
+        self._write_state(NodeState(self._spec.identity, int(time.time()) * INCARNATION_STRIDE))
+
     def next_incarnation(self) -> int:
         """Count a start of the node durably, so that its message ids do not repeat."""
         self._make_private(self._spec.events_dir(self.name))
-        state = self.read_state() or NodeState(self._spec.identity)
+        state = self.require_state()
         state.incarnation += 1
         self._write_state(state)
         return state.incarnation
 
-    def remember_disks(self, disks: Mapping[str, bytes]) -> dict[str, bytes]:
-        """Add `disks` to `NodeState.seen`, and return all that it holds."""
-        state = self.read_state() or NodeState(self._spec.identity)
-        seen = {**disks, **state.seen}
-        if seen != state.seen:
-            self._write_state(msgspec.structs.replace(state, seen=seen))
-        return seen
+    def remember_disks(self, ids: Mapping[str, bytes], numbers: DiskTable = ()) -> None:
+        """Store the disks that the node has heard of; see `NodeState`."""
+        self._update_state(seen=dict(ids), disks=numbers)
+
+    def mark_superseded(self, number: int) -> None:
+        """Make sure that this disk never starts again, also where it reaches no peer."""
+        self._update_state(superseded_by=number)
+
+    def mark_announced(self) -> None:
+        """Note that the node's events show its new disk."""
+        self._update_state(is_new=False)
 
     def open_disk(self, *, accept_damaged_tail: bool = False, device: Device | None = None) -> Disk:
-        """Open the WAL until `close`; refuse one that is missing or has lost records."""
+        """Open the WAL until `close`; refuse one that is missing, replaced or has lost records."""
         if self.name in self._spec.clients:
             return MemoryDisk()
         if not self.has_wal:
             raise self.missing_disk()
-        with storage_errors(self._data_dir):
+        state = self.require_state()
+        with self._naming_remedy(), storage_errors(self._data_dir):
+            if state.superseded_by or disk_of(state.disks, self.name) > FIRST_DISK:
+                # Only read at first: opening an old copy would remove a newer log beside it.
+                self.check_number(state, self._read_wal(accept_damaged_tail)[0].disks)
             marks = HighWaterMarks(self._state_dir, [self.name])
             self._resources.callback(marks.close)
             expected = marks.get(self.name) or 0
@@ -159,21 +237,133 @@ class NodeStore:
                 device=device,
                 on_synced=partial(marks.update, self.name),
             )
-        self._resources.callback(disk.close)
-        if disk.mark < expected and not disk.accepts_loss:
-            raise DamagedLog(stale_log_message(str(self._data_dir), self.name, disk.mark, expected))
+            self._resources.callback(disk.close)
+            if disk.mark < expected and not disk.accepts_loss:
+                location = str(self._data_dir)
+                raise DamagedLog(stale_log_message(location, self.name, disk.mark, expected))
         marks.update(self.name, disk.mark)
         self.note = disk.notice
         return disk
+
+    def check_number(self, state: NodeState, table: DiskTable) -> None:
+        """Raise DamagedLog unless the WAL with this `table` is from the node's present disk."""
+        found, expected = disk_of(table, self.name), disk_of(state.disks, self.name)
+        if state.superseded_by:
+            raise DamagedLog(self.superseded_text("the cluster", state.superseded_by))
+        if found != expected:
+            raise DamagedLog(
+                f"{self._data_dir} is from disk {found} of {self.name}, and {self._state_dir} from"
+                f" disk {expected}: put the newest in place, or run {self.replace_command}"
+            )
+
+    def inspect(self) -> StoredDisk:
+        """Judge the node's disk without changing it. Files of another cluster raise an error."""
+        state, record, mark = self._readable_state(), None, 0
+        with storage_errors(self._data_dir), _suppress_damage():
+            record, mark = self._read_wal() if self.has_wal else (None, 0)
+        table = merge_tables(state.disks if state else (), record.disks if record else ())
+        number = max(disk_of(table, self.name), state.superseded_by if state else 0)
+        if state is not None and record is not None and mark >= self._high_water_mark():
+            with contextlib.suppress(DamagedLog):
+                self.check_number(state, record.disks)
+                return StoredDisk(
+                    number, known_disk(self.name, state.seen, table), record.is_joining
+                )
+        return StoredDisk(number)
+
+    def replace_disk(self, number: int) -> None:
+        """Set the present log aside, and create disk `number`, which waits to be admitted.
+
+        The number is stored first. From then on the old log is refused, and another attempt takes
+        a higher number. The new log appears with its first record, or not at all.
+        """
+        self._make_private(self._state_dir)
+        self._make_private(self._data_dir)
+        with storage_errors(self._data_dir), contextlib.ExitStack() as resources:
+            lock = lock_directory(self._data_dir, self.name)  # a node may outlive its supervisor
+            try:
+                mark = self._high_water_mark()
+                self._reserve_number(number)
+                set_logs_aside(self._data_dir, number, self._device)
+            finally:
+                unlock_directory(lock)
+            marks = HighWaterMarks(self._state_dir, [self.name])
+            resources.callback(marks.close)
+            marks.reset(self.name)
+            disk = DurableDisk(
+                self._data_dir, self._spec.id, self.name, blank_at=mark, device=self._device
+            )
+            resources.callback(disk.close)
+            disk.renew([first_record(self.name, number)])
 
     def missing_disk(self) -> StorageError:
         """Return the error for a node that once had a disk and has none now."""
         missing = self._state_file if self.has_wal else self._data_dir
         return StorageError(
             f"the disk of {self.name} is missing ({missing}), and an empty one would forget its"
-            " promises: put it back, start the other nodes by name, or run paxos-tui init NEW"
-            f" --from {self._spec.directory}"
+            f" promises: put it back, or run {self.replace_command} while the other nodes run"
+            " (paxos-tui up takes names)"
         )
+
+    def superseded_text(self, witness: str, number: int) -> str:
+        """Say that `witness` knows the node with another disk, which has this `number`."""
+        which = f" (disk {number})" if number > FIRST_DISK else ""
+        return (
+            f"{witness} knows {self.name} with another disk{which}, whose promises this one lacks:"
+            f" use that disk, or if it is gone, run {self.replace_command}"
+        )
+
+    def _reserve_number(self, number: int) -> None:
+        old = self._readable_state()
+        if old is None and self._state_file.exists():
+            self._device.rename(self._state_file, aside_path(self._state_file, number))
+        state = NodeState(self._spec.identity, (number - 1) * INCARNATION_STRIDE, is_new=True)
+        if old is not None:
+            state.seen, state.disks = old.seen, old.disks
+            # Without a gap in the count, an attached console knows that it has missed no events.
+            is_latest = disk_of(old.disks, self.name) == number - 1 and not old.superseded_by
+            if is_latest or old.incarnation > state.incarnation:
+                state.incarnation = old.incarnation
+        state.seen[self.name] = secrets.token_bytes(DISK_ID_BYTES)
+        state.disks = merge_tables(state.disks, ((self.name, number),))
+        self._write_state(state)
+
+    def _readable_state(self) -> NodeState | None:
+        with _suppress_damage():
+            return self.read_state()
+        return None
+
+    def _read_wal(self, accept_damaged_tail: bool = False) -> tuple[DisksRecord, int]:
+        """Return what the WAL says of its disk, and its mark."""
+        path = log_files(self._data_dir)[-1]
+        log = read_log(path.read_bytes(), str(path), accept_damaged_tail=accept_damaged_tail)
+        header = log.header
+        if (header.cluster, header.node) != (self._spec.id, self.name):
+            raise StorageError(
+                f"{path} belongs to {header.node} of cluster {header.cluster}: move it away"
+            )
+        records = unpack_records(log.bodies, path)
+        return disk_record(records), header.mark + len(records) - header.checkpoint
+
+    def _high_water_mark(self) -> int:
+        with storage_errors(self._state_dir):
+            if not (self._state_dir / REACHED).exists():
+                return 0
+            with contextlib.closing(HighWaterMarks(self._state_dir, [self.name])) as marks:
+                return marks.get(self.name) or 0
+
+    @contextlib.contextmanager
+    def _naming_remedy(self) -> Iterator[None]:
+        """Add the command to the errors of the storage layer, which also serves one process."""
+        try:
+            yield
+        except DamagedLog as error:
+            if self.replace_command in str(error):
+                raise
+            raise DamagedLog(f"{error}; for a new disk, run {self.replace_command}") from error
+
+    def _update_state(self, **changes: object) -> None:
+        self._write_state(msgspec.structs.replace(self.require_state(), **changes))
 
     def _make_private(self, directory: Path) -> None:
         """Create a directory that other users cannot read, since values are stored in clear."""

@@ -20,6 +20,8 @@ from paxos_engine.distributed.control import GetSettings, GetStatus, NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.roles.disks import FIRST_DISK, disk_of
+from paxos_engine.roles.quorum import majority
 
 ROUND_SECONDS: Final = 1.0
 """Seconds for which one status poll waits for replies."""
@@ -143,13 +145,49 @@ def _missing_contact(
     """Say which contact the primary has lacked after the time `since`; empty if it lacks none."""
     up = {node.name: node for node in nodes if node.status == "up"}
     leader, needed = up[primary], spec.protocol.quorums.phase2
-    heard = sum(leader.heard_at.get(name, since) > since for name in spec.acceptors)
+    voters = {*spec.acceptors} - {node.name for node in nodes if node.joining}
+    heard = sum(leader.heard_at.get(name, since) > since for name in voters)
     if heard < needed:
         return f"{primary} needs answers from {needed} of the acceptors, and gets {heard}"
     clients = [up[name] for name in spec.clients if name in up and _connected(up[name], leader)]
     if not any(client.heard_at.get(primary, since) > since for client in clients):
         return f"no client node hears from the primary, {primary}"
     return ""
+
+
+def new_disk_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
+    """Say what a node with a new disk still waits for; empty if nothing."""
+    if node.status != "up":
+        return ""
+    if node.joining:
+        return f"waits for {_awaited(spec, status, node)}"
+    if node.lagging:
+        return "still fetches the history: leave the other leaders' disks alone"
+    if node.name in spec.options.written_off and disk_of(node.disks, node.name) > FIRST_DISK:
+        return "has a new disk: remove it from written_off"
+    return ""
+
+
+def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
+    primary = next((each for each in status.nodes if each.name == status.primary), None)
+    up = [each for each in status.nodes if each.status == "up"]
+    reached = [each for each in up if primary is None or _connected(each, primary)]
+    voters = [each for each in reached if each.takes_part and each.name in spec.acceptors]
+    if len(voters) < (needed := spec.protocol.quorums.admission):
+        return f"{needed} admitted acceptors, and has {len(voters)}"
+    if primary is None:
+        return "a primary"
+    if node not in reached:
+        return f"a connection to the primary, {primary.name}"
+    if node.name in spec.leaders:
+        return f"a phase 1 of {primary.name}"
+    # Rule 6: the snapshots of a majority of the leaders that are not written off.
+    counted = {*spec.leaders} - {*spec.options.written_off} | {primary.name}
+    able = counted & {each.name for each in reached if not each.size_error}
+    if len(able) >= majority(len(counted)):
+        return f"a phase 1 of {primary.name}, and the leaders' snapshots"
+    absent = " or ".join(name for name in spec.leaders if name in counted - able)
+    return f"a snapshot of {absent}: bring it back, or add it to written_off"
 
 
 def _connected(one: NodeStatus, other: NodeStatus) -> bool:
@@ -167,7 +205,8 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
     answered = [node for node in nodes if node.status != "unreachable"]
     quorums = spec.protocol.quorums
     needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
-    acceptors = len(up.keys() & spec.acceptors)
+    admitted = {node.name for node in nodes if node.takes_part}
+    acceptors = len(admitted & {*spec.acceptors})
     clients = [up[name] for name in spec.clients if name in up]
     reason = ""
     if large := next((node for node in up.values() if node.size_error), None):
@@ -180,6 +219,8 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
         reason = f"it needs {needed} of {len(spec.acceptors)} acceptors, and has {acceptors}"
     elif not up.keys() & spec.leaders:
         reason = "no leader is up"
+    elif not admitted & {*spec.leaders}:
+        reason = "every leader that is up waits to be admitted"
     elif primary is None:
         reason = "no leader is answered by a quorum of acceptors"
     elif primary.log_full:

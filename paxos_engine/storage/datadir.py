@@ -50,6 +50,20 @@ def disk_record(records: Iterable[Record]) -> DisksRecord:
     return tables[-1] if tables else DisksRecord((), is_joining=False)
 
 
+def aside_path(path: Path, disk: int) -> Path:
+    """Return an unused name for a file that makes room for the disk with the number `disk`."""
+    while (path := path.with_name(f"before-disk-{disk}.{path.name}")).exists():
+        pass
+    return path
+
+
+def set_logs_aside(directory: Path, disk: int, device: Device) -> None:
+    """Rename the logs in a node's directory durably, before it gets a new disk. Raises OSError."""
+    for path in [*log_files(directory), *temp_files(directory)]:
+        device.rename(path, aside_path(path, disk))
+    device.sync_directory(directory)
+
+
 class DataDir:
     """Opens, or creates, the WALs of all nodes of one cluster.
 
@@ -145,10 +159,7 @@ class DataDir:
         old.close()
         with self._giving_disk(node):
             make_directory(directory, self._device)
-            for path in [*log_files(directory), *temp_files(directory)]:
-                aside = f"before-disk-{disk_of(self._numbers, node)}.{path.name}"
-                self._device.rename(path, path.with_name(aside))
-            self._device.sync_directory(directory)
+            set_logs_aside(directory, disk_of(self._numbers, node), self._device)
             self._high_water.reset(node)
         self.disks[node] = self._disk(node, blank_at=old.mark)
         self.broken.pop(node, None)

@@ -19,6 +19,7 @@ from paxos_tui.commands.shared.cluster_dir import (
 if TYPE_CHECKING:
     from paxos_engine.distributed.control import NodeStatus
     from paxos_engine.distributed.spec import ClusterSpec
+    from paxos_engine.distributed.status import ClusterStatus
 
 ROLES: Final = {"L": "leader", "A": "acceptor", "C": "client"}
 COLUMNS: Final = ("name", "role", "address", "status", "pid", "starts", "applied")
@@ -41,7 +42,7 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
     with one_line_errors():
         spec = load_spec(directory)
         found = cluster_status(spec, load_key(spec.directory), timeout)
-    nodes = [_node_fields(spec, node) for node in found.nodes]
+    nodes = [_node_fields(spec, found, node) for node in found.nodes]
     if as_json:
         summary = {"can_choose": found.can_choose, "reason": found.reason, "primary": found.primary}
         click.echo(json.dumps({**summary, "nodes": nodes}))
@@ -56,17 +57,23 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
     sys.exit(0 if found.can_choose else 1)
 
 
-def _node_fields(spec: ClusterSpec, node: NodeStatus) -> dict[str, Any]:
+def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) -> dict[str, Any]:
+    from paxos_engine.distributed.node_store import INCARNATION_STRIDE
+    from paxos_engine.distributed.status import new_disk_note
+    from paxos_engine.roles.disks import disk_of
+
     return {
         "name": node.name,
         "role": "primary" if node.leading else ROLES[node.name[0]],
         "address": str(spec.nodes[node.name]),
-        "status": node.status,
+        "status": "joining" if node.joining and node.status == "up" else node.status,
         "pid": node.pid,
-        "starts": node.incarnation,
+        "starts": node.incarnation and node.incarnation % INCARNATION_STRIDE,
         "applied": node.applied,
-        "reason": node.reason,
+        "reason": node.reason or new_disk_note(spec, cluster, node),
         "unreachable": node.unreachable,
+        "disk": disk_of(node.disks, node.name) if node.name in node.seen else None,
+        "lagging": node.lagging,
     }
 
 
@@ -75,7 +82,7 @@ def _print_table(nodes: list[dict[str, Any]]) -> None:
     for node in nodes:
         note = "" if node["status"] == "refused" else node["reason"]  # that is said once, below
         if node["unreachable"]:
-            note = f"cannot reach {' '.join(node['unreachable'])}"
+            note += f"{'; ' if note else ''}cannot reach {' '.join(node['unreachable'])}"
         rows.append([*("-" if node[name] is None else str(node[name]) for name in COLUMNS), note])
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:

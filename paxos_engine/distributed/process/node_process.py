@@ -27,6 +27,8 @@ from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
 from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.process.history_lag import HistoryLag
 from paxos_engine.distributed.process.history_service import (
     MAX_QUEUED_PAGES,
     HistoryService,
@@ -42,8 +44,18 @@ from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.faults.plan import FaultPlan, FaultRules
 from paxos_engine.node.inputs import FILL_GAPS
+from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.config import Rules
-from paxos_engine.roles.events import Answered, Event, FaultsChanged, WrittenOff
+from paxos_engine.roles.disks import FIRST_DISK, disk_of
+from paxos_engine.roles.events import (
+    Answered,
+    Crashed,
+    Event,
+    FaultsChanged,
+    NewDisk,
+    Synced,
+    WrittenOff,
+)
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.machine import error_text
 from paxos_engine.runtime.config import ConfigError
@@ -70,7 +82,6 @@ class Launch(msgspec.Struct):
     incarnation: int
     accept_damaged_tail: bool
     faults: SetFaults | None
-    seen: dict[str, bytes]
 
 
 class _NodeDevice(SystemDevice):
@@ -110,6 +121,7 @@ class NodeProcess:
         self._faults = FaultPlan()
         self._unreachable: tuple[str, ...] = ()
         self._pauses: SnapshotPauses | None = None
+        self._lag: HistoryLag | None = None
         self._service: SubmitService | HistoryService | None = None
         events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
         self._events = resources.enter_context(contextlib.closing(events))
@@ -124,8 +136,9 @@ class NodeProcess:
         self._reserve = listeners.reserve
         device = _NodeDevice(events.flush, self._reserve)
         disk = store.open_disk(accept_damaged_tail=launch.accept_damaged_tail, device=device)
+        guard = DiskGuard(spec, store, self._reserve)
         self._pump = ZmqPump(
-            name, spec, launch.key, listeners, events.publish, events.flush, known_disks=launch.seen
+            name, spec, launch.key, listeners, events.publish, events.flush, disks=guard
         )
         self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
         self._running = running = RunningNode(
@@ -137,7 +150,7 @@ class NodeProcess:
             sync_after=lambda: self._faults.disk_delay_of(name),
         )
         if launch.incarnation > 1 or disk.mark or store.note:
-            running.node.restore(store.note, is_first=True)
+            self._restore(store, guard)
         if name in spec.clients:
             server = RpcServer(listeners, spec, name, "service", Submit)
             leaders = [
@@ -181,11 +194,6 @@ class NodeProcess:
                 service.server.serve(service.handle)
             self._turn()
             self._events.flush()
-            if peer := self._pump.disks.disputed_by:
-                raise StorageError(
-                    f"{peer} knows {self._name} with another disk, whose promises this one lacks:"
-                    f" put that disk back, or run paxos-tui init NEW --from {self._spec.directory}"
-                )
             if service is not None:
                 service.send_replies()
             if self._clock() >= report_at and running.node.error is None:
@@ -196,6 +204,25 @@ class NodeProcess:
                 report_at = self._clock() + REPORT_SECONDS
         if running.node.error is not None:
             raise running.node.error
+
+    def _restore(self, store: NodeStore, guard: DiskGuard) -> None:
+        """Replay the WAL. A new disk begins with the same events as in a cluster of one process."""
+        node, role, state = self._running.node, self._running.role, store.require_state()
+        number = disk_of(state.disks, self._name)
+        if state.is_new:
+            synced = Synced(node.disk.mark, 1, 0, node.disk.kind)
+            lost = Crashed("wipe", "its memory and its disk")
+            self._events.publish(self._name, lost, NewDisk(number), synced)
+            self._events.flush()
+            store.mark_announced()
+        node.restore(store.note, is_first=True)
+        if node.error is None and isinstance(role, PaxosAcceptor | PaxosLeader):
+            store.check_number(state, role.disks)
+            guard.role_table = lambda: role.disks
+            guard.header()  # saves the table before the first report
+        if isinstance(role, PaxosLeader) and number > FIRST_DISK:
+            self._lag = HistoryLag(role)
+            self._pump.on_receive = self._lag.observe
 
     def _turn(self) -> None:
         if self._pauses is None:
@@ -252,18 +279,20 @@ class NodeProcess:
         if log is not None and log.restore_error is not None:
             refusal = f"a snapshot from a peer: {_describe(log.restore_error)}"
         contacts = self._service.renewal if isinstance(self._service, SubmitService) else self._pump
+        leading = is_leading(self._running, self._clock())
         status = NodeStatus(
             self._name,
             self._running.node.status,
-            leading=is_leading(self._running, self._clock()),
+            leading=leading,
             applied=None if log is None else log.applied_up_to,
             log_full=log is not None and log.kept > self._spec.options.retain,
             unreachable=self._unreachable,
-            seen=self._pump.disks.known,
             refusal=refusal,
             size_error=str(log.size_error or "") if log else "",
             blocked=self._pump.blocked,
             heard_at=contacts.heard_at,
+            joining=self._running.node.is_joining,
+            lagging=self._lag is not None and self._lag.lags(is_leading=leading),
         )
         if status.leading:
             self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)

@@ -8,8 +8,9 @@ from typing import Final
 
 import zmq
 
-from paxos_engine.distributed.disk_ids import MAX_HEADER_BYTES, DiskIds, split_header
+from paxos_engine.distributed.disk_ids import MAX_HEADER_BYTES, split_header
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.process.disk_guard import DiskGuard
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import Dialer, Listeners, drain
 from paxos_engine.roles.effects import Outgoing
@@ -40,7 +41,7 @@ class ZmqPump(FaultInjectingSender):
         listeners: creates the listening socket.
         publish: publishes message events.
         flush_events: called before datagrams leave, so that a kill cannot lose their `Sent`.
-        known_disks: see `NodeState.seen`.
+        disks: makes and checks the header of each datagram.
     """
 
     def __init__(
@@ -52,18 +53,19 @@ class ZmqPump(FaultInjectingSender):
         publish: PublishEvent,
         flush_events: Callable[[], None],
         *,
-        known_disks: Mapping[str, bytes],
+        disks: DiskGuard,
     ) -> None:
         # CURVE authenticates the sender, so the datagram's own MAC needs no secret.
         super().__init__(name, Codec(spec.fingerprint, key.public), publish)
         self.bytes_sent = 0
         self.blocked: tuple[str, ...] = ()  # the nodes that the fault plan cuts off
-        self.disks = DiskIds(name, spec.leaders + spec.acceptors, known_disks)
         self.heard_at: dict[str, float] = {}  # by peer
         self.beacon_at: dict[str, float] = {}  # when each leader last announced that it leads
         self.refusal = ""  # why the last datagram was refused, if any was
         self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
         self.on_pause: Callable[[str, bool], None] = lambda peer, begins: None
+        self.on_receive: Callable[[Sequence[Envelope]], None] = lambda envelopes: None
+        self._disks = disks
         self._flush_events = flush_events
         self._beacon_prefix = _BEACON + spec.fingerprint.encode()
         self._outbox: list[tuple[str, bytes, range]] = []
@@ -86,8 +88,9 @@ class ZmqPump(FaultInjectingSender):
 
         Beacons are no protocol messages, so they leave no events.
         """
+        beacon = self._disks.header() + self._beacon_prefix + self.name.encode()
         for client in clients:
-            self._peers[client].send(self.disks.header + self._beacon_prefix + self.name.encode())
+            self._peers[client].send(beacon)
 
     def reaches(self, peer: str) -> bool:
         """Return whether something can be sent to `peer` now."""
@@ -100,7 +103,11 @@ class ZmqPump(FaultInjectingSender):
                 self._peers[peer].send(b"%b%d%b" % (_PAUSE_NOTICE, begins, self.name.encode()))
 
     def receive_all(self, limit: int) -> list[Envelope]:
-        """Drain the socket without blocking, up to about `limit` messages."""
+        """Drain the socket without blocking, up to about `limit` messages.
+
+        Raises:
+            StorageError: this node's disk is superseded, so it must handle none of them.
+        """
         envelopes: list[Envelope] = []
         for data in drain(self.socket, limit):
             try:
@@ -111,6 +118,7 @@ class ZmqPump(FaultInjectingSender):
                     self._publish(self.name, Refused("", "a peer", self.refusal))
             if len(envelopes) >= limit:
                 break
+        self.on_receive(envelopes)
         return envelopes
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
@@ -149,7 +157,7 @@ class ZmqPump(FaultInjectingSender):
         if envelopes:
             if (sender := envelopes[0].sender) not in self._peers:
                 raise WireError(f"{sender!r} is not a peer of {self.name}")
-            self.disks.check(sender, header)
+            self._disks.check(sender, header)
             self.heard_at[sender] = time.monotonic()
         return envelopes
 
@@ -158,8 +166,9 @@ class ZmqPump(FaultInjectingSender):
 
     def _flush_outbox(self) -> None:
         self._flush_events()
+        header = self._disks.header()
         for to, data, ids in self._outbox:
-            if to in self._peers and self._peers[to].send(self.disks.header + data):
+            if to in self._peers and self._peers[to].send(header + data):
                 self.bytes_sent += len(data)
             else:
                 self._lose(to, ids, "unreachable")

@@ -56,7 +56,7 @@ class Child:
         self._accept_damaged_tail = accept_damaged_tail
         self._process: subprocess.Popen[bytes] | None = None
         self._report = NodeStatus(self.name, "starting")
-        self._seen = store.remember_disks({})
+        self._directory = bytes(spec.directory.resolve())
         self._incarnation = 0
         self._started_at = self._reported_at = 0.0
         self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
@@ -74,7 +74,19 @@ class Child:
         if silence > node_process.REPORT_SECONDS + self._spec.options.election_timeout:
             report = replace(report, leading=False)
         pid = None if self._process is None else self._process.pid
-        return replace(report, pid=pid, incarnation=self._incarnation, seen=self._seen, clock=now)
+        return replace(report, pid=pid, incarnation=self._incarnation, clock=now)
+
+    def status_with_disks(self) -> NodeStatus:
+        """Return `status` with the disks that the node knows of, as its files show them now."""
+        status = replace(self.status, directory=self._directory)
+        try:
+            state = self._store.require_state()
+        except StorageError as error:
+            if status.status != "up":
+                return status
+            # Its table is unknown, so `replace` must not count it.
+            return replace(status, status="unresponsive", reason=str(error))
+        return replace(status, seen=state.seen, disks=state.disks)
 
     @property
     def will_restart(self) -> bool:
@@ -102,6 +114,22 @@ class Child:
             self.start()
         else:
             self._send(Control(action))
+
+    def replace_disk(self, number: int) -> None:
+        """Give the node a new disk, and leave it down; RpcError if it runs or that fails."""
+        self._check_exit()
+        if self._process is not None:
+            raise RpcError(f"{self.name} still runs")
+        try:
+            if number <= (had := self._store.inspect().number):
+                raise RpcError(f"{self.name} has had disk {had} already: repeat the command")
+            self._store.renew_lock()
+            self._store.replace_disk(number)
+        except StorageError as error:
+            raise RpcError(str(error)) from error
+        _log.info("%s has a new disk (disk %d), on request", self.name, number)
+        self._report = NodeStatus(self.name, "crashed", "it has a new disk: repeat replace")
+        self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
 
     def set_faults(self, request: SetFaults) -> None:
         """Apply a fault plan or renew its lease; RpcError if it is invalid."""
@@ -138,12 +166,6 @@ class Child:
             self._close_channel()
             return
         self._reported_at = time.monotonic()
-        if self._report.seen.keys() - self._seen.keys():
-            self._seen = self._report.seen | self._seen
-            try:
-                self._store.remember_disks(self._seen)
-            except StorageError as error:
-                _log.warning("%s", error)
 
     def tick(self) -> None:
         """Notice the end of the process, restart it when due, and expire the fault plan."""
@@ -187,7 +209,6 @@ class Child:
             self._incarnation,
             self._accept_damaged_tail,
             self._faults,
-            self._seen,
         )
         self.channel.send_bytes(msgspec.msgpack.encode(launch))
 

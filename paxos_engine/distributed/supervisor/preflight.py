@@ -10,11 +10,13 @@ from collections.abc import Sequence
 from typing import Final
 
 from paxos_engine.distributed.address import PORT_KINDS, Address, is_local, unresolved_text
+from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.transport import bind_error
+from paxos_engine.roles.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.manifest import RETIRED_NAME
@@ -79,8 +81,8 @@ def check_addresses(spec: ClusterSpec, names: Sequence[str]) -> None:
             _log.warning("other machines cannot reach %s, because it is %s here", host, ip)
 
 
-def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> set[str]:
-    """Compare the cluster file with running peers; return the nodes known to have run before."""
+def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> list[NodeStatus]:
+    """Compare the cluster file with that of the running peers, and return their status."""
     with StatusPoller(spec, key, [name for name in spec.nodes if name not in names]) as poller:
         peers = [peer for peer in poller.poll(PEER_TIMEOUT) if peer.status != "unreachable"]
     # If any peer agrees with us, a wrong file elsewhere must not keep this machine down.
@@ -88,12 +90,27 @@ def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> set
         raise ConfigError(peers[0].reason)
     if poller.warning:
         _log.warning("%s", poller.warning)
-    seen = {name for peer in peers for name in peer.seen}
+    return peers
+
+
+def nodes_seen(spec: ClusterSpec, peers: Sequence[NodeStatus]) -> set[str]:
+    """Return the nodes that are known to have run before."""
+    seen = {name for peer in peers for name in (*peer.seen, *peer.heard_at)}
     for name in spec.nodes:
         with contextlib.suppress(StorageError):  # reported when that node is started
             state = NodeStore(spec, name).read_state()
             seen.update(state.seen if state else ())
     return seen
+
+
+def check_not_replaced(stores: Sequence[NodeStore], peers: Sequence[NodeStatus]) -> None:
+    """Refuse a disk of which a peer knows a newer one. Nobody may send to a machine that had it."""
+    for store in stores:
+        own = disk_of(store.require_state().disks, store.name)
+        for peer in peers:
+            if (number := disk_of(peer.disks, store.name)) > own:
+                store.mark_superseded(number)
+                raise StorageError(store.superseded_text(peer.name, number))
 
 
 def prepare_disks(
@@ -104,19 +121,20 @@ def prepare_disks(
     for store in stores:
         state = store.read_state()
         if store.name in spec.clients:
-            continue
-        if state is None and store.name not in seen:
+            if state is None and store.name in seen:
+                store.recreate_client()
+        elif state is None and store.name not in seen:
             missing.append(store)
         elif state is None or not store.has_wal:
             raise store.missing_disk()
-        elif state.incarnation:
+        elif state.incarnation or state.disks:
             used.append(store.name)
     names = " ".join(store.name for store in missing)
     if missing and spec.predecessor:
         raise StorageError(
             f"{spec.directory} has no disk for {names}, and an empty one would lack the history:"
             " before the first start, move data/NAME and state/NAME here from where init --from"
-            " ran; after a lost disk, run init --from again"
+            f" ran; after a lost disk, run paxos-tui replace {spec.directory} {names}"
         )
     if new and used:
         remedy = f"use --new only for {names}" if missing else "leave out --new"
@@ -124,7 +142,7 @@ def prepare_disks(
     if missing and not new:
         raise StorageError(
             f"{spec.directory} has no disk for {names}: add --new for the very first start;"
-            f" after a lost disk, run paxos-tui init NEW --from {spec.directory}"
+            f" after a lost disk, run paxos-tui replace {spec.directory} {names}"
         )
     if missing and any(store.name in spec.leaders for store in stores):
         spec.load_machine()  # its name cannot be corrected once a disk exists

@@ -16,8 +16,10 @@ from paxos_engine.distributed.control import (
     Control,
     ControlRequest,
     GetSettings,
+    GetStatus,
     NodeStatus,
     ReadEvents,
+    ReplaceDisk,
     SetFaults,
 )
 from paxos_engine.distributed.keys import ClusterKey
@@ -85,8 +87,9 @@ class Supervisor:
             stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
             preflight.check_not_retired(spec)
             preflight.check_addresses(spec, self.names)
-            seen = preflight.check_peers(spec, key, self.names)
-            preflight.prepare_disks(spec, stores, seen, new=new)
+            peers = preflight.check_peers(spec, key, self.names)
+            preflight.prepare_disks(spec, stores, preflight.nodes_seen(spec, peers), new=new)
+            preflight.check_not_replaced(stores, peers)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
             resources.callback(self._stop_children)
@@ -116,14 +119,16 @@ class Supervisor:
         while not self._stopping:
             nodes = self._serve()
             log.update(nodes)
-            if all(node.status == "broken" for node in nodes):
-                self._linger()
+            if _all_broken(nodes) and self._linger():
                 raise NodeFailure(f"every node here is broken ({nodes[0].name}: {nodes[0].reason})")
 
-    def _linger(self) -> None:
+    def _linger(self) -> bool:
+        """Serve requests for a little longer; return whether all nodes are still broken."""
         deadline = time.monotonic() + LINGER_SECONDS
         while not self._stopping and time.monotonic() < deadline:
-            self._serve()
+            if not _all_broken(self._serve()):
+                return False
+        return True
 
     def _serve(self) -> list[NodeStatus]:
         """Handle reports and requests for at most one tick; return the status of each node."""
@@ -147,6 +152,10 @@ class Supervisor:
         match request:
             case GetSettings():
                 return self._spec.settings
+            case GetStatus():
+                return child.status_with_disks()
+            case ReplaceDisk():
+                child.replace_disk(request.number)
             case ReadEvents():
                 return child.read_events(request)
             case Control():
@@ -161,6 +170,10 @@ class Supervisor:
         deadline = time.monotonic() + STOP_SECONDS
         for child in self._children:
             child.wait(max(0.0, deadline - time.monotonic()))
+
+
+def _all_broken(nodes: Sequence[NodeStatus]) -> bool:
+    return all(node.status == "broken" for node in nodes)
 
 
 class _ChangeLog:
@@ -182,6 +195,12 @@ class _ChangeLog:
         if node.status != last.status:
             level = logging.WARNING if node.reason else logging.INFO
             _log.log(level, "%s: %s (%s)", node.name, node.status, node.reason or f"pid {node.pid}")
+        if node.joining and not last.joining:
+            _log.info("%s waits to be admitted with its new disk", node.name)
+        if last.joining and node.takes_part:
+            _log.info("%s is admitted", node.name)
+        if last.lagging and node.status == "up" and not node.lagging:
+            _log.info("%s has the history", node.name)
         if node.leading != last.leading:
             _log.info("%s %s", node.name, "is the primary" if node.leading else "no longer leads")
         if node.refusal and not last.refusal:

@@ -1,0 +1,63 @@
+"""Keeps replaced disks out of the protocol: the roles assume that a lost disk never comes back."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from paxos_engine.distributed.client_limits import FileReserve
+from paxos_engine.distributed.disk_ids import DiskIds
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.roles.disks import FIRST_DISK, DiskTable
+from paxos_engine.storage.disk import StorageError
+from paxos_engine.wire.fields import WireError
+
+
+class DiskGuard:
+    """A node's `DiskIds`, which are durable before the node acts on them.
+
+    `role_table` has to return the disk table of the node's role, once there is one.
+    """
+
+    def __init__(self, spec: ClusterSpec, store: NodeStore, reserve: FileReserve) -> None:
+        state = store.require_state()
+        self.role_table: Callable[[], DiskTable] = tuple
+        self._store, self._reserve = store, reserve
+        self._ids = DiskIds(store.name, spec.leaders + spec.acceptors, state.seen, state.disks)
+        self._included: DiskTable = ()
+        self._saved = self._ids.header
+
+    def header(self) -> bytes:
+        """Return the header for a datagram that leaves now."""
+        if (table := self.role_table()) != self._included:
+            self._included = table
+            self._ids.include(table)
+            self._save()
+        return self._ids.header
+
+    def check(self, sender: str, header: bytes) -> None:
+        """Check the header of a datagram, before the role gets it.
+
+        Raises:
+            WireError: the sender's disk is superseded.
+            StorageError: ours is, or what was learned cannot be saved. The node has to stop.
+        """
+        ids, store = self._ids, self._store
+        if header == self.header():
+            return
+        try:
+            ids.check(sender, header)
+        except WireError as error:
+            if not ids.disputed_by:
+                raise
+            if ids.superseded_by > FIRST_DISK:  # of two first disks, this may be the real one
+                self._reserve.open_file(partial(store.mark_superseded, ids.superseded_by))
+            raise StorageError(store.superseded_text(sender, ids.superseded_by)) from error
+        self._save()
+
+    def _save(self) -> None:
+        ids = self._ids
+        if ids.header != self._saved:
+            self._reserve.open_file(partial(self._store.remember_disks, ids.known, ids.numbers))
+            self._saved = ids.header

@@ -1,0 +1,175 @@
+"""Gives nodes new disks while their cluster runs: `paxos-tui replace`."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from paxos_engine.distributed.address import is_local
+from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
+from paxos_engine.distributed.disk_ids import KnownDisk, known_disk
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.node_store import NodeStore, StoredDisk
+from paxos_engine.distributed.rpc import RpcClient
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.distributed.transport import bind_error
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.device import Device
+from paxos_engine.storage.disk import InUse, StorageError
+
+POLL_SECONDS: Final = 2.0
+"""How long the nodes get to answer. Those on a lost machine never do."""
+
+ORDER_SECONDS: Final = 30.0
+"""How long a supervisor may take to write a new disk."""
+
+
+@dataclass(frozen=True, slots=True)
+class Replacement:
+    """What `replace_disks` did for one node.
+
+    Args:
+        name: the node id.
+        disk: the number of its new disk; 0 for a client node, which needs none.
+        was_done: whether an earlier call had made that disk.
+        is_supervised: whether a running supervisor has the node, and has started it.
+    """
+
+    name: str
+    disk: int
+    was_done: bool
+    is_supervised: bool
+
+
+def replace_disks(
+    spec: ClusterSpec, key: ClusterKey, names: Sequence[str], device: Device | None = None
+) -> list[Replacement]:
+    """Give each of `names` a new disk that waits to be admitted. All are checked first.
+
+    A node that the supervisor of this directory holds as broken or killed is started as well.
+
+    Raises:
+        ConfigError: a name is unknown, or the cluster file differs from that of the others.
+        StorageError: a node runs or has a sound disk, too few acceptors answer, or a write failed.
+        OSError: a node belongs to another machine, or its supervisor stopped answering.
+        RpcError: its supervisor refused.
+    """
+    preflight.check_not_retired(spec)
+    for name in preflight.select_nodes(spec, names):
+        if not is_local(spec.nodes[name].host):
+            raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
+    stores = {name: NodeStore(spec, name, device) for name in names if name not in spec.clients}
+    with contextlib.ExitStack() as locks:
+        nodes = _poll(spec, key)
+        supervised = [name for name in names if _is_supervised(spec, nodes.get(name))]
+        for name in stores.keys() - supervised:
+            locks.enter_context(stores[name])
+        disks = {name: store.inspect() for name, store in stores.items()}
+        numbers = {
+            name: _highest_number(name, disk, nodes) + 1
+            for name, disk in disks.items()
+            if _needs_disk(spec, name, disk, nodes)
+        }
+        if numbers:
+            _check_admission(spec, nodes, [*disks])
+        for name, number in numbers.items():
+            if name in supervised:
+                _order(spec, key, name, ReplaceDisk(number))
+            else:
+                stores[name].replace_disk(number)
+    for name in supervised:
+        if nodes[name].pid is None:
+            _order(spec, key, name, Control("recover"))
+    found = {name: disk.number for name, disk in disks.items()} | numbers
+    return [Replacement(n, found.get(n, 0), n not in numbers, n in supervised) for n in names]
+
+
+def _poll(spec: ClusterSpec, key: ClusterKey) -> dict[str, NodeStatus]:
+    """Return the status of each node that answers."""
+    with StatusPoller(spec, key, spec.nodes) as poller:
+        nodes = {n.name: n for n in poller.poll(POLL_SECONDS) if n.status != "unreachable"}
+    for node in nodes.values():
+        if node.status == "refused":
+            raise ConfigError(node.reason)
+        if not node.directory:
+            raise ConfigError(
+                f"{node.name} runs an earlier version, which cannot admit a new disk: upgrade"
+                " every machine first"
+            )
+    return nodes
+
+
+def _is_supervised(spec: ClusterSpec, node: NodeStatus | None) -> bool:
+    """Return whether this directory's supervisor has the node; InUse if another one has it."""
+    if node is None:
+        return False
+    if node.directory == bytes(spec.directory.resolve()):
+        return True
+    if node.name in spec.clients:
+        return False
+    raise InUse(
+        f"{node.name} still runs at {spec.nodes[node.name]}, from another directory: stop that"
+        " paxos-tui up first"
+    )
+
+
+def _known_disks(name: str, nodes: Mapping[str, NodeStatus]) -> Iterator[KnownDisk]:
+    return (known_disk(name, node.seen, node.disks) for node in nodes.values())
+
+
+def _highest_number(name: str, disk: StoredDisk, nodes: Mapping[str, NodeStatus]) -> int:
+    return max([disk.number, *(known.number for known in _known_disks(name, nodes))])
+
+
+def _needs_disk(
+    spec: ClusterSpec, name: str, disk: StoredDisk, nodes: Mapping[str, NodeStatus]
+) -> bool:
+    """Return False if the node has its new disk already; raise if it must not get one."""
+    own = disk.sound
+    is_sound = own is not None and not any(d.supersedes(own) for d in _known_disks(name, nodes))
+    if is_sound and disk.is_joining:
+        return False
+    if name in nodes and (pid := nodes[name].pid):
+        remedy = "leave it out" if is_sound else f"end its process first (kill {pid})"
+        raise InUse(f"{name} still runs{' and has a sound disk' * is_sound}: {remedy}")
+    if is_sound:
+        raise StorageError(
+            f"{name} has a sound disk in {spec.data_dir(name)}, so it needs no new one: leave it"
+            " out"
+        )
+    return True
+
+
+def _check_admission(
+    spec: ClusterSpec, nodes: Mapping[str, NodeStatus], replaced: Sequence[str]
+) -> None:
+    """Refuse unless the acceptors that answered include one of every earlier admission."""
+    successor = f"run paxos-tui init NEW --from {spec.directory}"
+    others = [name for name in spec.acceptors if name not in replaced]
+    needed = spec.protocol.quorums.admission
+    if len(others) < needed:
+        raise StorageError(
+            f"a new disk must be admitted by {needed} other acceptors, and this leaves"
+            f" {len(others)}: if those disks are lost, {successor}"
+        )
+    if not {*spec.leaders} - {*replaced}:
+        raise StorageError(
+            f"a new disk must be admitted by another leader, and this leaves none: {successor}"
+        )
+    heard = [name for name in others if name in nodes and nodes[name].takes_part]
+    if len(heard) < needed:
+        raise StorageError(
+            f"{needed} admitted acceptors must answer, and {len(heard)} did: start"
+            f" {' '.join(name for name in others if name not in heard)} first (paxos-tui up takes"
+            f" names); if their disks are lost too, {successor}"
+        )
+
+
+def _order(spec: ClusterSpec, key: ClusterKey, name: str, order: ReplaceDisk | Control) -> None:
+    with RpcClient(spec, key, name) as client:
+        client.call(order, NodeStatus, ORDER_SECONDS)

@@ -1,0 +1,58 @@
+"""`paxos-tui replace`: gives nodes new disks while their cluster runs."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.options import node_names
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.supervisor.replace import Replacement
+
+
+@click.command()
+@directory_argument
+@click.argument("names", nargs=-1, required=True)
+def replace(directory: Path, names: tuple[str, ...]) -> None:
+    """Give nodes new disks, while the others keep running.
+
+    Run it on the machine of NAMES, such as A1 L1, and then start them with up. If up still runs
+    and holds them as broken or killed, it starts them at once. status shows "joining" until they
+    count again.
+
+    It refuses a node that runs or has a sound disk. It deletes nothing, and can be repeated.
+    """
+    from paxos_engine.distributed.keys import load_key
+    from paxos_engine.distributed.log_format import printable
+    from paxos_engine.distributed.rpc import RpcError
+    from paxos_engine.distributed.spec import load_spec
+    from paxos_engine.distributed.supervisor.replace import replace_disks
+
+    if not (nodes := node_names(names)):
+        raise click.UsageError("name the nodes that need a new disk, such as A1 L1")
+    with one_line_errors(RpcError):
+        spec = load_spec(directory)
+        replacements = replace_disks(spec, load_key(spec.directory), nodes)
+    for each in replacements:
+        click.echo(_describe(each))
+        if each.name in spec.options.written_off:
+            click.echo(f"Remove {each.name} from written_off, so that its snapshots count again.")
+    where = printable(shlex.quote(str(spec.directory)))
+    if down := [each.name for each in replacements if not each.is_supervised]:
+        click.echo(f"Next, start {' '.join(down)} with: paxos-tui up {where} {' '.join(down)}")
+    click.echo(f"Follow the admission with: paxos-tui status {where}")
+
+
+def _describe(replacement: Replacement) -> str:
+    name, disk = replacement.name, replacement.disk
+    if not disk:
+        return f"{name} is a client node, and needs no disk."
+    if replacement.was_done:
+        return f"{name} has a new disk already (disk {disk}), which waits to be admitted."
+    started = ", and has been started" if replacement.is_supervised else ""
+    return f"{name} has a new disk (disk {disk}){started}."
