@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import itertools
 import random
+from collections import Counter
 
 import pytest
 
 from paxos_engine import StorageError
-from paxos_engine.distributed.init.salvage import recover_history
+from paxos_engine.distributed.init.salvage import recover_history, void_disks
 from paxos_engine.roles.config import node_names
-from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord
+from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord, DisksRecord
+from paxos_engine.roles.events import AcceptedValue, Entry, ValueChosen
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.rejoin import first_record
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.world import World
 
 THREE = Quorums.majorities(node_names("A", 3))
 NUMBER, VALUE = ProposalNumber(1, 1), Command("C1", 1, "x")
@@ -60,3 +65,58 @@ def test_a_dropped_instance_must_come_from_a_leader() -> None:
         recover_history(wals, THREE)
     learned = ChosenRecord(1, ProposalNumber(2, 1), VALUE)
     assert recover_history({**wals, "L1": [learned]}, THREE).entries == [learned]
+
+
+def test_a_waiting_or_replaced_acceptor_does_not_count() -> None:
+    """A1 and A2 have chosen a value, and both disks are lost."""
+    knows = [DisksRecord((("A1", 2),), is_joining=False)]
+    for wals in ({"A1": [first_record("A1", 2)], "A3": []}, {"A1": [], "A3": knows}):
+        with pytest.raises(StorageError, match="and 1 can be used"):
+            recover_history(wals, THREE)
+
+
+def salvage_during_run(seed: int) -> Counter[str]:
+    """Stop a run at random moments, and salvage random sets of its present and earlier disks."""
+    rng, plan, seen = random.Random(seed), generate_plan(seed, new_disks=True), Counter()
+    proposed, chosen = {}, {}
+
+    def observe(entry: Entry) -> None:
+        if type(event := entry.event) is AcceptedValue:
+            proposed[event.instance, event.number] = event.value
+        elif type(event) is ValueChosen:
+            chosen[event.instance] = proposed[event.instance, event.number]
+
+    world = World(plan, [observe])
+    cluster, quorums = world.cluster, plan.shape.quorums
+    copies = {name: {} for name in cluster.servers}  # by disk number
+    for moment in sorted(rng.uniform(0, plan.storm) for _ in range(20)):
+        world.run(moment)
+        disks = {n: cluster.disks[n] for n in cluster.servers}
+        present = {n: d.durable for n, d in disks.items() if not (d.wiped or d.is_damaged)}
+        for name, records in present.items():
+            copies[name][cluster.nodes[name].disk_number] = records
+        for _ in range(6):
+            wals = {name: wal for name, wal in present.items() if rng.random() < 0.8}
+            name = rng.choice(cluster.servers)
+            old = [wal for n, wal in copies[name].items() if n < cluster.nodes[name].disk_number]
+            # Until its successor is admitted, only the high-water mark tells a copy from the disk.
+            if old and name in present and name not in void_disks({name: present[name]}):
+                wals[name] = rng.choice(old)
+            try:
+                history = recover_history(wals, quorums)
+            except StorageError:
+                seen["refused"] += 1
+                continue
+            seen.update("waits" if "is new" in why else "old" for why in void_disks(wals).values())
+            base = history.snapshot.applied if history.snapshot else 0
+            found = {entry.instance: entry.value for entry in history.entries}
+            lost = [i for i, value in chosen.items() if i > base and found.get(i) != value]
+            assert not lost, (seed, moment, [*wals])
+            seen["values"] += len(chosen)
+    return seen
+
+
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 400), marks=pytest.mark.soak)])
+def test_chosen_values_survive_while_disks_are_replaced(seeds: range) -> None:
+    seen = sum(map(salvage_during_run, seeds), Counter())
+    assert seen.keys() == {"refused", "waits", "old", "values"}, seen

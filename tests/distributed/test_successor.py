@@ -13,11 +13,14 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig, StorageError, connect
 from paxos_engine.distributed.init import predecessor
+from paxos_engine.distributed.init.salvage import read_wal
 from paxos_engine.distributed.init.successor import create_successor
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import Options, load_spec
 from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.storage import high_water
+from paxos_engine.storage.datadir import disk_record
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.manifest import read_manifest
 from tests.distributed.harness import TIMEOUT, LocalCluster
@@ -189,6 +192,67 @@ def test_an_older_copy_of_a_disk_does_not_count(tmp_path: Path) -> None:
     assert "older copy" in error
     assert not new.exists()
     assert not (old / "retired").exists()
+
+
+def answer_without_a3(directory: Path, *, admit: bool) -> None:
+    """Answer a command that only A1 and A2 have accepted, and then give A1 a new disk."""
+    with Cluster(ClusterConfig(2, 3, data_dir=directory, heartbeat_every=0.02)) as cluster:
+        cluster.crash("A3")
+        cluster.submit("incr n").result(TIMEOUT)
+        cluster.crash("A1", "wipe")
+        admission = cluster.new_disk("A1")
+        if admit:
+            cluster.recover("A3")
+            admission.result(TIMEOUT)
+
+
+def lose(directory: Path, *nodes: str) -> None:
+    for node in nodes:
+        shutil.rmtree(directory / node)
+
+
+def test_a_waiting_disk_does_not_count(tmp_path: Path) -> None:
+    old, new = tmp_path / "old", tmp_path / "new"
+    answer_without_a3(old, admit=False)
+    lose(old, "L1", "L2")
+    only_vote = (old / "A2").rename(tmp_path / "A2")
+    error = refusal(new, old)
+    assert "2 of 3 acceptors" in error
+    assert "disk 2 of A1 is new, and has not been admitted" in error
+    only_vote.rename(old / "A2")
+    assert "left out A1: disk 2 of A1 is new" in call("init", str(new), "--from", str(old)).stderr
+    assert stored(new) == 1
+
+
+def test_a_replaced_disk_does_not_count_and_the_floor_is_compacted(tmp_path: Path) -> None:
+    old, new = increment(tmp_path / "old", 1), tmp_path / "new"
+    backup = shutil.copytree(old / "A1", tmp_path / "backup")
+    answer_without_a3(old, admit=True)
+    lose(old, "A2")
+    without_leaders = shutil.copytree(old, tmp_path / "without leaders")
+    lose(without_leaders, "L1", "L2")
+    assert "have dropped the instances up to" in refusal(new, without_leaders)
+    restored = shutil.copytree(old, tmp_path / "restored")
+    lose(restored, "A1")
+    backup.rename(restored / "A1")
+    (restored / high_water.NAME).unlink()
+    assert "this is disk 1 of A1, which disk 2 has replaced" in refusal(new, restored)
+    spec = create_successor(new, old).spec
+    assert stored(new) == 2
+    for name in (*spec.leaders, *spec.acceptors):
+        assert not disk_record(read_wal(spec.data_dir(name), spec.id, name).records).disks
+
+
+@pytest.mark.soak
+def test_the_history_of_a_replaced_leader_is_used(tmp_path: Path) -> None:
+    old = increment(tmp_path / "old", 25, snapshot_every=10)
+    backup = shutil.copytree(old / "L2", tmp_path / "backup")
+    with Cluster(ClusterConfig(2, 3, data_dir=old)) as cluster:
+        cluster.crash("L2", "wipe")
+        cluster.new_disk("L2").result(TIMEOUT)
+    lose(old, "L1", "L2")
+    backup.rename(old / "L2")
+    assert stored(create_successor(tmp_path / "new", old).spec.directory) == 25
 
 
 def test_settings_are_inherited_unless_given(tmp_path: Path) -> None:

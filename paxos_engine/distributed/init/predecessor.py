@@ -6,25 +6,28 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
+from functools import cached_property, reduce
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.distributed.init.salvage import read_wal
+from paxos_engine.distributed.init.salvage import StoredWal, read_wal, void_disks
 from paxos_engine.distributed.keys import load_key
-from paxos_engine.distributed.node_store import NodeStore, storage_errors
+from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_errors
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, load_spec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import Record
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage import high_water
+from paxos_engine.storage.datadir import disk_record
 from paxos_engine.storage.device import (
     SystemDevice,
     lock_directory,
     unlock_directory,
     write_atomically,
 )
-from paxos_engine.storage.disk import InUse, StorageError
+from paxos_engine.storage.disk import DamagedLog, InUse, StorageError
 from paxos_engine.storage.manifest import RETIRED_NAME, Manifest, read_manifest, write_manifest
 
 PROBE_SECONDS: Final = 2.0
@@ -57,14 +60,43 @@ class Predecessor(ABC):
         except InUse as error:
             raise InUse(f"{self.directory} is in use: stop its cluster first") from error
 
-    @abstractmethod
-    def read(self, node: str) -> list[Record]:
-        """Return a node's records; StorageError if they cannot be trusted."""
+    def read(self) -> tuple[dict[str, list[Record]], dict[str, str]]:
+        """Return the records of each node that can be trusted, and why each other one cannot."""
+        stored, reasons = {}, {}
+        for node in self.nodes:
+            try:
+                stored[node] = read_wal(self._data_dir(node), self.id, node)
+            except StorageError as error:
+                reasons[node] = str(error)
+        wals = {node: wal.records for node, wal in stored.items()}
+        void = void_disks(wals, self._disk_numbers())
+        for node, wal in stored.items():
+            try:
+                if node not in void:
+                    self._verify(node, wal)
+                elif node not in self.leaders:  # a leader's chosen values are true on any disk
+                    reasons[node] = void[node]
+            except StorageError as error:
+                reasons[node] = str(error)
+        usable = {node: records for node, records in wals.items() if node not in reasons}
+        return usable, {node: reasons[node] for node in self.nodes if node in reasons}
 
     def retire(self, successor: ClusterSpec) -> None:
         """Make sure that no node starts from this directory again; idempotent."""
         line = f"its successor is {successor.id} in {successor.directory.absolute()}\n"
         write_atomically(self.marker, line.encode(errors="replace"), SystemDevice())
+
+    @abstractmethod
+    def _data_dir(self, node: str) -> Path:
+        """Return the directory with a node's log."""
+
+    @abstractmethod
+    def _disk_numbers(self) -> DiskTable:
+        """Return the disk numbers that are recorded outside the logs."""
+
+    @abstractmethod
+    def _verify(self, node: str, wal: StoredWal) -> None:
+        """Raise StorageError unless `wal` holds all that the node has recorded on its disk."""
 
 
 class _Processes(Predecessor):
@@ -92,25 +124,36 @@ class _Processes(Predecessor):
                         " on every machine, and copy the disks after that"
                     )
 
-    def read(self, node: str) -> list[Record]:
+    def _data_dir(self, node: str) -> Path:
+        return self.spec.data_dir(node)
+
+    def _disk_numbers(self) -> DiskTable:
+        return reduce(merge_tables, map(_table, self._states), ())
+
+    def _verify(self, node: str, wal: StoredWal) -> None:
         state_dir = self.spec.state_dir(node)
-        mark = _high_water_mark(state_dir, [node], node)
-        records = read_wal(self.spec.data_dir(node), self.id, node, mark)
+        _check_high_water(state_dir, [node], node, wal)
         # The state proves that the quorums in the cluster file are those that the node used.
         if (state := NodeStore(self.spec, node).read_state()) is None:
             raise StorageError(f"{state_dir} is missing or incomplete")
-        if self._disk_ids(node) - {state.seen.get(node)}:
+        disk = disk_of(disk_record(wal.records).disks, node)
+        # A node that has not heard of this disk yet still knows the id of the one before.
+        peers = [peer for peer in self._states if disk_of(_table(peer), node) == disk]
+        if {peer.seen[node] for peer in peers if node in peer.seen} - {state.seen.get(node)}:
             raise StorageError(f"other nodes know {node} with another disk")
-        return records
 
-    def _disk_ids(self, node: str) -> set[bytes]:
-        """Return every id under which some node knows the disk of `node`."""
-        ids = set()
-        for peer in self.nodes:
-            with suppress(StorageError):  # reported when that peer is read
-                if (state := NodeStore(self.spec, peer).read_state()) and node in state.seen:
-                    ids.add(state.seen[node])
-        return ids
+    @cached_property
+    def _states(self) -> list[NodeState]:
+        states = []
+        for node in self.nodes:
+            with suppress(StorageError):  # reported when that node is verified
+                if state := NodeStore(self.spec, node).read_state():
+                    states.append(state)
+        return states
+
+
+def _table(state: NodeState) -> DiskTable:
+    return ()
 
 
 class _DataDirectory(Predecessor):
@@ -119,14 +162,19 @@ class _DataDirectory(Predecessor):
         super().__init__(directory, manifest.cluster, manifest.leaders, quorums)
         self._manifest = manifest
 
-    def read(self, node: str) -> list[Record]:
-        mark = _high_water_mark(self.directory, self.nodes, node)
-        return read_wal(self.directory / node, self.id, node, mark)
-
     def retire(self, successor: ClusterSpec) -> None:
         super().retire(successor)
         # Older versions ignore the marker, but refuse a state that they do not know.
         write_manifest(self.directory, replace(self._manifest, state="retired"), SystemDevice())
+
+    def _data_dir(self, node: str) -> Path:
+        return self.directory / node
+
+    def _disk_numbers(self) -> DiskTable:
+        return self._manifest.disks
+
+    def _verify(self, node: str, wal: StoredWal) -> None:
+        _check_high_water(self.directory, self.nodes, node, wal)
 
 
 def find_predecessor(path: Path) -> Predecessor:
@@ -140,9 +188,10 @@ def find_predecessor(path: Path) -> Predecessor:
     return _DataDirectory(path, manifest)
 
 
-def _high_water_mark(directory: Path, nodes: Sequence[str], node: str) -> int:
+def _check_high_water(directory: Path, nodes: Sequence[str], node: str, wal: StoredWal) -> None:
     with storage_errors(directory):
         if not (directory / high_water.NAME).exists():
-            return 0
+            return
         with closing(high_water.HighWaterMarks(directory, nodes)) as marks:
-            return marks.get(node) or 0
+            if wal.mark < (marks.get(node) or 0):
+                raise DamagedLog(f"{wal.path} is an older copy, or has lost its end")

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import reduce
 from pathlib import Path
 
 from paxos_engine.distributed.node_store import storage_errors
+from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import (
     AcceptRecord,
     ChosenRecord,
@@ -23,7 +25,8 @@ from paxos_engine.roles.machine import StateMachine
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.values import NOOP
-from paxos_engine.storage.disk import DamagedLog, StorageError
+from paxos_engine.storage.datadir import disk_record
+from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.record_codec import unpack
 from paxos_engine.storage.wal import SEAL, log_files
 from paxos_engine.storage.wal_format import read_log
@@ -59,8 +62,17 @@ class History:
         return log
 
 
-def read_wal(directory: Path, cluster: str, node: str, high_water: int) -> list[Record]:
-    """Return a node's records; StorageError if they are missing, foreign, damaged or outdated."""
+@dataclass(frozen=True, slots=True)
+class StoredWal:
+    """The log file of one node. `mark` counts the records that were ever written to it."""
+
+    path: Path
+    records: list[Record]
+    mark: int
+
+
+def read_wal(directory: Path, cluster: str, node: str) -> StoredWal:
+    """Return a node's log; StorageError if it is missing, foreign or damaged."""
     with storage_errors(directory):
         files = log_files(directory) if directory.is_dir() else []
         if not files:
@@ -74,19 +86,42 @@ def read_wal(directory: Path, cluster: str, node: str, high_water: int) -> list[
         records = [unpack(body) for body in contents.bodies if body != SEAL]
     except ValueError as error:
         raise StorageError(f"{path}: {error}") from error
-    if header.mark + len(records) - header.checkpoint < high_water:
-        raise DamagedLog(f"{path} is an older copy, or has lost its end")
-    return records
+    return StoredWal(path, records, header.mark + len(records) - header.checkpoint)
+
+
+def void_disks(wals: Mapping[str, Sequence[Record]], known: DiskTable = ()) -> dict[str, str]:
+    """Return the nodes whose disks lack votes because they wait or were replaced, with the reason.
+
+    A replaced disk is found among any acceptors that are enough for `recover_history`: its
+    successor was admitted only after a phase 2 quorum had recorded the new number.
+
+    Args:
+        wals: the records of each node.
+        known: disk numbers that are known from elsewhere.
+    """
+    own = {node: disk_record(records) for node, records in wals.items()}
+    newest = reduce(merge_tables, (record.disks for record in own.values()), known)
+    reasons = {}
+    for node, record in own.items():
+        disk, latest = disk_of(record.disks, node), disk_of(newest, node)
+        if disk < latest:
+            reasons[node] = f"this is disk {disk} of {node}, which disk {latest} has replaced"
+        elif record.is_joining:
+            reasons[node] = f"disk {disk} of {node} is new, and has not been admitted"
+    return reasons
 
 
 def recover_history(wals: Mapping[str, Sequence[Record]], quorums: Quorums) -> History:
     """Return a history that has every chosen value in its instance.
 
-    Values that were accepted but not chosen may be in it too, as after any takeover.
+    Values that were accepted but not chosen may be in it too, as after any takeover. An acceptor
+    with a void disk does not count, but what a leader has learned is true on any disk.
 
     Raises:
         StorageError: the WALs are too few to be sure of that.
     """
+    void = void_disks(wals).keys() & quorums.acceptors
+    wals = {name: wal for name, wal in wals.items() if name not in void}
     acceptors = [wals[name] for name in quorums.acceptors if name in wals]
     needed = len(quorums.acceptors) - quorums.phase2 + 1  # meets every phase 2 quorum
     if len(acceptors) < needed:
@@ -99,7 +134,7 @@ def recover_history(wals: Mapping[str, Sequence[Record]], quorums: Quorums) -> H
     snapshot = max(snapshots, key=lambda each: each.applied, default=None)
     base = snapshot.applied if snapshot else 0
     learned = {each.instance: each for each in records if isinstance(each, ChosenRecord)}
-    # Up to here, too few acceptors still have their votes.
+    # Up to here, too few acceptors still have their votes. A new disk has none up to its floor.
     dropped = sorted(map(_compacted_up_to, acceptors))[needed - 1]
     if any(instance not in learned for instance in range(base + 1, dropped + 1)):
         raise StorageError(

@@ -141,17 +141,12 @@ def _same_key(*directories: Path) -> bool:
 
 
 def _recover(old: Predecessor) -> History:
-    wals, problems = {}, []
-    for node in old.nodes:
-        try:
-            wals[node] = old.read(node)
-        except StorageError as error:
-            problems.append(str(error))
-            old.warnings.append(f"left out {node}: {error}")
+    wals, left_out = old.read()
+    old.warnings += [f"left out {node}: {reason}" for node, reason in left_out.items()]
     try:
         return recover_history(wals, old.quorums)
     except StorageError as error:
-        raise StorageError("; ".join([str(error), *problems])) from error
+        raise StorageError("; ".join([str(error), *left_out.values()])) from error
 
 
 def _write_pending(spec: ClusterSpec, history: History) -> None:
