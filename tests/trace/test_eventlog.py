@@ -132,3 +132,25 @@ def test_damage_never_invents_an_event_or_hides_a_hole(tmp_path: Path) -> None:
         events = read(tmp_path)
         assert events == complete or any(isinstance(event, Skipped) for event in events)
         assert all(event in complete or isinstance(event, Skipped) for event in events)
+
+
+@pytest.mark.parametrize("life", [1, 2, 70], ids=["same names", "next name", "a new disk"])
+@pytest.mark.parametrize("newest", [False, True])
+def test_new_files_in_place_of_lost_ones_are_read_from_their_start(
+    tmp_path: Path, life: int, newest: bool
+) -> None:
+    parser = EventParser("A1")
+    live(tmp_path / "lost", 1, range(10))
+    read(tmp_path / "lost", parser)
+    expected = live(tmp_path / "new", life, range(3))
+    chunk = read_events(tmp_path / "new", parser.position, newest=newest)
+    hole, *events = (event for _, _, event in parser.parse(chunk))
+    assert (type(hole), events, chunk.expired) == (Skipped, expected, False)
+
+
+def test_a_reader_that_found_no_files_reads_those_of_a_new_disk_whole(tmp_path: Path) -> None:
+    parser = EventParser("A1")
+    assert read(tmp_path, parser) == []
+    expected = live(tmp_path, 70, range(3))
+    hole, *events = read(tmp_path, parser)
+    assert (type(hole), events) == (Skipped, expected)

@@ -193,7 +193,7 @@ def read_events(directory: Path, position: Position | None, *, newest: bool = Fa
     Args:
         directory: the node's directory for events.
         position: where the last chunk ended; None for the beginning.
-        newest: skip ahead to the newest block.
+        newest: skip ahead to the newest block, unless new files have replaced those of `position`.
     """
     try:
         # List before reading: a segment that has a successor is complete.
@@ -201,8 +201,10 @@ def read_events(directory: Path, position: Position | None, *, newest: bool = Fa
         if not segments:
             return EventChunk(None, expired=position is not None)
         start = position or BEGINNING
-        expired = (start.incarnation, start.segment) not in segments
-        if expired or newest:
+        expired = not _contains(directory, segments, start)
+        if expired and position is not None and _are_new(directory, segments):
+            start, expired = Position(*segments[0], 0), False  # they tell of a new disk
+        elif expired or newest:
             last = _newest_block(directory, segments)[0] or Position(*segments[-1], 0)
             start = last if expired else max(start, last)
         later = deque(
@@ -241,6 +243,7 @@ class EventParser:
         """Return the events of the blocks that `chunk` completes."""
         start = chunk.start
         if start is None:
+            self.position = self.position or BEGINNING  # its first files will not be old news
             return []
         if start != self.position:
             self._partial.clear()  # a torn block had no effects: they come after the write
@@ -305,6 +308,21 @@ def _segments(directory: Path) -> list[_Segment]:
     except FileNotFoundError:
         return []
     return sorted((int(match[1]), int(match[2])) for match in matches if match)
+
+
+def _contains(directory: Path, segments: Sequence[_Segment], position: Position) -> bool:
+    """Return whether `position` exists. A node whose files were lost may use their names again."""
+    segment = (position.incarnation, position.segment)
+    return segment in segments and position.offset <= _path(directory, segment).stat().st_size
+
+
+def _are_new(directory: Path, segments: Sequence[_Segment]) -> bool:
+    """Return whether the files begin with the first event, and would still fit into one chunk."""
+    paths = [_path(directory, segment) for segment in segments]
+    if sum(path.stat().st_size for path in paths) > MAX_CHUNK_BYTES:
+        return False
+    data = paths[0].read_bytes()
+    return len(data) < _HEADER.size or _HEADER.unpack_from(data)[2] == 0
 
 
 def _newest_block(
