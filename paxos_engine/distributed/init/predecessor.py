@@ -10,6 +10,7 @@ from functools import cached_property, reduce
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.distributed.disk_ids import known_disk
 from paxos_engine.distributed.init.salvage import StoredWal, read_wal, void_disks
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_errors
@@ -128,7 +129,7 @@ class _Processes(Predecessor):
         return self.spec.data_dir(node)
 
     def _disk_numbers(self) -> DiskTable:
-        return reduce(merge_tables, map(_table, self._states), ())
+        return reduce(merge_tables, (state.disks for state in self._states), ())
 
     def _verify(self, node: str, wal: StoredWal) -> None:
         state_dir = self.spec.state_dir(node)
@@ -136,10 +137,12 @@ class _Processes(Predecessor):
         # The state proves that the quorums in the cluster file are those that the node used.
         if (state := NodeStore(self.spec, node).read_state()) is None:
             raise StorageError(f"{state_dir} is missing or incomplete")
-        disk = disk_of(disk_record(wal.records).disks, node)
-        # A node that has not heard of this disk yet still knows the id of the one before.
-        peers = [peer for peer in self._states if disk_of(_table(peer), node) == disk]
-        if {peer.seen[node] for peer in peers if node in peer.seen} - {state.seen.get(node)}:
+        own = known_disk(node, state.seen, state.disks)
+        if own.number != disk_of(disk_record(wal.records).disks, node):
+            raise StorageError(f"{state_dir} is from an earlier disk than {wal.path}")
+        # A peer that still knows an earlier disk does not speak against this one.
+        known = (known_disk(node, peer.seen, peer.disks) for peer in self._states)
+        if state.superseded_by or any(disk.supersedes(own) for disk in known):
             raise StorageError(f"other nodes know {node} with another disk")
 
     @cached_property
@@ -150,10 +153,6 @@ class _Processes(Predecessor):
                 if state := NodeStore(self.spec, node).read_state():
                     states.append(state)
         return states
-
-
-def _table(state: NodeState) -> DiskTable:
-    return ()
 
 
 class _DataDirectory(Predecessor):
