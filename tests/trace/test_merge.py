@@ -209,6 +209,8 @@ def test_a_broken_node_keeps_its_reason_when_its_process_ends() -> None:
     merge, broken = CausalMerge(HEADER, ["A1"]), ev.Crashed("disk: full", "everything in memory")
     merge.feed("A1", [(0, "A1", broken), (0, "A1", ev.Crashed.by_exit("stopped"))], 9)
     assert [entry.event for entry in merge.drain()] == [broken]
+    merge.feed("A1", [(1, "A1", wipe := ev.Crashed("wipe", "its memory and its disk"))], 9)
+    assert [entry.event for entry in merge.drain()] == [wipe]
 
 
 @pytest.mark.parametrize("max_bytes", [0, 2**20])

@@ -181,8 +181,9 @@ class CausalMerge:
                     # Leaders restart one by one, so no single list holds for all of them.
                     self._decisions.publish("trace", ev.Skipped(1, "written_off has changed"))
                 is_news, self._written_off = leaders != (self._written_off or ()), leaders
-            case ev.Crashed():  # a node that breaks says why, and then its process ends
-                is_news, stream.is_crashed = not stream.is_crashed, True
+            case ev.Crashed(kind):
+                # A node that breaks says why, and then its process ends. A wipe may follow.
+                is_news, stream.is_crashed = kind == "wipe" or not stream.is_crashed, True
             case ev.Restarted():
                 stream.is_crashed = False
         return is_news
