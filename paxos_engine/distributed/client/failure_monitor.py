@@ -6,7 +6,7 @@ import contextlib
 import math
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Final
 
 from paxos_engine.distributed.control import GetStatus, NodeStatus
@@ -29,6 +29,7 @@ class FailureMonitor:
         self._polled_at = -math.inf
         self._requests: dict[str, int | None] = {}  # node -> request id, in the current poll
         self._broken: dict[str, str] = {}  # node -> reason, in the current poll
+        self._joining: set[str] = set()  # in the current poll
 
     def check(self, waiting_since: float) -> str:
         """Return why the cluster has failed, or "". Call it regularly while waiting.
@@ -41,9 +42,10 @@ class FailureMonitor:
                 return ""
             self._receive()
             is_fresh = self._polled_at >= waiting_since
-            failure = describe_failure(self._spec, self._broken) if is_fresh else ""
+            failure = describe_failure(self._spec, self._broken, self._joining) if is_fresh else ""
             if now - self._polled_at >= POLL_SECONDS:
                 self._polled_at, self._requests, self._broken = now, {}, {}
+                self._joining = set()
             self._send()
             return failure
 
@@ -66,17 +68,28 @@ class FailureMonitor:
             with contextlib.suppress(RpcError):  # the caller's own requests report a refusal
                 while (response := client.receive()) is not None:
                     node = response.result(NodeStatus)
-                    if response.id == self._requests.get(name) and node.status == "broken":
+                    if response.id != self._requests.get(name):
+                        continue
+                    if node.status == "broken":
                         self._broken[name] = node.reason
+                    elif node.joining:
+                        self._joining.add(name)
 
 
-def describe_failure(spec: ClusterSpec, broken: Mapping[str, str]) -> str:
-    """Return why no command can be answered, given each broken node's reason; "" if one can."""
+def describe_failure(
+    spec: ClusterSpec, broken: Mapping[str, str], joining: Collection[str] = ()
+) -> str:
+    """Return why no command can be answered, given each broken node's reason; "" if one can.
+
+    Nodes that are `joining` do not help: only nodes that can answer commands can admit them.
+    """
     for names, needed, summary in (
         (spec.leaders, 1, "every leader is broken"),
         (spec.acceptors, spec.protocol.quorums.phase2, "too many acceptors are broken"),
     ):
         lost = [name for name in names if name in broken]
-        if len(names) - len(lost) < needed:
-            return f"{summary} ({lost[0]}: {broken[lost[0]]})"
+        waiting = [name for name in names if name in joining]
+        if lost and len(names) - len(lost) - len(waiting) < needed:
+            also = " or not admitted" if len(names) - len(lost) >= needed else ""
+            return f"{summary}{also} ({lost[0]}: {broken[lost[0]]})"
     return ""
