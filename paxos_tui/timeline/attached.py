@@ -28,7 +28,7 @@ class AttachedTimeline(LiveTimeline):
 
     @property
     def notes(self) -> list[str]:
-        """Status notes on unreachable nodes, on failures that the trace missed, and on lag."""
+        """Status notes on unreachable nodes, on states that the trace missed, and on lag."""
         cluster = self.cluster
         notes: list[str] = [visible(problem, full=True) for problem in cluster.problems]
         for name, node in self.latest.nodes.items():
@@ -36,6 +36,8 @@ class AttachedTimeline(LiveTimeline):
             is_hidden = node.role == "client" or not node.status_seen
             if is_hidden and status in ("failed", "paused", "crashed"):
                 notes.append(f"{name} is {'paused' if status == 'paused' else 'down'}")
+            elif cluster.is_joining(name) and cluster.checked and not node.is_joining:
+                notes.append(f"{name} is joining")  # its new disk is among the missing events
         if cluster.lag < NOTICEABLE_LAG:
             return notes + super().notes
         return [*notes, f"Catching up: {cluster.lag + self.index.lag:,.0f} s behind"]

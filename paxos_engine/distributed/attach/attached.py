@@ -188,6 +188,11 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         """Return whether `node` is not known to be up."""
         return self.status(node) != "up"
 
+    def is_joining(self, node: str) -> bool:
+        """Return whether `node` has last reported that its new disk waits to be admitted."""
+        status = self._collector.links[node].status
+        return status is not None and status.joining
+
     def is_reachable(self, node: str) -> bool:
         """Return whether the supervisor of `node` answers."""
         return not self._collector.links[node].is_lost
