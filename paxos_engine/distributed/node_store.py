@@ -191,9 +191,13 @@ class NodeStore:
                     disk.sync()
         self._write_state(state)
 
-    def recreate_client(self) -> None:
-        """Create the state of a client that has run before. It has no disk number to count from."""
-        self._write_state(NodeState(self._spec.identity, int(time.time()) * INCARNATION_STRIDE))
+    def repair_client(self) -> None:
+        """Give a client that has run before a new state, if its own is missing or damaged."""
+        if self._readable_state() is None:
+            stride = int(time.time())  # it has no disk number to count from
+            self._make_private(self._state_dir)
+            self._set_state_aside(FIRST_DISK)
+            self._write_state(NodeState(self._spec.identity, stride * INCARNATION_STRIDE))
 
     def next_incarnation(self) -> int:
         """Count a start of the node durably, so that its message ids do not repeat."""
@@ -296,13 +300,13 @@ class NodeStore:
             resources.callback(disk.close)
             disk.renew([first_record(self.name, number)])
 
-    def missing_disk(self) -> StorageError:
-        """Return the error for a node that once had a disk and has none now."""
+    def missing_disk(self, others: Sequence[str] = ()) -> StorageError:
+        """Return the error for a node that once had a disk and has none now, like `others`."""
+        command = " ".join([self.replace_command, *others])
         missing = self._state_file if self.has_wal else self._data_dir
         return StorageError(
             f"the disk of {self.name} is missing ({missing}), and an empty one would forget its"
-            f" promises: put it back, or run {self.replace_command} while the other nodes run"
-            " (paxos-tui up takes names)"
+            f" promises: put it back, or start the other nodes by name and run {command}"
         )
 
     def superseded_text(self, witness: str, number: int) -> str:
@@ -315,8 +319,8 @@ class NodeStore:
 
     def _reserve_number(self, number: int) -> None:
         old = self._readable_state()
-        if old is None and self._state_file.exists():
-            self._device.rename(self._state_file, aside_path(self._state_file, number))
+        if old is None:
+            self._set_state_aside(number)
         state = NodeState(self._spec.identity, (number - 1) * INCARNATION_STRIDE, is_new=True)
         if old is not None:
             state.seen, state.disks = old.seen, old.disks
@@ -327,6 +331,11 @@ class NodeStore:
         state.seen[self.name] = secrets.token_bytes(DISK_ID_BYTES)
         state.disks = merge_tables(state.disks, ((self.name, number),))
         self._write_state(state)
+
+    def _set_state_aside(self, number: int) -> None:
+        with storage_errors(self._state_file):
+            if self._state_file.exists():
+                self._device.rename(self._state_file, aside_path(self._state_file, number))
 
     def _readable_state(self) -> NodeState | None:
         with _suppress_damage():

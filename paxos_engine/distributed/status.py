@@ -59,6 +59,7 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
 
     def __init__(self, spec: ClusterSpec, key: ClusterKey, names: Iterable[str]) -> None:
         self.warning = ""
+        self.settings: dict[str, dict[str, str]] = {}  # of each node that has answered
         self._spec = spec
         self._clients = [RpcClient(spec, key, name) for name in names]
 
@@ -94,7 +95,7 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
                 if response.id == status_id:
                     return response.result(NodeStatus)
                 if response.id == settings_id:
-                    settings = response.result(dict[str, str])
+                    settings = self.settings[client.node] = response.result(dict[str, str])
                     if settings != self._spec.settings:
                         self.warning = files_differ(self._spec, client.node, settings)
         except RpcError as error:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import random
 import shutil
 from pathlib import Path
 
@@ -33,12 +35,69 @@ def test_an_acceptor_refuses_a_replaced_leader_that_it_knows_only_through_the_pr
     primary, acceptor = node("L2"), node("A1")
     send("L1", node("L1"), primary)
     send("L2", primary, acceptor)
-    replaced = node("L1", "new")
-    send("A1", node("A1", "new"), replaced)
+    empty = node("L1", "new")
+    send("A1", node("A1", "new"), empty)
     with pytest.raises(WireError, match="L1 had another disk"):
-        send("L1", replaced, acceptor)
+        send("L1", empty, acceptor)
     assert not acceptor.disputed_by
     send("L1", node("L1"), acceptor)  # the old disk may come back
+
+
+def replaced(name: str, number: int, disk: str = "new") -> DiskIds:
+    return DiskIds(name, MEMBERS, node(name, disk).known, ((name, number),))
+
+
+def test_a_higher_number_replaces_a_known_id_and_a_lower_one_is_refused() -> None:
+    primary, follower, old = node("L1"), node("L2"), node("A1")
+    send("A1", old, primary)
+    send("L1", primary, follower)
+    new = replaced("A1", 2)
+    send("L1", primary, new)
+    send("A1", new, primary)
+    send("L2", follower, primary)  # it still knows the old disk
+    send("L1", primary, follower)
+    assert (follower.numbers, follower.known["A1"]) == ((("A1", 2),), new.known["A1"])
+    with pytest.raises(WireError, match="disk 1 of A1 has been replaced"):
+        send("A1", old, follower)
+    with pytest.raises(WireError, match="L2 knows A1 with another disk"):
+        send("L2", follower, old)
+    assert (old.superseded_by, new.superseded_by) == (2, 0)
+
+
+def test_a_number_that_was_given_twice_stops_both_disks_until_a_higher_one_comes() -> None:
+    one, other = node("L1"), node("L2")
+    twins = replaced("A1", 2, "one"), replaced("A1", 2, "other")
+    send("A1", twins[0], one)
+    send("A1", twins[1], other)
+    send("L2", other, one)
+    for twin in twins:
+        with pytest.raises(WireError, match="A1 had another disk"):
+            send("A1", twin, one)
+        with pytest.raises(WireError, match="L1 knows A1 with another disk"):
+            send("L1", one, twin)
+    send("A1", third := replaced("A1", 3), one)
+    send("L1", one, third)
+
+
+def test_the_header_changes_its_format_only_once_a_disk_is_replaced() -> None:
+    ids = node("L1")
+    assert ids.header == b"\x03L1 old  " + bytes(16)
+    ids.include((("A1", 4),))
+    with pytest.raises(WireError, match="L1 knows A1 with another disk"):
+        send("L1", ids, replaced("A1", 3))
+
+
+def test_any_frame_is_split_and_checked_without_a_crash() -> None:
+    rng = random.Random(1)
+    for _ in range(500):
+        start = rng.choice([b"", b"\xff"]) + bytes([rng.randrange(6)])
+        header, datagram = split_header(start + rng.randbytes(rng.randrange(80)))
+        ids = replaced("L1", 2)
+        if datagram:  # a frame without one is refused earlier
+            with contextlib.suppress(WireError):
+                ids.check("L2", header)
+        assert ids.known["L1"] == b"L1 new  "
+        assert split_header(ids.header + b"x") == (ids.header, b"x")
 
 
 def test_clients_do_not_spread_ids() -> None:

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import connect
+from paxos_engine.distributed.address import Address
+from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.distributed.supervisor import preflight, replace
 from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
 from tests.distributed.commands import mistake, run
@@ -79,6 +81,10 @@ def test_a_machine_that_comes_back_with_the_old_disk_is_refused(
             program.submit("incr n").result(TIMEOUT)
             assert "A1 still runs at" in mistake("replace", new.directory, "A1")
             old.stop()
+            moved = machine(rest, "moved").directory / "cluster.toml"
+            address = Address("127.0.0.1", free_ports(3))
+            moved.write_text(moved.read_text().replace(str(rest.spec.nodes["A1"]), str(address)))
+            assert "different cluster.toml (A1:" in mistake("replace", moved, "A1")
             assert "Next, start A1" in run("replace", new.directory, "A1").output
             assert "leave out --new" in mistake("up", new.directory, "A1", "--new")
             new.start("A1")

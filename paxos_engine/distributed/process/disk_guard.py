@@ -33,15 +33,15 @@ class DiskGuard:
         if (table := self.role_table()) != self._included:
             self._included = table
             self._ids.include(table)
-            self._save()
+            self.save()
         return self._ids.header
 
     def check(self, sender: str, header: bytes) -> None:
-        """Check the header of a datagram, before the role gets it.
+        """Check the header of a datagram. Call `save` before the role gets it.
 
         Raises:
             WireError: the sender's disk is superseded.
-            StorageError: ours is, or what was learned cannot be saved. The node has to stop.
+            StorageError: ours is, and the node has to stop.
         """
         ids, store = self._ids, self._store
         if header == self.header():
@@ -54,9 +54,9 @@ class DiskGuard:
             if ids.superseded_by > FIRST_DISK:  # of two first disks, this may be the real one
                 self._reserve.open_file(partial(store.mark_superseded, ids.superseded_by))
             raise StorageError(store.superseded_text(sender, ids.superseded_by)) from error
-        self._save()
 
-    def _save(self) -> None:
+    def save(self) -> None:
+        """Make durable what the headers have shown; StorageError if that fails."""
         ids = self._ids
         if ids.header != self._saved:
             self._reserve.open_file(partial(self._store.remember_disks, ids.known, ids.numbers))

@@ -118,6 +118,7 @@ class ZmqPump(FaultInjectingSender):
                     self._publish(self.name, Refused("", "a peer", self.refusal))
             if len(envelopes) >= limit:
                 break
+        self._disks.save()
         self.on_receive(envelopes)
         return envelopes
 

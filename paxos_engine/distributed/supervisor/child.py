@@ -82,10 +82,7 @@ class Child:
         try:
             state = self._store.require_state()
         except StorageError as error:
-            if status.status != "up":
-                return status
-            # Its table is unknown, so `replace` must not count it.
-            return replace(status, status="unresponsive", reason=str(error))
+            return replace(status, reason=status.reason or str(error))
         return replace(status, seen=state.seen, disks=state.disks)
 
     @property
@@ -98,6 +95,8 @@ class Child:
         self._restart_at, self._started_at = math.inf, time.monotonic()
         self._report = NodeStatus(self.name, "starting")
         try:
+            if self._incarnation and self.name in self._spec.clients:
+                self._store.repair_client()
             self._incarnation = self._store.next_incarnation()
             self._spawn()
         except (StorageError, OSError) as error:

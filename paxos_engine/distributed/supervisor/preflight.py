@@ -103,6 +103,13 @@ def nodes_seen(spec: ClusterSpec, peers: Sequence[NodeStatus]) -> set[str]:
     return seen
 
 
+def repair_clients(spec: ClusterSpec, stores: Sequence[NodeStore], seen: set[str]) -> None:
+    """Keep a client on a new machine from repeating the incarnations that it had on the old one."""
+    for store in stores:
+        if store.name in spec.clients and store.name in seen:
+            store.repair_client()
+
+
 def check_not_replaced(stores: Sequence[NodeStore], peers: Sequence[NodeStatus]) -> None:
     """Refuse a disk of which a peer knows a newer one. Nobody may send to a machine that had it."""
     for store in stores:
@@ -117,18 +124,19 @@ def prepare_disks(
     spec: ClusterSpec, stores: Sequence[NodeStore], seen: set[str], *, new: bool
 ) -> None:
     """Check that every node has its disk, or with `new` create those of nodes that never ran."""
-    missing, used = [], []
+    missing, lost, used = [], [], []
     for store in stores:
         state = store.read_state()
         if store.name in spec.clients:
-            if state is None and store.name in seen:
-                store.recreate_client()
-        elif state is None and store.name not in seen:
+            continue
+        if state is None and store.name not in seen:
             missing.append(store)
         elif state is None or not store.has_wal:
-            raise store.missing_disk()
+            lost.append(store)
         elif state.incarnation or state.disks:
             used.append(store.name)
+    if lost:
+        raise lost[0].missing_disk([store.name for store in lost[1:]])
     names = " ".join(store.name for store in missing)
     if missing and spec.predecessor:
         raise StorageError(

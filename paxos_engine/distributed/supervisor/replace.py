@@ -13,7 +13,7 @@ from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
 from paxos_engine.distributed.disk_ids import KnownDisk, known_disk
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
-from paxos_engine.distributed.rpc import RpcClient
+from paxos_engine.distributed.rpc import RpcClient, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.supervisor import preflight
@@ -63,13 +63,16 @@ def replace_disks(
     for name in preflight.select_nodes(spec, names):
         if not is_local(spec.nodes[name].host):
             raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
-    stores = {name: NodeStore(spec, name, device) for name in names if name not in spec.clients}
+    stores = {name: NodeStore(spec, name, device) for name in names}
     with contextlib.ExitStack() as locks:
-        nodes = _poll(spec, key)
+        nodes = _poll(spec, key, names)
         supervised = [name for name in names if _is_supervised(spec, nodes.get(name))]
-        for name in stores.keys() - supervised:
+        unsupervised = [name for name in names if name not in supervised]
+        for name in unsupervised:
             locks.enter_context(stores[name])
-        disks = {name: store.inspect() for name, store in stores.items()}
+        disks = {
+            name: store.inspect() for name, store in stores.items() if name not in spec.clients
+        }
         numbers = {
             name: _highest_number(name, disk, nodes) + 1
             for name, disk in disks.items()
@@ -77,6 +80,8 @@ def replace_disks(
         }
         if numbers:
             _check_admission(spec, nodes, [*disks])
+        for name in {*unsupervised} & {*spec.clients}:
+            stores[name].repair_client()
         for name, number in numbers.items():
             if name in supervised:
                 _order(spec, key, name, ReplaceDisk(number))
@@ -89,10 +94,14 @@ def replace_disks(
     return [Replacement(n, found.get(n, 0), n not in numbers, n in supervised) for n in names]
 
 
-def _poll(spec: ClusterSpec, key: ClusterKey) -> dict[str, NodeStatus]:
+def _poll(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> dict[str, NodeStatus]:
     """Return the status of each node that answers."""
     with StatusPoller(spec, key, spec.nodes) as poller:
         nodes = {n.name: n for n in poller.poll(POLL_SECONDS) if n.status != "unreachable"}
+    for peer, settings in poller.settings.items():
+        # The node may still run at the address that the others have for it.
+        if any(settings.get(name) != spec.settings[name] for name in names):
+            raise ConfigError(files_differ(spec, peer, settings))
     for node in nodes.values():
         if node.status == "refused":
             raise ConfigError(node.reason)
@@ -110,8 +119,6 @@ def _is_supervised(spec: ClusterSpec, node: NodeStatus | None) -> bool:
         return False
     if node.directory == bytes(spec.directory.resolve()):
         return True
-    if node.name in spec.clients:
-        return False
     raise InUse(
         f"{node.name} still runs at {spec.nodes[node.name]}, from another directory: stop that"
         " paxos-tui up first"
@@ -161,7 +168,8 @@ def _check_admission(
         raise StorageError(
             f"a new disk must be admitted by another leader, and this leaves none: {successor}"
         )
-    heard = [name for name in others if name in nodes and nodes[name].takes_part]
+    # A node that is up has a reason only if its table cannot be read.
+    heard = [n for n in others if n in nodes and nodes[n].takes_part and not nodes[n].reason]
     if len(heard) < needed:
         raise StorageError(
             f"{needed} admitted acceptors must answer, and {len(heard)} did: start"

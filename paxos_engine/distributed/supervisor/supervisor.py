@@ -88,7 +88,9 @@ class Supervisor:
             preflight.check_not_retired(spec)
             preflight.check_addresses(spec, self.names)
             peers = preflight.check_peers(spec, key, self.names)
-            preflight.prepare_disks(spec, stores, preflight.nodes_seen(spec, peers), new=new)
+            seen = preflight.nodes_seen(spec, peers)
+            preflight.prepare_disks(spec, stores, seen, new=new)
+            preflight.repair_clients(spec, stores, seen)
             preflight.check_not_replaced(stores, peers)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners

@@ -1,0 +1,268 @@
+"""What `paxos-tui replace` does to the files, with the answers of the other nodes made up."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import replace as with_fields
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace as changed
+
+from paxos_engine.distributed.client_limits import FileReserve
+from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.disk_ids import DiskIds
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
+from paxos_engine.distributed.keys import load_key
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.spec import ClusterSpec, Options, load_spec
+from paxos_engine.distributed.status import StatusPoller, assess, new_disk_note
+from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.distributed.supervisor.replace import replace_disks
+from paxos_engine.roles.effects import CompactedRecord, Record
+from paxos_engine.roles.rejoin import first_record
+from paxos_engine.storage.device import Device, SystemDevice
+from paxos_engine.storage.disk import StorageError
+from tests.distributed.commands import mistake, run
+from tests.storage.powercut import every_crash_state
+
+Answers = dict[str, NodeStatus]
+VOTES = [CompactedRecord(5)]
+LOG = "data/A1/log-00000001"
+
+
+@pytest.fixture
+def spec(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ClusterSpec:
+    """A cluster in which L1, A1 and C1 have run on this machine."""
+    monkeypatch.setattr(SystemDevice, "sync", lambda self, descriptor: None)
+    monkeypatch.setattr(SystemDevice, "sync_directory", lambda self, path: None)
+    write_cluster(plan_cluster(tmp_path / "c", leaders=2, acceptors=3, clients=1))
+    spec = load_spec(tmp_path / "c")
+    for name in ("L1", "A1", "C1"):
+        with NodeStore(spec, name) as store:
+            store.create(VOTES)
+            store.open_disk()
+            store.next_incarnation()
+    return spec
+
+
+@pytest.fixture(autouse=True)
+def answers(monkeypatch: pytest.MonkeyPatch) -> Answers:
+    found = {name: NodeStatus(name, "up", directory=b"/there") for name in ("L2", "A2", "A3")}
+    monkeypatch.setattr(StatusPoller, "poll", lambda self, timeout: [*found.values()])
+    return found
+
+
+def contents(directory: Path) -> dict[Path, bytes]:
+    files = (path for path in directory.rglob("*") if path.is_file() and path.name != "lock")
+    return {path: path.read_bytes() for path in files}
+
+
+def records(spec: ClusterSpec, name: str = "A1") -> list[Record] | None:
+    """Return what the node would start with, or None if `up` refuses it."""
+    try:
+        with NodeStore(spec, name) as store:
+            preflight.prepare_disks(spec, [store], {name}, new=False)
+            return store.open_disk().records()
+    except StorageError as error:
+        reason = str(error)
+    assert f"paxos-tui replace {spec.directory} {name}" in reason
+    return None
+
+
+def remove(*parts: str) -> Callable[[ClusterSpec], object]:
+    return lambda spec: [shutil.rmtree(spec.directory / part) for part in parts]
+
+
+def damage(part: str) -> Callable[[ClusterSpec], object]:
+    return lambda spec: (spec.directory / part).write_bytes(b"damaged")
+
+
+def restore_older_log(spec: ClusterSpec) -> None:
+    older = (spec.directory / LOG).read_bytes()
+    with NodeStore(spec, "A1") as store:
+        store.open_disk().append([CompactedRecord(6)])
+    (spec.directory / LOG).write_bytes(older)
+
+
+LOSSES = {
+    "a fresh machine": remove("data", "state"),
+    "data": remove("data"),
+    "state": remove("state"),
+    "a damaged log": damage(LOG),
+    "a damaged state": damage("state/A1/node.json"),
+    "an outdated log": restore_older_log,
+}
+
+
+@pytest.mark.parametrize("loss", LOSSES)
+def test_each_loss_gets_a_waiting_disk_and_nothing_is_deleted(spec: ClusterSpec, loss: str) -> None:
+    LOSSES[loss](spec)
+    assert records(spec) is None
+    before = contents(spec.directory)
+    assert "A1 has a new disk (disk 2)." in run("replace", spec.directory, "A1").output
+    after = contents(spec.directory)
+    kept = {data for path, data in before.items() if "log" in path.name or data == b"damaged"}
+    assert kept <= {*after.values()}
+    assert "has a new disk already (disk 2)" in run("replace", spec.directory, "A1").output
+    assert contents(spec.directory) == after
+    assert records(spec) == [first_record("A1", 2)]
+    assert NodeStore(spec, "A1").next_incarnation() > 1
+
+
+@pytest.mark.parametrize(
+    "loss",
+    [pytest.param(each, marks=() if each == "state" else pytest.mark.soak) for each in LOSSES],
+)
+def test_no_crash_reuses_a_number_or_leaves_an_ordinary_empty_disk(
+    spec: ClusterSpec, tmp_path: Path, loss: str
+) -> None:
+    LOSSES[loss](spec)
+    logs, key = {*contents(spec.data_dir("A1")).values()}, load_key(spec.directory)
+
+    def interrupted(directory: Path, device: Device) -> None:
+        replace_disks(with_fields(spec, directory=directory), key, ["A1"], device)
+
+    (tmp_path / "work").mkdir()
+    outcomes = set()
+    for state in every_crash_state(tmp_path / "work", spec.directory, interrupted):
+        crashed = with_fields(spec, directory=state.path)
+        reserved = NodeStore(crashed, "A1").inspect().number
+        found = records(crashed)
+        assert found in (None, [first_record("A1", 2)]), state.description
+        assert found or not state.finished[0], state.description
+        (result,) = replace_disks(crashed, key, ["A1"])
+        assert result.disk == (2 if found else reserved + 1), state.description
+        assert records(crashed) == [first_record("A1", result.disk)], state.description
+        kept = contents(crashed.data_dir("A1")).values()  # a refused start may have added a seal
+        assert all(any(new.startswith(old) for new in kept) for old in logs), state.description
+        outcomes.add(result.disk)
+    assert outcomes == {2, 3}
+
+
+def test_a_whole_machine_is_named_as_people_type_it(spec: ClusterSpec) -> None:
+    remove("data", "state")(spec)
+    assert f"replace {spec.directory} L1 A1" in mistake("up", spec.directory, "L1", "A1")
+    lines = run("replace", spec.directory, "a1,l1", "C1", "A1").output.splitlines()
+    assert lines[:4] == [
+        "A1 has a new disk (disk 2).",
+        "L1 has a new disk (disk 2).",
+        "C1 is a client node, and needs no disk.",
+        f"Next, start A1 L1 C1 with: paxos-tui up {spec.directory} A1 L1 C1",
+    ]
+    assert NodeStore(spec, "C1").next_incarnation() > 1
+
+
+def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> None:
+    damage(LOG)(spec)
+    before = contents(spec.directory)
+    assert "L1 has a sound disk" in mistake("replace", spec.directory, "A1", "L1")
+    assert "there is no node 'A9'" in mistake("replace", spec.directory, "A1", "A9")
+    assert "A2 still runs at" in mistake("replace", spec.directory, "A1", "A2")
+    with NodeStore(spec, "L1"):
+        assert "already running" in mistake("replace", spec.directory, "A1", "L1")
+    assert contents(spec.directory) == before
+    (spec.directory / "retired").write_text("its successor is elsewhere")
+    assert "is retired" in mistake("replace", spec.directory, "A1")
+
+
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"status": "unreachable"}, "2 admitted acceptors must answer, and 1 did: start A2"),
+        ({"status": "broken"}, "and 1 did"),
+        ({"joining": True}, "and 1 did"),
+        ({"reason": "its state is damaged"}, "and 1 did"),
+        ({"directory": b""}, "A2 runs an earlier version"),
+    ],
+)
+def test_a_number_needs_the_tables_of_enough_admitted_acceptors(
+    spec: ClusterSpec, answers: Answers, fields: dict[str, object], reason: str
+) -> None:
+    damage(LOG)(spec)
+    answers["A2"] = changed(answers["A2"], **fields)
+    assert reason in mistake("replace", spec.directory, "A1")
+
+
+def test_the_loss_of_a_quorum_or_of_all_leaders_takes_a_successor(
+    spec: ClusterSpec, answers: Answers
+) -> None:
+    remove("data")(spec)
+    del answers["A2"], answers["L2"]
+    for names in ("A1,A2", "L1,L2"):
+        assert "init NEW --from" in mistake("replace", spec.directory, names)
+
+
+def test_a_disk_that_is_replaced_too_low_or_given_twice_is_not_sound(
+    spec: ClusterSpec, answers: Answers
+) -> None:
+    for known, expected in ((4, 5), (7, 8), (8, 9)):
+        answers["A3"] = changed(answers["A3"], seen={"A1": b"other id"}, disks=(("A1", known),))
+        assert f"new disk (disk {expected})" in run("replace", spec.directory, "A1").output
+
+
+def test_the_old_log_is_refused_beside_the_new_state(spec: ClusterSpec) -> None:
+    old = (spec.directory / LOG).read_bytes()
+    remove("data")(spec)
+    run("replace", spec.directory, "A1")
+    (spec.data_dir("A1") / "log-00000009").write_bytes(old)
+    assert records(spec) is None
+    (spec.data_dir("A1") / "log-00000009").unlink()
+    assert records(spec) == [first_record("A1", 2)]
+
+
+def test_a_log_of_another_node_is_left_alone(spec: ClusterSpec) -> None:
+    shutil.copy(spec.data_dir("L1") / "log-00000001", spec.directory / LOG)
+    assert "belongs to L1" in mistake("replace", spec.directory, "A1")
+
+
+def test_a_node_remembers_newer_disks_across_a_restart(spec: ClusterSpec) -> None:
+    members = spec.leaders + spec.acceptors
+    with closing(NodeStore(spec, "A1")) as store:
+        guard = DiskGuard(spec, store, FileReserve())
+        guard.check("L2", DiskIds("L2", members, {"L2": b"a new id"}, (("L2", 2),)).header)
+        guard.save()
+        guard.role_table = lambda: (("A3", 5),)
+        header = guard.header()
+        assert store.read_state().disks == (("A3", 5), ("L2", 2))
+        assert DiskGuard(spec, store, FileReserve()).header() == header
+        with pytest.raises(StorageError, match=r"L1 knows A1 with another disk \(disk 2\)"):
+            guard.check("L1", DiskIds("L1", members, {}, (("A1", 2),)).header)
+    assert records(spec) is None
+    assert "new disk (disk 3)" in run("replace", spec.directory, "A1").output
+
+
+JOINING, DOWN = {"joining": True}, {"status": "crashed"}
+
+
+@pytest.mark.parametrize(
+    ("changes", "written_off", "note", "reason"),
+    [
+        ({"A1": JOINING}, (), "a phase 1 of L1, and the leaders' snapshots", ""),
+        ({"A1": JOINING, "L2": DOWN}, (), "a snapshot of L2: bring it back, or add it to", ""),
+        ({"A1": JOINING, "L2": DOWN}, ("L2",), "the leaders' snapshots", ""),
+        ({"A1": JOINING, "A2": DOWN}, (), "2 admitted acceptors", "2 of 3 acceptors, and has 1"),
+        ({"A1": JOINING | {"blocked": ("L1",)}}, (), "a connection to the primary, L1", ""),
+        ({"L2": JOINING, "L1": DOWN}, (), "a primary", "every leader that is up waits"),
+        ({"L2": {"lagging": True}}, (), "still fetches the history", ""),
+        ({"L2": {"disks": (("L2", 2),)}}, ("L2",), "remove it from written_off", ""),
+    ],
+)
+def test_status_says_what_a_new_disk_waits_for_and_does_not_count_it(
+    tmp_path: Path,
+    changes: dict[str, dict[str, object]],
+    written_off: tuple[str, ...],
+    note: str,
+    reason: str,
+) -> None:
+    spec = plan_cluster(tmp_path, leaders=2, acceptors=3, clients=1)
+    spec = with_fields(spec, options=Options(written_off=written_off))
+    nodes = {name: NodeStatus(name, "up", leading=name == "L1") for name in spec.nodes}
+    nodes |= {name: changed(nodes[name], **fields) for name, fields in changes.items()}
+    status = assess(spec, [*nodes.values()])
+    assert note in new_disk_note(spec, status, nodes[next(iter(changes))])
+    assert reason in status.reason
+    assert status.can_choose == (not reason)
