@@ -41,6 +41,12 @@ INCARNATION_STRIDE: Final = 1_000_001
 It is odd, so that the low bits, from which message ids are made, differ too.
 """
 
+_NUMBERED: Final = " (with replaced disks, which need version 0.3.0)"
+"""Follows the cluster's id in a node.json with disk numbers.
+
+Earlier versions then refuse the file. Otherwise they would write it back without the numbers.
+"""
+
 
 class NodeState(msgspec.Struct, omit_defaults=True):
     """The contents of node.json.
@@ -160,6 +166,8 @@ class NodeStore:
                 raise DamagedLog(
                     f"{self._state_file} is damaged: restore it, or run {self.replace_command}"
                 ) from error
+        if "id" in state.identity:
+            state.identity["id"] = state.identity["id"].removesuffix(_NUMBERED)
         if difference := describe_difference(self._spec.identity, state.identity):
             raise StorageError(
                 f"{self._spec.directory / CLUSTER_FILE} differs from the disk of {self.name}"
@@ -384,5 +392,8 @@ class NodeStore:
                 self._device.sync_directory(directory.parent)
 
     def _write_state(self, state: NodeState) -> None:
+        if state.disks or state.superseded_by:
+            identity = state.identity | {"id": self._spec.id + _NUMBERED}
+            state = msgspec.structs.replace(state, identity=identity)
         with storage_errors(self._state_file):
             write_atomically(self._state_file, msgspec.json.encode(state), self._device)

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace as with_fields
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace as changed
@@ -18,12 +20,15 @@ from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.process.history_lag import HistoryLag
 from paxos_engine.distributed.spec import ClusterSpec, Options, load_spec
 from paxos_engine.distributed.status import StatusPoller, assess, new_disk_note
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.replace import replace_disks
 from paxos_engine.roles.effects import CompactedRecord, Record
+from paxos_engine.roles.messages import Heartbeat
 from paxos_engine.roles.rejoin import first_record
+from paxos_engine.roles.values import ZERO
 from paxos_engine.storage.device import Device, SystemDevice
 from paxos_engine.storage.disk import StorageError
 from tests.distributed.commands import mistake, run
@@ -212,6 +217,26 @@ def test_the_old_log_is_refused_beside_the_new_state(spec: ClusterSpec) -> None:
     assert records(spec) is None
     (spec.data_dir("A1") / "log-00000009").unlink()
     assert records(spec) == [first_record("A1", 2)]
+
+
+def test_earlier_versions_refuse_a_state_only_once_it_has_disk_numbers(spec: ClusterSpec) -> None:
+    path = spec.state_dir("A1") / "node.json"
+    before = json.loads(path.read_text())
+    assert ([*before], before["identity"]) == (["identity", "incarnation", "seen"], spec.identity)
+    remove("data")(spec)
+    run("replace", spec.directory, "A1")
+    assert "version 0.3.0" in json.loads(path.read_text())["identity"]["id"]
+    assert NodeStore(spec, "A1").read_state().identity == spec.identity
+
+
+def test_a_leader_lags_until_it_has_what_was_chosen_at_its_admission() -> None:
+    leader = SimpleNamespace(is_joining=True, log=SimpleNamespace(applied_up_to=0))
+    lag = HistoryLag(leader)
+    assert lag.lags(is_leading=False)
+    for chosen, leader.is_joining in ((5, True), (7, True), (90, False)):
+        lag.observe([SimpleNamespace(message=Heartbeat(ZERO, chosen, 0, True))])
+    for leader.log.applied_up_to, lags in ((6, True), (7, False)):
+        assert lag.lags(is_leading=False) == lags
 
 
 def test_a_log_of_another_node_is_left_alone(spec: ClusterSpec) -> None:

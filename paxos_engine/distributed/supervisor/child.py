@@ -127,7 +127,7 @@ class Child:
         except StorageError as error:
             raise RpcError(str(error)) from error
         _log.info("%s has a new disk (disk %d), on request", self.name, number)
-        self._report = NodeStatus(self.name, "crashed", "it has a new disk: repeat replace")
+        self._report = NodeStatus(self.name, "crashed", "its new disk has not been started")
         self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
 
     def set_faults(self, request: SetFaults) -> None:
