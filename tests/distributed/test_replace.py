@@ -156,7 +156,7 @@ def test_a_whole_machine_is_named_as_people_type_it(spec: ClusterSpec) -> None:
         "A1 has a new disk (disk 2).",
         "L1 has a new disk (disk 2).",
         "C1 is a client node, and needs no disk.",
-        f"Next, start A1 L1 C1 with: paxos-tui up {spec.directory} A1 L1 C1",
+        f"Next, start A1 L1 C1 with: paxos-tui up {spec.directory}",
     ]
     assert NodeStore(spec, "C1").next_incarnation() > 1
 
