@@ -109,7 +109,8 @@ class Child:
         self._check_exit()
         if action == "kill":
             self.wait(0)
-        elif action == "recover" and self._process is None:
+        elif action == "recover" and (self._process is None or self._report.status == "broken"):
+            self.wait(0)  # a broken node reports just before it exits, and reads no more orders
             self.start()
         else:
             self._send(Control(action))
