@@ -62,6 +62,7 @@ async def use_the_other_keys(console: ConsoleDriver) -> None:
         console.app.dialogs.show_status("")
         await console.press(key)
         assert "available when attached" in console.last_message()
+        assert ("paxos-tui replace" in console.last_message()) == (key == "D")
 
 
 async def try_every_change(console: ConsoleDriver) -> None:
