@@ -14,7 +14,7 @@ import pytest
 
 from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.runner import Performance, perform
-from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_engine.scenarios.shipped import TOPICS, shipped_scenario
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.trace.recording.json_codec import to_json
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
@@ -107,3 +107,7 @@ def test_each_scenario_is_asked_for_by_the_name_of_its_file() -> None:
     assert all(re.fullmatch(r"[SM]\d\d[a-z]?", each) for each in BUNDLED_SCENARIOS)
     assert shipped_scenario("s04") == BUNDLED_SCENARIOS["S04"]
     assert shipped_scenario("S99") is None
+
+
+def test_every_scenario_is_listed_under_one_topic() -> None:
+    assert sorted(name for names in TOPICS.values() for name in names) == sorted(BUNDLED_SCENARIOS)
