@@ -116,7 +116,7 @@ class DurableDisk:
                 raise StorageError(
                     f"{directory} holds no log, and {node} is known in this cluster: it may"
                     " have voted or led before and forgotten it, so it does neither; restore the"
-                    f" directory, give {node} a new disk, or give --allow-empty-disk"
+                    f" directory, give {node} a new disk, or use the unsafe --allow-empty-disk"
                 )
         except BaseException:
             self._release()

@@ -207,7 +207,8 @@ def failed_primary(view: ClusterView) -> str | None:
     return next((n.name for n in view.leaders if n.is_primary and n.status == "failed"), None)
 
 
-def wiped_text(nodes: Sequence[str]) -> str:
-    """Return why wiped nodes do not recover, and which key helps."""
+def wiped_text(nodes: Sequence[str], standing: str = "wiped") -> str:
+    """Return why nodes without a usable disk do not recover, and which key helps."""
     which = "it" if len(nodes) == 1 else "each"
-    return f"{names(nodes)} {_are(nodes)} wiped. Select {which} and press D to give it a new disk."
+    advice = f"Select {which} and press D to give it a new disk."
+    return f"{names(nodes)} {_are(nodes)} {standing}. {advice}"

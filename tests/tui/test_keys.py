@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 from inspect import signature
+from pathlib import Path
 
 import pytest
 from rich.cells import cell_len
@@ -127,6 +129,21 @@ async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
             await console.press("D")
             await console.wait_for_status(f"{node} got a new disk")
         await console.until(lambda: all(n.takes_part for n in console.view.nodes.values()))
+
+
+async def test_a_node_whose_log_is_missing_is_offered_a_new_disk(tmp_path: Path) -> None:
+    config = ClusterConfig(**FAST_FAILOVER, data_dir=tmp_path)
+    with Cluster(config):
+        pass
+    shutil.rmtree(tmp_path / "A2")
+    async with open_console(config=config) as console:
+        await console.wait_for_node("A2", "broken")
+        console.app.main.select_node("A2")
+        await console.wait_for_text("D new disk")
+        await console.press("r")
+        await console.wait_for_status("A2 is broken. Select it and press D")
+        await console.press("D")
+        await console.until(lambda: console.view.nodes["A2"].takes_part)
 
 
 @pytest.mark.soak

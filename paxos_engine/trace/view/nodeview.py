@@ -129,6 +129,11 @@ class NodeView:
         return self.is_joining or self.standing == "wiped"
 
     @property
+    def has_failed_disk(self) -> bool:
+        """Whether the node is broken because of its disk, and not because of a bug."""
+        return self.status == "broken" and self.status_reason.startswith("disk: ")
+
+    @property
     def floor(self) -> int:
         """The last instance that a new acceptor calls compacted since its admission; else 0."""
         event = self.admitted.event if self.admitted and self.role == "acceptor" else None

@@ -32,7 +32,9 @@ class NodeHandler(ClusterHandler):
         try:
             self.cluster.recover(node)
         except ValueError as error:
-            text = wiped_text([node]) if self._why_down(node) == "wiped" else sentence(error)
+            text = sentence(error)
+            if self._needs_disk(node):
+                text = wiped_text([node], self._why_down(node))
             self.dialogs.show_status(text, warning=True)
             return False
         return True
@@ -66,16 +68,24 @@ class NodeHandler(ClusterHandler):
                 cluster.recover(node)
             except ValueError:
                 still_down[node] = self._why_down(node)
-        if {*still_down.values()} == {"wiped"}:
-            self.dialogs.show_status(wiped_text([*still_down]), warning=True)
+        diskless = [node for node in still_down if self._needs_disk(node)]
+        if diskless and len(diskless) == len(still_down):
+            standing = " or ".join(sorted({*still_down.values()}))
+            self.dialogs.show_status(wiped_text(diskless, standing), warning=True)
         elif still_down:
             listed = ", ".join(f"{node} ({why})" for node, why in still_down.items())
-            hint = (
-                "D gives a new disk" if "wiped" in still_down.values() else "Every other node is up"
-            )
+            hint = "D gives a new disk" if diskless else "Every other node is up"
             self.dialogs.show_status(f"{listed} cannot recover. {hint}.", warning=True)
+        elif down and not isinstance(cluster, Cluster):  # a process may fail to start
+            self.dialogs.show_status(f"Asked {', '.join(down)} to recover.")
         else:
             self.dialogs.show_status("Every node is up again." if down else "Every node is up.")
+
+    def _needs_disk(self, node: str) -> bool:
+        """Return whether `D` is what would bring the node back."""
+        seen = self.view.nodes.get(node)
+        is_lost = seen is not None and (seen.standing == "wiped" or seen.has_failed_disk)
+        return is_lost and isinstance(self.cluster, Cluster)
 
     def _why_down(self, node: str) -> str:
         seen = self.view.nodes.get(node)

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from typing import TYPE_CHECKING, Final
 
+from paxos_engine.trace.view.nodeview import NodeView
 from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
@@ -109,8 +110,7 @@ def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEn
         _TABLES[mode_of(timeline)] if lesson is None else _lesson_tables(lesson.session)
     )
     node = timeline.latest.nodes.get(selected_node)
-    is_wiped = node is not None and node.standing == "wiped"
-    if is_wiped and mode_of(timeline) is not Mode.RECORDING and is_offered(timeline, "D"):
+    if node is not None and _may_get_disk(node, mode_of(timeline)) and is_offered(timeline, "D"):
         labels, actions = {"D": "new disk", **labels}, {**actions, "D": _USUAL_ACTIONS["D"]}
     last = {"?": "help", "q": "quit"}
     if timeline.violation and lesson is None:
@@ -173,3 +173,9 @@ def _switched_on(timeline: Timeline) -> set[str]:
         "R": timeline.story is not None and timeline.story.performance.wrong_rule,
     }
     return {key for key, is_on in states.items() if is_on}
+
+
+def _may_get_disk(node: NodeView, mode: Mode) -> bool:
+    if node.has_failed_disk:
+        return mode is Mode.CLUSTER
+    return node.standing == "wiped" and mode is not Mode.RECORDING
