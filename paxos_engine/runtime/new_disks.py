@@ -9,12 +9,13 @@ from concurrent.futures import Future
 
 from paxos_engine.node.node import Node
 from paxos_engine.roles.acceptor import PaxosAcceptor
-from paxos_engine.roles.disks import FIRST_DISK, disk_of
+from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.writeoffs import WriteOffs
+from paxos_engine.storage.disk import DamagedLog
 
 _log = logging.getLogger(__name__)
 
@@ -42,12 +43,23 @@ class NewDisks:
         self._write_offs = write_offs
         self._joining: dict[str, int] = {}  # node -> the number of its disk
         self._awaited: dict[str, Future[None]] = {}
+        self._restored: DiskTable = ()  # from the logs at the start: the manifest may be a backup
         self._is_running = False
         self._lock = threading.RLock()
 
     def begin(self) -> None:
-        """Take note of the disks that still wait from an earlier run; before the first turn."""
+        """Refuse replaced disks, and note those that still wait; before the first turn."""
+        for running in self._nodes.values():
+            if isinstance(running.role, PaxosAcceptor | PaxosLeader):
+                self._restored = merge_tables(self._restored, running.role.disks)
         for name, running in self._nodes.items():
+            if (found := running.node.disk_number) < (newest := disk_of(self._restored, name)):
+                running.break_down(
+                    DamagedLog(
+                        f"this is disk {found} of {name}, which disk {newest} has replaced: put"
+                        f" the newest log in its place, or give {name} a new disk"
+                    )
+                )
             if running.node.is_joining and running.status != "broken" and not running.is_wiped:
                 self._joining[name] = running.node.disk_number
                 self._failures.node_joining(name)
@@ -62,7 +74,8 @@ class NewDisks:
         running = self._nodes[name]
         with self._lock:
             self._check_give(name)
-            number = self._disks.reserve_number(name, above=self._highest_known(name))
+            highest = max(disk_of(self._restored, name), running.node.disk_number)
+            number = self._disks.reserve_number(name, above=highest)
             disk = self._disks.set_aside(name) if running.status == "broken" else None
             self._joining[name] = number
             admitted = self._awaited[name] = Future()
@@ -146,10 +159,3 @@ class NewDisks:
         if not broken or len(counted) - len(broken) > len(counted) // 2:
             return ""
         return f"{broken[0]} is broken, so first give it a new disk or write it off"
-
-    def _highest_known(self, name: str) -> int:
-        """Return the highest disk of `name` that any node knows: the manifest may be a backup."""
-        roles = (running.role for running in self._nodes.values())
-        tables = (role.disks for role in roles if isinstance(role, PaxosAcceptor | PaxosLeader))
-        known = max((disk_of(table, name) for table in tables), default=FIRST_DISK)
-        return max(known, self._nodes[name].node.disk_number)

@@ -230,3 +230,42 @@ def test_every_real_disk_is_replaced_under_load_on_a_lossy_network(tmp_path: Pat
         assert incr(cluster) == total + 1
         until(lambda: cluster.applied("L1") == cluster.applied("L2"))
     assert_sound(cluster)
+
+
+def back_up_and_replace(data: Path, backup: Path) -> None:
+    """Copy a stopped cluster, then give A1 a second disk, and put the older manifest back."""
+    with small(data_dir=data) as cluster:
+        for _ in range(10):  # so that the old log is longer than the new one
+            incr(cluster)
+    shutil.copytree(data, backup)
+    shutil.rmtree(data / "A1")
+    with small(data_dir=data) as cluster:
+        cluster.new_disk("A1").result(WAIT_TIMEOUT)
+    shutil.copy(backup / "cluster.json", data)
+    shutil.rmtree(data / "A1")
+
+
+def test_a_replaced_log_is_refused_even_if_the_manifest_is_a_backup(tmp_path: Path) -> None:
+    data, backup = tmp_path / "data", tmp_path / "backup"
+    back_up_and_replace(data, backup)
+    shutil.copytree(backup / "A1", data / "A1")
+    with small(data_dir=data) as cluster:
+        assert cluster.status("A1") == "broken"
+        assert "disk 1 of A1, which disk 2 has replaced" in cluster.why_down("A1")
+        cluster.new_disk("A1").result(WAIT_TIMEOUT)
+        assert incr(cluster) == 11
+
+
+@soak
+def test_a_disk_number_is_not_repeated_while_the_nodes_that_know_it_are_crashed(
+    tmp_path: Path,
+) -> None:
+    data = tmp_path / "data"
+    back_up_and_replace(data, tmp_path / "backup")
+    with small(data_dir=data) as cluster:
+        for node in ("A2", "A3"):
+            cluster.crash(node)
+        until(lambda: not any(cluster._running[node].role.disks for node in ("A2", "A3")))
+        cluster.new_disk("A1")
+        until(lambda: cluster._running["A1"].node.disk_number > 1)
+        assert cluster._running["A1"].node.disk_number == 3
