@@ -41,6 +41,9 @@ INCARNATION_STRIDE: Final = 1_000_001
 It is odd, so that the low bits, from which message ids are made, differ too.
 """
 
+_READ_ATTEMPTS: Final = 5
+"""How often `inspect_running` reads the files, if they change meanwhile."""
+
 _NUMBERED: Final = " (with replaced disks, which need version 0.3.0)"
 """Follows the cluster's id in a node.json with disk numbers.
 
@@ -270,12 +273,42 @@ class NodeStore:
 
     def inspect(self) -> StoredDisk:
         """Judge the node's disk without changing it. Files of another cluster raise an error."""
+        return self._inspect(accept_damaged_tail=False)
+
+    def inspect_running(self) -> StoredDisk:
+        """Like `inspect`, while the node may write. InUse if no read gives a verdict."""
+        for _ in range(_READ_ATTEMPTS):
+            before = self.file_versions()
+            try:
+                # The last batch may be half written. The high-water mark reveals a real loss.
+                disk = self._inspect(accept_damaged_tail=True)
+            except StorageError:
+                if self.file_versions() == before:
+                    raise
+            else:
+                if disk.sound or self.file_versions() == before:
+                    return disk
+        raise InUse(f"{self.name} still runs and writes to its disk: leave it out")
+
+    def file_versions(self) -> dict[Path, tuple[int, int]]:
+        """Return the size and modification time of each of the node's files that can be seen."""
+        versions = {}
+        for directory in (self._data_dir, self._state_dir):
+            with contextlib.suppress(OSError):
+                for path in directory.iterdir():
+                    stat = path.stat()
+                    versions[path] = (stat.st_size, stat.st_mtime_ns)
+        return versions
+
+    def _inspect(self, *, accept_damaged_tail: bool) -> StoredDisk:
         state, record, mark = self._readable_state(), None, 0
+        # Before the log, which is written first: a later mark could be ahead of what was read.
+        expected = self._high_water_mark()
         with storage_errors(self._data_dir), _suppress_damage():
-            record, mark = self._read_wal() if self.has_wal else (None, 0)
+            record, mark = self._read_wal(accept_damaged_tail) if self.has_wal else (None, 0)
         table = merge_tables(state.disks if state else (), record.disks if record else ())
         number = max(disk_of(table, self.name), state.superseded_by if state else 0)
-        if state is not None and record is not None and mark >= self._high_water_mark():
+        if state is not None and record is not None and mark >= expected:
             with contextlib.suppress(DamagedLog):
                 self.check_number(state, record.disks)
                 return StoredDisk(

@@ -291,3 +291,38 @@ def test_status_says_what_a_new_disk_waits_for_and_does_not_count_it(
     assert note in new_disk_note(spec, status, nodes[next(iter(changes))])
     assert reason in status.reason
     assert status.can_choose == (not reason)
+
+
+def held(spec: ClusterSpec, name: str, **fields: object) -> NodeStatus:
+    """Return the status of a node that the supervisor of this directory has."""
+    return changed(NodeStatus(name, "up", directory=bytes(spec.directory.resolve())), **fields)
+
+
+@pytest.mark.parametrize("race", ["a batch", "a half-written batch", "a compaction"])
+def test_a_running_node_that_writes_meanwhile_has_a_sound_disk(
+    spec: ClusterSpec, answers: Answers, monkeypatch: pytest.MonkeyPatch, race: str
+) -> None:
+    answers["A1"] = held(spec, "A1", pid=77)
+    read_bytes = Path.read_bytes
+
+    def read_while_writing(path: Path) -> bytes:
+        data = read_bytes(path)
+        if path != spec.directory / LOG:
+            return data
+        monkeypatch.setattr(Path, "read_bytes", read_bytes)
+        if race == "a compaction":
+            disk.renew([CompactedRecord(6)])
+            return read_bytes(path)
+        disk.append([CompactedRecord(6)])
+        disk.sync()
+        if race == "a batch":
+            return data
+        after = read_bytes(path).rstrip(b"\0")
+        return after[:-2] + bytes(byte ^ 1 for byte in after[-2:])
+
+    with NodeStore(spec, "A1") as store:
+        disk = store.open_disk()
+        monkeypatch.setattr(Path, "read_bytes", read_while_writing)
+        assert "still runs and has a sound disk" in mistake("replace", spec.directory, "A1")
+        remove("data")(spec)
+        assert "(kill 77)" in mistake("replace", spec.directory, "A1")

@@ -70,8 +70,11 @@ def replace_disks(
         unsupervised = [name for name in names if name not in supervised]
         for name in unsupervised:
             locks.enter_context(stores[name])
+        running = {name for name in supervised if nodes[name].pid}
         disks = {
-            name: store.inspect() for name, store in stores.items() if name not in spec.clients
+            name: store.inspect_running() if name in running else store.inspect()
+            for name, store in stores.items()
+            if name not in spec.clients
         }
         numbers = {
             name: _highest_number(name, disk, nodes) + 1
