@@ -40,6 +40,7 @@ class NodeStatus(Struct, frozen=True):
         joining: whether its new disk waits to be admitted. Its status is "up" meanwhile.
         lagging: whether a leader with a new disk has yet to fetch the history.
         directory: the absolute path of the cluster directory, on its machine.
+        disk_lost: whether it has no process, and its disk is missing or was refused.
     """
 
     name: str
@@ -61,6 +62,7 @@ class NodeStatus(Struct, frozen=True):
     joining: bool = False
     lagging: bool = False
     directory: bytes = b""
+    disk_lost: bool = False
 
     @property
     def takes_part(self) -> bool:

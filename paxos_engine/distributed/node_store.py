@@ -154,6 +154,14 @@ class NodeStore:
             return self._data_dir.is_dir() and bool(log_files(self._data_dir))
 
     @property
+    def is_missing(self) -> bool:
+        """Whether a leader or acceptor lacks its WAL or its state. One it cannot list counts."""
+        with contextlib.suppress(StorageError, OSError):
+            if self.name in self._spec.clients or (self.has_wal and self._state_file.exists()):
+                return False
+        return True
+
+    @property
     def replace_command(self) -> str:
         """The command that gives the node a new disk."""
         return f"paxos-tui replace {self._spec.directory} {self.name}"

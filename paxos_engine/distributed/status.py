@@ -156,6 +156,34 @@ def _missing_contact(
     return ""
 
 
+def admission_obstacle(
+    spec: ClusterSpec, nodes: Iterable[NodeStatus], replaced: Iterable[str] = ()
+) -> str:
+    """Say why no new disk can ever be admitted; empty if one may be. Silent nodes may return."""
+    void = {*replaced} | {node.name for node in nodes if node.joining or node.disk_lost}
+    needed, left = spec.protocol.quorums.admission, len({*spec.acceptors} - void)
+    if left < needed:
+        return f"a new disk must be admitted by {needed} other acceptors, and this leaves {left}"
+    if void >= {*spec.leaders}:
+        return "a new disk must be admitted by another leader, and this leaves none"
+    return ""
+
+
+def successor_command(spec: ClusterSpec) -> str:
+    """Return the command that makes a successor of the cluster."""
+    return f"paxos-tui init NEW --from {spec.directory}"
+
+
+def node_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
+    """Say why a node does not take part, and what helps; empty if there is nothing to say."""
+    if (node.disk_lost or node.joining) and admission_obstacle(spec, status.nodes):
+        successor = f"make a successor with {successor_command(spec)}"
+        if node.joining:
+            return f"too few nodes are left to admit it: {successor}"
+        return f"its disk is lost: put it back, or {successor}"
+    return node.reason or new_disk_note(spec, status, node)
+
+
 def new_disk_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     """Say what a node with a new disk still waits for; empty if nothing."""
     if node.status != "up":

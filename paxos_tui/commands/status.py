@@ -59,7 +59,7 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
 
 def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) -> dict[str, Any]:
     from paxos_engine.distributed.node_store import INCARNATION_STRIDE
-    from paxos_engine.distributed.status import new_disk_note
+    from paxos_engine.distributed.status import node_note
     from paxos_engine.roles.disks import disk_of
 
     return {
@@ -70,7 +70,7 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
         "pid": node.pid,
         "starts": node.incarnation and node.incarnation % INCARNATION_STRIDE,
         "applied": node.applied,
-        "reason": node.reason or new_disk_note(spec, cluster, node),
+        "reason": node_note(spec, cluster, node),
         "unreachable": node.unreachable,
         "disk": disk_of(node.disks, node.name) if node.name in node.seen else None,
         "lagging": node.lagging,

@@ -22,8 +22,9 @@ from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
 from paxos_engine.distributed.process.history_lag import HistoryLag
 from paxos_engine.distributed.spec import ClusterSpec, Options, load_spec
-from paxos_engine.distributed.status import StatusPoller, assess, new_disk_note
+from paxos_engine.distributed.status import StatusPoller, assess, new_disk_note, node_note
 from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.distributed.supervisor.child import Child
 from paxos_engine.distributed.supervisor.replace import replace_disks
 from paxos_engine.roles.effects import CompactedRecord, Record
 from paxos_engine.roles.messages import Heartbeat
@@ -177,7 +178,7 @@ def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> Non
 @pytest.mark.parametrize(
     ("fields", "reason"),
     [
-        ({"status": "unreachable"}, "2 admitted acceptors must answer, and 1 did: start A2"),
+        ({"status": "unreachable"}, "2 admitted acceptors must answer, and 1 did: start L1 A2"),
         ({"status": "broken"}, "and 1 did"),
         ({"joining": True}, "and 1 did"),
         ({"reason": "its state is damaged"}, "and 1 did"),
@@ -326,3 +327,41 @@ def test_a_running_node_that_writes_meanwhile_has_a_sound_disk(
         assert "still runs and has a sound disk" in mistake("replace", spec.directory, "A1")
         remove("data")(spec)
         assert "(kill 77)" in mistake("replace", spec.directory, "A1")
+
+
+@pytest.mark.parametrize(
+    ("fields", "advice"),
+    [
+        ({"status": "unreachable"}, "none did: start L2 A1 first"),
+        ({"status": "broken", "disk_lost": True}, "leaves none: if those disks are lost, run"),
+        ({"joining": True}, "leaves none: if those disks are lost, run"),
+    ],
+)
+def test_a_new_disk_needs_another_admitted_leader_that_answers(
+    spec: ClusterSpec, answers: Answers, fields: dict[str, object], advice: str
+) -> None:
+    remove("data")(spec)
+    answers["L2"] = changed(answers["L2"], **fields)
+    assert advice in mistake("replace", spec.directory, "L1")
+    assert not NodeStore(spec, "L1").has_wal
+
+
+def test_the_nodes_to_start_first_include_the_leaders(spec: ClusterSpec, answers: Answers) -> None:
+    remove("data")(spec)
+    answers.clear()
+    assert "start L2 A2 A3 first" in mistake("replace", spec.directory, "L1", "A1", "C1")
+
+
+@pytest.mark.parametrize(("other", "is_dead_end"), [("A2", True), ("L2", False)])
+def test_status_names_a_successor_where_no_disk_can_be_admitted(
+    spec: ClusterSpec, other: str, is_dead_end: bool
+) -> None:
+    remove("state")(spec)
+    child = Child(spec, load_key(spec.directory), NodeStore(spec, "A1"), False)
+    child.start()
+    nodes = {name: NodeStatus(name, "up", joining=name == other) for name in spec.nodes}
+    nodes["A1"] = child.status_with_disks()
+    status = assess(spec, [*nodes.values()])
+    for name in ("A1", other):
+        assert ("init NEW --from" in node_note(spec, status, nodes[name])) == is_dead_end
+    assert ("paxos-tui replace" in node_note(spec, status, nodes["A1"])) != is_dead_end

@@ -139,7 +139,7 @@ def recover_history(wals: Mapping[str, Sequence[Record]], quorums: Quorums) -> H
     if any(instance not in learned for instance in range(base + 1, dropped + 1)):
         raise StorageError(
             f"the acceptors have dropped the instances up to {dropped}, and no usable disk of a"
-            " leader has them all"
+            " leader has them all: add the newest disk of a leader, or use a backup"
         )
     known = _highest_votes(records) | learned
     last = max([base, *known])

@@ -79,6 +79,9 @@ class Child:
     def status_with_disks(self) -> NodeStatus:
         """Return `status` with the disks that the node knows of, as its files show them now."""
         status = replace(self.status, directory=self._directory)
+        if status.pid is None and self.name not in self._spec.clients:
+            was_refused = self._store.replace_command in status.reason
+            status = replace(status, disk_lost=was_refused or self._store.is_missing)
         try:
             state = self._store.require_state()
         except StorageError as error:

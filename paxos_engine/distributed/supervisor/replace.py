@@ -15,7 +15,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
 from paxos_engine.distributed.rpc import RpcClient, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.distributed.status import StatusPoller, admission_obstacle, successor_command
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.transport import bind_error
 from paxos_engine.runtime.config import ConfigError
@@ -55,7 +55,7 @@ def replace_disks(
 
     Raises:
         ConfigError: a name is unknown, or the cluster file differs from that of the others.
-        StorageError: a node runs or has a sound disk, too few acceptors answer, or a write failed.
+        StorageError: a node runs or has a sound disk, too few others answer, or a write failed.
         OSError: a node belongs to another machine, or its supervisor stopped answering.
         RpcError: its supervisor refused.
     """
@@ -158,27 +158,29 @@ def _needs_disk(
 def _check_admission(
     spec: ClusterSpec, nodes: Mapping[str, NodeStatus], replaced: Sequence[str]
 ) -> None:
-    """Refuse unless the acceptors that answered include one of every earlier admission."""
-    successor = f"run paxos-tui init NEW --from {spec.directory}"
-    others = [name for name in spec.acceptors if name not in replaced]
-    needed = spec.protocol.quorums.admission
-    if len(others) < needed:
-        raise StorageError(
-            f"a new disk must be admitted by {needed} other acceptors, and this leaves"
-            f" {len(others)}: if those disks are lost, {successor}"
-        )
-    if not {*spec.leaders} - {*replaced}:
-        raise StorageError(
-            f"a new disk must be admitted by another leader, and this leaves none: {successor}"
-        )
+    """Refuse unless a leader answered, and acceptors that include one of every earlier admission.
+
+    A silent leader may have lost its disk too, and starting it first costs nothing.
+    """
+    successor = f"run {successor_command(spec)}"
+    others = [name for name in (*spec.leaders, *spec.acceptors) if name not in replaced]
     # A node that is up has a reason only if its table cannot be read.
-    heard = [n for n in others if n in nodes and nodes[n].takes_part and not nodes[n].reason]
-    if len(heard) < needed:
-        raise StorageError(
-            f"{needed} admitted acceptors must answer, and {len(heard)} did: start"
-            f" {' '.join(name for name in others if name not in heard)} first (paxos-tui up takes"
-            f" names); if their disks are lost too, {successor}"
-        )
+    heard = {n for n in others if n in nodes and nodes[n].takes_part and not nodes[n].reason}
+    needed, count = spec.protocol.quorums.admission, len(heard & {*spec.acceptors})
+    if count < needed:
+        problem = f"{needed} admitted acceptors must answer, and {count} did"
+    elif not heard & {*spec.leaders}:
+        problem = "an admitted leader must answer, and none did"
+    else:
+        return
+    if obstacle := admission_obstacle(spec, nodes.values(), replaced):
+        raise StorageError(f"{problem}; {obstacle}: if those disks are lost, {successor}")
+    void = {name for name, node in nodes.items() if node.joining or node.disk_lost}
+    absent = " ".join(name for name in others if name not in heard | void)
+    raise StorageError(
+        f"{problem}: start {absent} first (paxos-tui up takes names); if their disks are lost too,"
+        f" {successor}"
+    )
 
 
 def _order(spec: ClusterSpec, key: ClusterKey, name: str, order: ReplaceDisk | Control) -> None:
