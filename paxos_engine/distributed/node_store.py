@@ -41,6 +41,9 @@ INCARNATION_STRIDE: Final = 1_000_001
 It is odd, so that the low bits, from which message ids are made, differ too.
 """
 
+MISSING_DISK: Final = "the disk of {} is missing"
+"""Begins the error, by which a supervisor knows that the node waits for its disk."""
+
 _READ_ATTEMPTS: Final = 5
 """How often `inspect_running` reads the files, if they change meanwhile."""
 
@@ -349,14 +352,14 @@ class NodeStore:
             resources.callback(disk.close)
             disk.renew([first_record(self.name, number)])
 
-    def missing_disk(self, others: Sequence[str] = ()) -> StorageError:
-        """Return the error for a node that once had a disk and has none now, like `others`."""
-        command = " ".join([self.replace_command, *others])
+    def missing_disk(self) -> StorageError:
+        """Return the error for a node that once had a disk and has none now."""
+        return StorageError(f"{self.missing_text()}: put it back, or run {self.replace_command}")
+
+    def missing_text(self) -> str:
+        """Say which part of the node's disk is missing."""
         missing = self._state_file if self.has_wal else self._data_dir
-        return StorageError(
-            f"the disk of {self.name} is missing ({missing}), and an empty one would forget its"
-            f" promises: put it back, or start the other nodes by name and run {command}"
-        )
+        return f"{MISSING_DISK.format(self.name)} ({missing})"
 
     def superseded_text(self, witness: str, number: int) -> str:
         """Say that `witness` knows the node with another disk, which has this `number`."""

@@ -365,3 +365,22 @@ def test_status_names_a_successor_where_no_disk_can_be_admitted(
     for name in ("A1", other):
         assert ("init NEW --from" in node_note(spec, status, nodes[name])) == is_dead_end
     assert ("paxos-tui replace" in node_note(spec, status, nodes["A1"])) != is_dead_end
+
+
+def test_a_broken_node_starts_again_once_its_disk_is_back(
+    spec: ClusterSpec, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paxos_engine.distributed.supervisor.child.DISK_CHECK_SECONDS", 0.0)
+    with NodeStore(spec, "A1") as store:
+        monkeypatch.setattr(Child, "_spawn", lambda self: store.open_disk())
+        child = Child(spec, load_key(spec.directory), store, False)
+        away = spec.data_dir("A1").rename(tmp_path / "away")
+        child.start()
+        assert child.status.reason.endswith(f"): put it back, or run {store.replace_command}")
+        whole = (away / "log-00000001").read_bytes()
+        spec.data_dir("A1").mkdir()
+        for copied, statuses in ((whole[:20], ["broken"] * 3), (whole, ["broken", "starting"])):
+            (spec.directory / LOG).write_bytes(copied)
+            for status in statuses:
+                child.tick()
+                assert child.status.status == status

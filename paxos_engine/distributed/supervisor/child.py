@@ -11,6 +11,7 @@ import subprocess
 import sys
 import time
 from multiprocessing.connection import Connection, Pipe
+from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -26,7 +27,7 @@ from paxos_engine.distributed.control import (
 )
 from paxos_engine.distributed.events.eventlog import read_events, record_exit
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.node_store import MISSING_DISK, NodeStore
 from paxos_engine.distributed.process import node_process
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
@@ -38,6 +39,9 @@ MAX_RESTART_SECONDS: Final = 30.0
 STABLE_SECONDS: Final = 5.0
 """The restart delay doubles each time that a process ends sooner than this."""
 
+DISK_CHECK_SECONDS: Final = 2.0
+"""How often a missing disk is looked for. It must stay the same that long, as a copy takes time."""
+
 UNRESPONSIVE_SECONDS: Final = 2.0
 MAX_ORDER_BYTES: Final = 64 << 10
 
@@ -45,7 +49,10 @@ _log = logging.getLogger(__name__)
 
 
 class Child:
-    """One supervised node. It restarts by itself unless it broke or was killed on request."""
+    """One supervised node. It restarts by itself unless it broke or was killed on request.
+
+    A node that broke on a missing disk starts again once that is back and sound.
+    """
 
     def __init__(
         self, spec: ClusterSpec, key: ClusterKey, store: NodeStore, accept_damaged_tail: bool
@@ -62,6 +69,9 @@ class Child:
         self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
         self._faults: SetFaults | None = None
         self._faults_expire_at = math.inf
+        self._check_disk_at = 0.0
+        self._files_seen: dict[Path, tuple[int, int]] = {}
+        self._files_tried: dict[Path, tuple[int, int]] = {}
 
     @property
     def status(self) -> NodeStatus:
@@ -176,6 +186,9 @@ class Child:
         now = time.monotonic()
         if now >= self._restart_at:
             self.start()
+        elif self._process is None and self._awaits_disk and now >= self._check_disk_at:
+            self._check_disk_at = now + DISK_CHECK_SECONDS
+            self._start_if_disk_is_back()
         if self._faults is not None and now >= self._faults_expire_at:
             with contextlib.suppress(RpcError):  # tried again at the next tick
                 self.set_faults(SetFaults(FaultPlan().to_dict(), reason="the fault plan expired"))
@@ -195,6 +208,27 @@ class Child:
             self._process.wait()
             self._check_exit()
         self._restart_at = math.inf
+
+    @property
+    def _awaits_disk(self) -> bool:
+        # Not after other refusals: a disk that a peer disputes can look sound from here.
+        return self._report.reason.startswith(MISSING_DISK.format(self.name))
+
+    def _start_if_disk_is_back(self) -> None:
+        previous, self._files_seen = self._files_seen, self._store.file_versions()
+        if self._files_seen != previous or self._files_seen == self._files_tried:
+            return
+        self._files_tried = self._files_seen
+        try:
+            if self._store.inspect().sound is None:
+                return
+            self._store.renew_lock()
+        except StorageError as error:
+            _log.warning("%s stays down: %s", self.name, error)
+            return
+        _log.info("the disk of %s is back", self.name)
+        self._files_tried = {}
+        self.start()
 
     def _spawn(self) -> None:
         self.channel, theirs = Pipe()

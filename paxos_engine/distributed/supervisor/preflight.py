@@ -136,7 +136,11 @@ def prepare_disks(
         elif state.incarnation or state.disks:
             used.append(store.name)
     if lost:
-        raise lost[0].missing_disk([store.name for store in lost[1:]])
+        command = " ".join([lost[0].replace_command, *(store.name for store in lost[1:])])
+        raise StorageError(
+            f"{lost[0].missing_text()}, and an empty one would forget its promises: put it back,"
+            f" or start the other nodes by name and run {command}"
+        )
     names = " ".join(store.name for store in missing)
     if missing and spec.predecessor:
         raise StorageError(
