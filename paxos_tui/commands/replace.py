@@ -44,8 +44,8 @@ def replace(directory: Path, names: tuple[str, ...]) -> None:
             click.echo(f"Remove {each.name} from written_off, so that its snapshots count again.")
     where = printable(shlex.quote(str(spec.directory)))
     if down := [each.name for each in replacements if not each.is_supervised]:
-        click.echo(f"Next, start {' '.join(down)} with: paxos-tui up {where}")
-        click.echo("Add their names if other nodes of this machine are running.")
+        command = " ".join(["paxos-tui up", where, *replacements[0].up_names])
+        click.echo(f"Next, start {' '.join(down)} with: {command}")
     click.echo(f"Follow the admission with: paxos-tui status {where}")
 
 

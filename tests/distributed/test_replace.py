@@ -157,7 +157,7 @@ def test_a_whole_machine_is_named_as_people_type_it(spec: ClusterSpec) -> None:
         "A1 has a new disk (disk 2).",
         "L1 has a new disk (disk 2).",
         "C1 is a client node, and needs no disk.",
-        f"Next, start A1 L1 C1 with: paxos-tui up {spec.directory}",
+        f"Next, start A1 L1 C1 with: paxos-tui up {spec.directory} L1 A1 C1",
     ]
     assert NodeStore(spec, "C1").next_incarnation() > 1
 
@@ -384,3 +384,12 @@ def test_a_broken_node_starts_again_once_its_disk_is_back(
             for status in statuses:
                 child.tick()
                 assert child.status.status == status
+
+
+def test_up_needs_no_names_where_no_other_node_of_the_machine_runs(
+    spec: ClusterSpec, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    damage(LOG)(spec)
+    monkeypatch.setattr(preflight, "select_nodes", lambda spec, names: names or ["L1", "A1", "C1"])
+    lines = run("replace", spec.directory, "A1").output.splitlines()
+    assert lines[1:-1] == [f"Next, start A1 with: paxos-tui up {spec.directory}"]

@@ -38,12 +38,14 @@ class Replacement:
         disk: the number of its new disk; 0 for a client node, which needs none.
         was_done: whether an earlier call had made that disk.
         is_supervised: whether a running supervisor has the node, and has started it.
+        up_names: the names with which `up` starts it otherwise; empty if it needs none.
     """
 
     name: str
     disk: int
     was_done: bool
     is_supervised: bool
+    up_names: tuple[str, ...] = ()
 
 
 def replace_disks(
@@ -94,7 +96,17 @@ def replace_disks(
         if nodes[name].pid is None:
             _order(spec, key, name, Control("recover"))
     found = {name: disk.number for name, disk in disks.items()} | numbers
-    return [Replacement(n, found.get(n, 0), n not in numbers, n in supervised) for n in names]
+    up_names = _up_names(spec, nodes) if unsupervised else ()
+    return [
+        Replacement(n, found.get(n, 0), n not in numbers, n in supervised, up_names) for n in names
+    ]
+
+
+def _up_names(spec: ClusterSpec, nodes: Mapping[str, NodeStatus]) -> tuple[str, ...]:
+    """Return this machine's nodes that another `up` can start; nothing if that is all of them."""
+    local = preflight.select_nodes(spec, ())
+    down = [name for name in local if name not in nodes and not NodeStore(spec, name).is_missing]
+    return () if down == local else tuple(down)
 
 
 def _poll(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> dict[str, NodeStatus]:
