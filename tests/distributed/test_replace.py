@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shutil
+import socket
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace as with_fields
@@ -393,3 +394,15 @@ def test_up_needs_no_names_where_no_other_node_of_the_machine_runs(
     monkeypatch.setattr(preflight, "select_nodes", lambda spec, names: names or ["L1", "A1", "C1"])
     lines = run("replace", spec.directory, "A1").output.splitlines()
     assert lines[1:-1] == [f"Next, start A1 with: paxos-tui up {spec.directory}"]
+
+
+def test_up_names_replace_for_a_node_that_another_up_holds_as_broken(
+    spec: ClusterSpec, answers: Answers
+) -> None:
+    answers["L2"] = held(spec, "L2", status="broken", disk_lost=True)
+    control = spec.nodes["L2"].for_port("control")
+    for holder in (socket.create_server((control.host, control.port)), NodeStore(spec, "L2")):
+        with holder:
+            error = mistake("up", spec.directory, "L2", "--new")
+        assert "up already has L2" in error
+        assert f"paxos-tui replace {spec.directory} L2" in error

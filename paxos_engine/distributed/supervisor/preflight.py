@@ -18,7 +18,7 @@ from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.transport import bind_error
 from paxos_engine.roles.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.disk import InUse, StorageError
 from paxos_engine.storage.manifest import RETIRED_NAME
 
 PEER_TIMEOUT: Final = 1.0
@@ -79,6 +79,18 @@ def check_addresses(spec: ClusterSpec, names: Sequence[str]) -> None:
         ip = ipaddress.ip_address(Address(host, 0).resolve().host)
         if ip.is_loopback and not all(map(is_local, hosts)):
             _log.warning("other machines cannot reach %s, because it is %s here", host, ip)
+
+
+def check_not_held(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> None:
+    """Refuse nodes that this directory's supervisor holds without a disk, and say what helps."""
+    with StatusPoller(spec, key, names) as poller:
+        nodes = poller.poll(PEER_TIMEOUT)
+    here = bytes(spec.directory.resolve())
+    if lost := " ".join(node.name for node in nodes if node.disk_lost and node.directory == here):
+        raise InUse(
+            f"a running paxos-tui up already has {lost}, without a usable disk: put the disk back,"
+            f" or run paxos-tui replace {spec.directory} {lost}"
+        )
 
 
 def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> list[NodeStatus]:

@@ -30,6 +30,8 @@ from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import Child
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.runtime.openfiles import allow_open_files
+from paxos_engine.storage.disk import InUse
+from paxos_engine.wire.pump import PortInUse
 
 TICK_MILLISECONDS: Final = 50
 
@@ -84,9 +86,13 @@ class Supervisor:
         spec, key = self._spec, self._key
         allow_open_files(FILES_PER_NODE * len(spec.nodes))
         with contextlib.ExitStack() as resources:
-            stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
-            preflight.check_not_retired(spec)
-            preflight.check_addresses(spec, self.names)
+            try:
+                stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
+                preflight.check_not_retired(spec)
+                preflight.check_addresses(spec, self.names)
+            except (InUse, PortInUse):
+                preflight.check_not_held(spec, key, self.names)
+                raise
             peers = preflight.check_peers(spec, key, self.names)
             seen = preflight.nodes_seen(spec, peers)
             preflight.prepare_disks(spec, stores, seen, new=new)
