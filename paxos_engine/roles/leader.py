@@ -414,12 +414,12 @@ class PaxosLeader(Role):
         self._recover_last = max(phase.highest_reported, self.log.highest_chosen, wanted)
         self._next_instance = self._recover_last + 1
         self._gaps.reset()
+        self._admissions.on_phase_one(phase, self._recover_last, effects)
         if not was_primary:
             self._heartbeats.begin(phase.promised_by, now)
             self.election.on_elected(self.number)
             effects.emit(BecamePrimary(self.number, phase.reason))
             self._send_heartbeat(now, effects)
-        self._admissions.on_phase_one(phase, self._recover_last, effects)
 
     def _on_classic_promise(
         self, envelope: Envelope, promise: Promise, now: float, effects: Effects

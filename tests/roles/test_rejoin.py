@@ -309,3 +309,15 @@ def test_rule_9_a_leader_is_admitted_without_snapshots_and_claims_above_that_num
     for role in (admitted, restored("L2", effects.records), restored("L2", admitted.checkpoint())):
         role.election.suspect_at = 0.0
         assert sent(role.tick(0.0), Prepare)["A1"].number == ProposalNumber(3, 2)
+
+
+def test_rule_6_a_new_primary_forgets_a_replaced_snapshot_before_its_first_heartbeat() -> None:
+    leader = claiming()
+    give(leader, "L2", Accept(ProposalNumber(0, 2), 1, NOOP, 0))
+    for acceptor in ("A1", "A2"):
+        give(leader, acceptor, Accepted(ProposalNumber(0, 2), ((1, 1),)))
+    leader.take_snapshot(0.0)
+    assert leader.learner.snapshot_applied == 1
+    leader.snapshot_tracker.update("L2", 1)
+    give(leader, "A2", promise(ONE, NEW_L2))
+    assert sent(give(leader, "A3", promise(ONE, NEW_L2)), Heartbeat)["A1"].compacted == 0
