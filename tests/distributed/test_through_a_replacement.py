@@ -11,7 +11,7 @@ import pytest
 from paxos_engine import ClusterFailed, StorageError, connect
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.distributed.client.failure_monitor import describe_failure
-from paxos_engine.distributed.control import Control
+from paxos_engine.distributed.control import Control, ReplaceDisk
 from paxos_engine.distributed.init import predecessor
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.init.successor import create_successor
@@ -86,8 +86,10 @@ def test_a_program_learns_that_the_only_sound_leader_waits(tmp_path: Path) -> No
         for name in ("L1", "L2"):
             machine.control(name, "kill")
             machine.lose(name, kinds=["data"])
-        machine.replace("L1")
-        machine.request("L2", Control("recover"))
+        # As if L2 had been lost just after `replace L1`, which would refuse by now.
+        machine.request("L1", ReplaceDisk(2))
+        for name in ("L1", "L2"):
+            machine.request(name, Control("recover"))
         connection = stack.enter_context(connect(machine.directory, TIMEOUT))
         with pytest.raises(ClusterFailed, match="every leader is broken or not admitted"):
             connection.submit("incr n").result(TIMEOUT)
