@@ -55,6 +55,8 @@ async def test_a_submitted_value_is_chosen_reported_and_shown() -> None:
                 console.cluster.submit(value)
         await console.wait_for_answers(3 + len(HARMFUL))
         await console.until(lambda: console.values()[3:] == list(HARMFUL))
+        # The node pane shows L1, which may learn after L2 has answered, and after the last frame.
+        await console.until(lambda: console.view.nodes["L1"].applied_up_to == 11)
         await console.until(lambda: console.pane("instances").row_count() == 11)
         for name in ("instances", "node", "log"):
             rows = console.rows(name, 120)
