@@ -224,7 +224,7 @@ class RunningNode:
         """Stop the node for good because of `error`. A broken node keeps its first reason."""
         if self.node.status != "broken":
             self.node.error = error
-            self.node.break_down(error_text(error))
+            self.node.break_down(f"disk: {error}" if self.has_failed_disk else error_text(error))
         self._report_break()
 
     def next_turn(self, now: float) -> float | None:
