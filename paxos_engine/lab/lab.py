@@ -298,9 +298,9 @@ class Lab:
         """Return up, failed, paused, crashed or broken."""
         return self._world.node(self._known(node)).status
 
-    def is_wiped(self, node: str) -> bool:
-        """Return whether a node has lost its disk, so that only `new-disk` brings it back."""
-        return self._world.node(self._known(node)).disk.wiped
+    def needs_disk(self, node: str) -> bool:
+        """Return whether a node's disk was wiped or has failed, so that it needs `new-disk`."""
+        return self._world.node(self._known(node)).needs_disk
 
     def role(self, node: str) -> Role:
         """Return a node's role, which the caller must not change."""

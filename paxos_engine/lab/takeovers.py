@@ -262,7 +262,7 @@ class _NewDiskBranch(_RandomBranch):
             return
         rival = rng.choice([name for name in self._leaders if name != primary] or [primary])
         yield from self._phase_two(primary)
-        lost = [name for name in self._acceptors if lab.is_wiped(name) or self._is_joining(name)]
+        lost = [name for name in self._acceptors if lab.needs_disk(name) or self._is_joining(name)]
         acceptor = rng.choice(lost or self._last_voters or self._acceptors)
         rival_plan = rng.choice(("follows", "claims", "lags"))
         if rival_plan == "claims":  # only the old disk will know of this number

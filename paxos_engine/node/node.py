@@ -166,6 +166,11 @@ class Node:
             self._break(f"disk: {failure}")
         return deadline
 
+    @property
+    def needs_disk(self) -> bool:
+        """Whether only a new disk brings the node back: its own was wiped or has failed."""
+        return self.defect.startswith("disk: ") if self.status == "broken" else self.disk.wiped
+
     def resume(self, other: Node) -> None:
         """Continue from the state of another node between two turns.
 

@@ -173,7 +173,7 @@ class ScriptedWorld(World):
             return ""
         if action.kind in ("wipe", "old copy") and old_status not in ("crashed", "broken"):
             return f"without the disk of {name} no quorum, or no leader, would be left"
-        if action.kind == "new disk":
+        if action.kind == "new disk" and old_status != "broken":
             return f"{name} is not wiped, so it needs no new disk"
         return f"{name} is {old_status}"
 

@@ -130,7 +130,7 @@ class SimulatedDisk:
     def wipe(self) -> None:
         """Erase the disk, and make it unusable until `renew`."""
         self._load_checkpoint, self._batches, self._pending = list, [], []
-        self._high_water = 0
+        self._high_water, self._corrupt_image = 0, None
         self.wiped = True
         self.refusal = f"the disk of {self._node} was wiped"
 

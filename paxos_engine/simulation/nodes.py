@@ -212,7 +212,9 @@ class SimulatedNodes:
         """
         name = fault.nodes[0]
         node, disk = self.nodes[name], self.disks[name]
-        if node.status == "broken" or (fault.kind in PERMANENT_FAULTS and not self._may_lose(name)):
+        if node.status == "broken" and fault.kind != "new disk":
+            return False
+        if fault.kind in PERMANENT_FAULTS and not self._may_lose(name):
             return False
         up, down = node.status == "up", node.status in ("failed", "paused", "crashed")
         match fault.kind:
@@ -231,7 +233,7 @@ class SimulatedNodes:
             case "old copy" if node.status != "crashed":
                 disk.roll_back(fault.amount)
                 node.crash("power cut")
-            case "new disk" if down and disk.wiped:
+            case "new disk" if node.needs_disk:
                 self._give_new_disk(node)
             case "disk failure" if up:
                 disk.fail()
@@ -285,7 +287,9 @@ class SimulatedNodes:
             self.set_written_off((*self.written_off, node.name), f"{node.name} was wiped")
 
     def _give_new_disk(self, node: Node) -> None:
-        """Restart a wiped node with a new disk; a leader's snapshots then count again."""
+        """Restart a node with a new disk; a leader's snapshots then count again."""
+        if node.status == "broken":
+            node.crash("wipe", even_if_broken=True)
         node.new_disk(node.disk_number + 1)
         node.recover()
         if node.name in self.written_off:

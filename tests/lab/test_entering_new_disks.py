@@ -10,7 +10,15 @@ from paxos_engine import Entry, read_past
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.replay import JournalReplay
 from paxos_engine.lab import Lab
-from paxos_engine.roles.events import Admitted, Crashed, NewDisk, Restarted, Synced, TurnsTaken
+from paxos_engine.roles.events import (
+    Admitted,
+    Answered,
+    Crashed,
+    NewDisk,
+    Restarted,
+    Synced,
+    TurnsTaken,
+)
 from tests.journal.journaled_runs import JOURNAL_BYTES, first_difference, starts
 from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 from tests.runtime.test_new_disks import assert_sound, incr, replace, small
@@ -34,7 +42,7 @@ def assert_replays(entries: list[Entry], past: Past) -> None:
 def assert_lab_continues(past: Past, seq: int, node: str, disk: int, is_joining: bool) -> None:
     """Cut the power at `seq`, let the node join, and replace its disk once more."""
     lab = Lab.from_past(past, seq)
-    if lab.is_wiped(node):
+    if lab.needs_disk(node):
         lab.do(f"new-disk {node}")
     else:
         lab.do(f"power-cut {node}", f"restart {node}")
@@ -76,6 +84,20 @@ def test_a_run_and_its_recording_continue_from_every_stage(
         for seq in (wiped, joining, admitted):
             assert_lab_continues(past, seq, node, 2, is_joining=True)
         assert_lab_continues(past, synced, node, 2, is_joining=False)
+
+
+@pytest.mark.parametrize("node", ["A1", pytest.param("L2", marks=pytest.mark.soak)])
+def test_a_node_that_broke_on_its_log_gets_a_new_disk_in_the_lab(tmp_path: Path, node: str) -> None:
+    with small(data_dir=tmp_path) as cluster:
+        incr(cluster)
+    next(tmp_path.glob(f"{node}/log-*")).write_bytes(b"damaged")
+    cluster = small(data_dir=tmp_path, past_bytes=JOURNAL_BYTES)
+    reader = cluster.trace.reader()
+    with cluster:
+        incr(cluster)
+    seq = seq_of(reader.drain(), "C1", Answered)
+    assert cluster.past.view(seq).nodes[node].status == "broken"
+    assert_lab_continues(cluster.past, seq, node, 2, is_joining=True)
 
 
 @pytest.mark.soak

@@ -188,4 +188,4 @@ def test_run_on_admits_a_new_disk_and_the_branch_can_be_saved_and_undone(node, t
     assert [entry.node for entry in lab.entries if isinstance(entry.event, Admitted)] == [node]
     assert_saves_and_repeats(lab, tmp_path / "disk.toml")
     lab.rewind(1)
-    assert lab.is_wiped(node)
+    assert lab.needs_disk(node)

@@ -129,6 +129,21 @@ def test_an_impossible_action_about_a_new_disk_says_why(actions: list[str], reas
     assert play("".join(map(step, actions))).verdict.endswith(f"cannot be played: {reason}")
 
 
+@pytest.mark.parametrize("node", ["A1", "L1"])
+def test_a_node_whose_old_log_was_refused_takes_a_new_disk(node: str) -> None:
+    steps = [
+        step("submit X at L1"),
+        step(f"put-back {node} 0.1", when="quiet"),
+        step(f"restart {node}"),
+        step(f"new-disk {node}"),
+        step("submit Y at L2", when=f"{node} admitted"),
+    ]
+    done = play("".join(steps), start='primary = "L1"\ntimers = true')
+    assert done.good, done.verdict
+    reasons = [e.event.kind for e in done.entries if e.event.name == "crashed"]
+    assert [reason.partition(":")[0] for reason in reasons] == ["power cut", "disk", "wipe"]
+
+
 def test_the_action_and_the_event_of_a_new_disk_take_each_others_spelling() -> None:
     done = play(step("wipe a1") + step("New_Disk a1") + step(when="a1 NEW-DISK disk 2"))
     assert done.good, done.verdict

@@ -133,6 +133,19 @@ async def test_every_fault_key_is_a_move_without_a_question() -> None:
         assert {"break it", "power cut"} <= console.palette()
 
 
+async def test_a_node_that_refuses_its_log_is_offered_a_new_disk() -> None:
+    lab = Lab()
+    lab.do("run-on", "put-back A1 0.1", "restart A1")
+    async with open_lab(lab) as console:
+        console.app.main.select_node("A1")
+        await console.wait_for_text("D new disk")
+        for key in ("r", "f"):
+            await console.keys(key)
+            await console.wait_for_status("A1 is broken. Select it and press D")
+        await console.keys("D")
+        assert (console.lab.moves[-1], console.lab.role("A1").is_joining) == ("new-disk A1", True)
+
+
 async def test_a_duplicate_is_listed_before_it_arrives_also_in_ascii() -> None:
     async with open_lab(glyphs=ASCII) as console:
         await console.keys("* m down")

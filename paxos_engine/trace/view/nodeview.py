@@ -129,9 +129,10 @@ class NodeView:
         return self.is_joining or self.standing == "wiped"
 
     @property
-    def has_failed_disk(self) -> bool:
-        """Whether the node is broken because of its disk, and not because of a bug."""
-        return self.status == "broken" and self.status_reason.startswith("disk: ")
+    def needs_disk(self) -> bool:
+        """Whether the node is wiped, or broken because of its disk and not because of a bug."""
+        has_failed_disk = self.status == "broken" and self.status_reason.startswith("disk: ")
+        return has_failed_disk or self.standing == "wiped"
 
     @property
     def floor(self) -> int:

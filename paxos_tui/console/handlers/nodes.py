@@ -84,8 +84,7 @@ class NodeHandler(ClusterHandler):
     def _needs_disk(self, node: str) -> bool:
         """Return whether `D` is what would bring the node back."""
         seen = self.view.nodes.get(node)
-        is_lost = seen is not None and (seen.standing == "wiped" or seen.has_failed_disk)
-        return is_lost and isinstance(self.cluster, Cluster)
+        return seen is not None and seen.needs_disk and isinstance(self.cluster, Cluster)
 
     def _why_down(self, node: str) -> str:
         seen = self.view.nodes.get(node)

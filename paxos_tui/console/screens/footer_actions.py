@@ -176,6 +176,4 @@ def _switched_on(timeline: Timeline) -> set[str]:
 
 
 def _may_get_disk(node: NodeView, mode: Mode) -> bool:
-    if node.has_failed_disk:
-        return mode is Mode.CLUSTER
-    return node.standing == "wiped" and mode is not Mode.RECORDING
+    return node.needs_disk and mode is not Mode.RECORDING

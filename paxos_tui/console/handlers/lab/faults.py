@@ -116,16 +116,17 @@ class FaultHandler(LabHandler):
         nodes = self.timeline.view.nodes.values()
         if down := [node.name for node in nodes if node.standing not in ("up", "wiped", "broken")]:
             self._do_for(lambda lab: "\n".join(_revive(lab, node) for node in down))
-        elif wiped := [node.name for node in nodes if node.standing == "wiped"]:
-            self.refuse(wiped_text(wiped))
+        elif lost := [node for node in nodes if node.needs_disk]:
+            standing = " or ".join(sorted({node.standing for node in lost}))
+            self.refuse(wiped_text([node.name for node in lost], standing))
         else:
             self.refuse("There is no node to recover.")
 
     def crash(self, kind: str) -> None:
-        """Crash the selected node, cut its power or wipe its disk; replace a wiped disk."""
+        """Crash the selected node, cut its power or wipe its disk; replace a lost disk."""
         node, verb = self.selected_node, kind.replace(" ", "-")
         self._do_for(
-            lambda lab: f"{'new-disk' if kind == 'wipe' and lab.is_wiped(node) else verb} {node}"
+            lambda lab: f"{'new-disk' if kind == 'wipe' and lab.needs_disk(node) else verb} {node}"
         )
 
     def new_disk(self) -> None:
@@ -218,8 +219,9 @@ def _primary(lab: Lab) -> str:
 
 
 def _revive(lab: Lab, node: str) -> str:
-    if lab.is_wiped(node):
-        raise LabError(wiped_text([node]).rstrip("."))
+    if lab.needs_disk(node):
+        standing = "broken" if lab.status(node) == "broken" else "wiped"
+        raise LabError(wiped_text([node], standing).rstrip("."))
     verb = {"paused": "resume", "crashed": "restart"}.get(lab.status(node), "recover")
     return f"{verb} {node}"
 
