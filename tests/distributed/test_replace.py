@@ -181,7 +181,7 @@ def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> Non
     [
         ({"status": "unreachable"}, "2 admitted acceptors must answer, and 1 did: start L1 A2"),
         ({"status": "broken"}, "and 1 did"),
-        ({"joining": True}, "and 1 did"),
+        ({"joining": True}, "by 2 other acceptors, and this leaves 1"),
         ({"reason": "its state is damaged"}, "and 1 did"),
         ({"directory": b""}, "A2 runs an earlier version"),
     ],
@@ -199,8 +199,10 @@ def test_the_loss_of_a_quorum_or_of_all_leaders_takes_a_successor(
 ) -> None:
     remove("data")(spec)
     del answers["A2"], answers["L2"]
-    for names in ("A1,A2", "L1,L2"):
-        assert "init NEW --from" in mistake("replace", spec.directory, names)
+    for names, admitter in (("A1,A2", "2 other acceptors"), ("L1,L2", "another leader")):
+        refusal = mistake("replace", spec.directory, names)
+        assert refusal.startswith(f"a new disk must be admitted by {admitter}")
+        assert "init NEW --from" in refusal
 
 
 def test_a_disk_that_is_replaced_too_low_or_given_twice_is_not_sound(

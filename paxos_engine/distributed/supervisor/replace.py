@@ -186,7 +186,7 @@ def _check_admission(
     else:
         return
     if obstacle := admission_obstacle(spec, nodes.values(), replaced):
-        raise StorageError(f"{problem}; {obstacle}: if those disks are lost, {successor}")
+        raise StorageError(f"{obstacle}: if those disks are lost, {successor}")
     void = {name for name, node in nodes.items() if node.joining or node.disk_lost}
     absent = " ".join(name for name in others if name not in heard | void)
     raise StorageError(
