@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
@@ -47,7 +48,8 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
         summary = {"can_choose": found.can_choose, "reason": found.reason, "primary": found.primary}
         click.echo(json.dumps({**summary, "nodes": nodes}))
     else:
-        _print_table(nodes)
+        width = shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
+        click.echo("\n".join(table_lines(nodes, width)))
         if found.can_choose:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
         else:
@@ -77,13 +79,23 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
     }
 
 
-def _print_table(nodes: list[dict[str, Any]]) -> None:
-    rows = [[*map(str.upper, COLUMNS), ""]]
-    for node in nodes:
-        note = "" if node["status"] == "refused" else node["reason"]  # that is said once, below
-        if node["unreachable"]:
-            note += f"{'; ' if note else ''}cannot reach {' '.join(node['unreachable'])}"
-        rows.append([*("-" if node[name] is None else str(node[name]) for name in COLUMNS), note])
+def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
+    """Return the table of nodes. A note that would wrap at `width` follows below it."""
+    rows = [[*map(str.upper, COLUMNS)]]
+    rows += [["-" if node[key] is None else str(node[key]) for key in COLUMNS] for node in nodes]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        click.echo("  ".join(map(str.ljust, row, widths)).rstrip())
+    heading, *lines = ("  ".join(map(str.ljust, row, widths)) for row in rows)
+    table, below = [heading.rstrip()], []
+    for node, line in zip(nodes, lines, strict=True):
+        note = _note(node)
+        if note and len(f"{line}  {note}") > width:
+            below.append(f"{node['name']}: {note}")
+            note = ""
+        table.append(f"{line}  {note}".rstrip())
+    return [*table, "", *below] if below else table
+
+
+def _note(node: dict[str, Any]) -> str:
+    reason = "" if node["status"] == "refused" else node["reason"]  # that is said once, below
+    unreachable = node["unreachable"] and f"cannot reach {' '.join(node['unreachable'])}"
+    return "; ".join(filter(None, (reason, unreachable)))

@@ -33,6 +33,7 @@ from paxos_engine.roles.rejoin import first_record
 from paxos_engine.roles.values import ZERO
 from paxos_engine.storage.device import Device, SystemDevice
 from paxos_engine.storage.disk import StorageError
+from paxos_tui.commands.status import table_lines
 from tests.distributed.commands import mistake, run
 from tests.storage.powercut import every_crash_state
 
@@ -295,6 +296,20 @@ def test_status_says_what_a_new_disk_waits_for_and_does_not_count_it(
     assert note in new_disk_note(spec, status, nodes[next(iter(changes))])
     assert reason in status.reason
     assert status.can_choose == (not reason)
+
+
+def test_status_moves_a_note_that_would_wrap_below_the_table() -> None:
+    fields = {"role": "acceptor", "address": "host:1", "pid": None, "starts": 1, "applied": None}
+    long = "its disk is lost: " + "put it back " * 5 + "now"
+    nodes = [
+        {"name": "A1", "status": "broken", "reason": long, "unreachable": (), **fields},
+        {"name": "A2", "status": "up", "reason": "", "unreachable": ("A1",), **fields},
+    ]
+    _, first, second, *below = table_lines(nodes, 80)
+    assert first == "A1    acceptor  host:1   broken  -    1       -"
+    assert second.endswith("  cannot reach A1")
+    assert below == ["", f"A1: {long}"]
+    assert table_lines(nodes, 200)[1:] == [f"{first}        {long}", second]
 
 
 def held(spec: ClusterSpec, name: str, **fields: object) -> NodeStatus:
