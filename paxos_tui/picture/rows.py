@@ -262,6 +262,7 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
     if row.what != "arrival":  # also those whose receivers are down, or have no column
         for sender in {message.sender for message in row.until(at)} & positions.keys():
             canvas.put(positions[sender], glyphs.sender, paint)
+    losses = {(end, end > start) for start, end, fate in links if fate == "lost"}
     for start, end, fate in reversed(links):  # the first sender keeps its dot, whatever came back
         step = 1 if end > start else -1
         if fate == "lost":
@@ -269,7 +270,8 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
         elif fate:
             canvas.put(end, glyphs.right if step > 0 else glyphs.left, paint)
         else:
-            canvas.put(end - step, glyphs.flying_right if step > 0 else glyphs.flying_left, paint)
+            x = end - step * (2 if (end, step > 0) in losses else 1)  # beside the sign of a loss
+            canvas.put(x, glyphs.flying_right if step > 0 else glyphs.flying_left, paint)
         if row.what == "arrival":
             canvas.put(start + step, glyphs.sent_earlier, paint)
         else:

@@ -53,7 +53,9 @@ def assert_counts_what_arrived(entries):
         if isinstance(entry.event, ev.Delivered | ev.Lost):
             ends.setdefault(entry.event.message, entry)
     rows = [*rows_of(entries)]
-    for row, line in zip(rows, narrow(entries)[1:], strict=True):
+    heading, *drawn = narrow(entries)
+    hidden = set(heading.partition("not shown: ")[2].split(", "))
+    for row, line in zip(rows, drawn, strict=True):
         if row.what not in ("promise", "accepted") or len(row.letters) >= MAX_MESSAGES_PER_ROW:
             continue
         leader = row.number.leader
@@ -87,9 +89,11 @@ def assert_counts_what_arrived(entries):
                 ("lost", "lost|no leader rec", "✗"),
                 (None, "in flight", "◁"),
             ):
-                if any(fates.get(each.ident) == fate for each in missing):
+                if senders := {each.sender for each in missing if fates.get(each.ident) == fate}:
                     assert re.search(pattern, text), text
-                    assert at != NOW or re.search(f"{pattern}|{sign}.*…$", line), line
+                    has_arrow = leader not in hidden and senders - hidden
+                    shown = f"{pattern}|{sign if has_arrow else ''}.*…$"
+                    assert at != NOW or re.search(shown, line), line
 
 
 def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
@@ -128,6 +132,11 @@ def test_a_lost_report_is_not_shown_as_known():
         line for line in diagram(entries[0].event, [*rows_of(entries)]) if "promise L2" in line
     ]
     assert notes == ["    Note over L2: promise L2 heard A2, A3, nothing accepted, A1 lost"]
+
+
+def test_a_row_has_both_signs_when_one_reply_is_lost_and_another_is_in_flight():
+    moves = ("claim L1", "deliver prepare L1->*", "deliver promise A1->L1", "lose promise A2->L1")
+    assert "◀✗◁" in narrow(trace_of(Lab.single(), *moves))[-1]
 
 
 def test_a_report_that_arrives_late_is_shown_where_it_arrives():
