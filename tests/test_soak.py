@@ -80,7 +80,9 @@ def test_five_thousand_commands_with_nodes_that_come_and_go(profile: str) -> Non
 def test_ten_thousand_simulated_runs_are_safe_and_end_and_see_everything() -> None:
     with local_players(processors()) as players:
         tally = play_campaign(range(10_000), players.executor, players.workers)
-    assert tally.runs == 10_000
+        assert tally.coverage.unseen()["events"] == ["new_disk", "admitted", "promise_dropped"]
+        tally.add(play_campaign(range(500), players.executor, players.workers, new_disks=True))
+    assert tally.runs == 10_500
     assert tally.sorted_failures() == []
     unseen = tally.coverage.unseen()
     assert unseen["events"] == []
