@@ -53,6 +53,8 @@ def test_a_running_supervisor_starts_its_nodes_with_new_disks(tmp_path: Path) ->
         assert "A1 has a new disk (disk 2), and has been started" in output
         wait_for(lambda: cluster.status("A1").joining)
         assert program.submit("incr n").result(TIMEOUT).result == "2"
+        # Until the primary has reconnected to the new process, that is what A1 waits for.
+        wait_for(lambda: "a connection" not in shown(cluster, "A1")["reason"])
         waiting = shown(cluster, "A1")
         assert (waiting["status"], waiting["disk"], waiting["starts"]) == ("joining", 2, 1)
         assert f"waits for a snapshot of {follower}" in waiting["reason"]
