@@ -24,10 +24,12 @@ from paxos_engine import (
 )
 from paxos_engine.checks.offline import Proof, judge_trace
 from paxos_engine.distributed.init.create import free_ports
+from paxos_engine.roles.events import Admitted, Sent
+from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
 from tests.distributed.harness import LocalCluster
 from tests.released.surface import lacking, moved, positions, surface
-from tests.released.write import KEYS, ROUNDS, SHAPE, WRONG_RULE
+from tests.released.write import KEYS, PADDING, RENEWED, ROUNDS, SHAPE, WRONG_RULE
 from tests.tui.command import call
 
 RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/surface.json"))
@@ -38,6 +40,9 @@ each_release_with_turns = pytest.mark.parametrize(
 )
 each_release_with_lab = pytest.mark.parametrize(
     "release", [path for path in RELEASES if (path / "branches").exists()], ids=lambda p: p.name
+)
+each_release_with_new_disks = pytest.mark.parametrize(
+    "release", [p for p in RELEASES if (p / "renewed.tar.xz").exists()], ids=lambda p: p.name
 )
 
 REORDERED = {"56a55b2": {"Judgement": "violations", "NodeView": "lacks_keys"}}
@@ -56,14 +61,18 @@ def test_a_program_or_script_written_against_it_finds_all_that_it_uses(release: 
 
 @each_release
 def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_path: Path) -> None:
-    with tarfile.open(release / "data.tar.xz") as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
-        archive.extractall(tmp_path)
+    extract(release / "data.tar.xz", tmp_path)
     assert read(tmp_path / "stopped") == [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
     answered = int((release / "answered.json").read_text(encoding="utf-8"))
     for key, found in enumerate(read(tmp_path / "killed")):
         assert found % KEYS == key
         assert found > answered - KEYS
+
+
+def extract(path: Path, directory: Path) -> None:
+    with tarfile.open(path) as archive:
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
+        archive.extractall(directory)
 
 
 def read(directory: Path) -> list[int]:
@@ -155,9 +164,7 @@ def test_course_progress_is_kept(
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
 ) -> None:
-    with tarfile.open(release / "nodes.tar.xz") as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
-        archive.extractall(tmp_path)
+    extract(release / "nodes.tar.xz", tmp_path)
     spec = tmp_path / "nodes" / "cluster.toml"
     ports = itertools.count(free_ports(7 * 3), 3)  # seven nodes with three ports each
     text = spec.read_text(encoding="utf-8")
@@ -167,6 +174,41 @@ def test_cluster_directories_start_with_all_that_was_answered(
         answers = [cluster.submit(f"get k{key}") for key in range(KEYS)]
         found = [int(answer.result(60).result) for answer in answers]
     assert found == [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
+
+
+@each_release_with_new_disks
+def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_path: Path) -> None:
+    extract(release / "renewed.tar.xz", tmp_path)
+    with Cluster(ClusterConfig(**SHAPE, data_dir=tmp_path / "renewed")) as cluster:
+        for node in ("L2", "A2"):  # the rest can choose only with both new disks
+            cluster.fail(node)
+        assert [cluster.status(node) for node in RENEWED] == ["up", "up"]
+        assert cluster.submit("get padding3").result(60).result == PADDING
+        assert cluster.submit("get k0").result(60).result == str(KEYS * (ROUNDS - 1))
+
+
+@each_release_with_new_disks
+@pytest.mark.parametrize("name", ["new-disks", "simulated-new-disks"])
+def test_recordings_with_new_disks_replay_whole_and_are_safe(release: Path, name: str) -> None:
+    path = release / f"{name}.jsonl.gz"
+    past = read_past(path)
+    assert past.roles(past.newest).keys() >= {*RENEWED}
+    assert judge_trace(path).verdict == "safe"
+    admitted = {entry.node[0] for entry in read_trace(path) if type(entry.event) is Admitted}
+    assert admitted == {"A", "L"}
+
+
+@each_release_with_new_disks
+def test_the_recording_has_a_snapshot_of_several_chunks(release: Path) -> None:
+    events = [entry.event for entry in read_trace(release / "new-disks.jsonl.gz")]
+    bodies = [event.body for event in events if type(event) is Sent]
+    assert len({body.offset for body in bodies if type(body) is SnapshotChunk}) > 3
+
+
+@each_release_with_new_disks
+def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
+    file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
+    assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
 def test_a_parameter_may_be_appended_but_not_inserted() -> None:

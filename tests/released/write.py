@@ -16,19 +16,23 @@ import tempfile
 from pathlib import Path
 from unittest.mock import patch
 
+from benchmarks.paxos_variants import USUAL_BUGS, variant
 from paxos_engine import Cluster, ClusterConfig, Lab, connect, scenarios
 from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run
 from paxos_tui.course.progress import CourseProgress
-from tests.distributed.harness import LocalCluster
+from tests.distributed.harness import LocalCluster, wait_for
 from tests.released.surface import positions, surface
 
 KEYS = 20
 ROUNDS = 10
 SHAPE = {"leaders": 2, "acceptors": 3}
 SEED = 5  # a short run that the wrong rule breaks
+NEW_DISKS_SEED = 6  # a leader and an acceptor are admitted
 WRONG_RULE = "own-value"
+RENEWED = ("A1", "L1")
+PADDING = "x" * 30_000  # a few of these make a snapshot of several chunks
 ENDLESS = """
 import sys
 from pathlib import Path
@@ -46,6 +50,7 @@ def main(folder: Path) -> None:
     write_surface(folder)
     record_run(SEED, folder / "simulated.jsonl.gz")
     record_run(SEED, folder / f"{WRONG_RULE}.jsonl.gz", WRONG_RULES[WRONG_RULE].rules)
+    record_run(NEW_DISKS_SEED, folder / "simulated-new-disks.jsonl.gz", new_disks=True)
     shutil.copyfile(Path(scenarios.__file__).parent / "canon/S04.toml", folder / "scenario.toml")
     with tempfile.TemporaryDirectory() as scratch:
         stopped, killed = Path(scratch) / "stopped", Path(scratch) / "killed"
@@ -61,7 +66,10 @@ def main(folder: Path) -> None:
             archive.add(killed, "killed", filter=_without_owner)
         _write_processes(folder, Path(scratch) / "nodes")
         _write_course(folder, Path(scratch))
+        _write_new_disks(folder, Path(scratch) / "renewed")
     _write_branches(folder)
+    unsafe = variant(USUAL_BUGS["it proposes its own value"])
+    (folder / "unsafe.py.txt").write_text(unsafe, encoding="utf-8")
 
 
 def write_surface(folder: Path) -> None:
@@ -78,6 +86,23 @@ def _write_processes(folder: Path, directory: Path) -> None:
             cluster.submit(f"set k{n % KEYS} {n}").result(60)
     with tarfile.open(folder / "nodes.tar.xz", "w:xz") as archive:
         archive.add(directory, "nodes", filter=_without_owner)
+
+
+def _write_new_disks(folder: Path, directory: Path) -> None:
+    """Record how an acceptor and a leader get new disks, and archive the data directory."""
+    config = ClusterConfig(**SHAPE, data_dir=directory, record=folder / "new-disks.jsonl.gz")
+    with Cluster(config) as cluster:
+        for n in range(4):
+            cluster.submit(f"set padding{n} {PADDING}").result(60)
+        for node in RENEWED:
+            cluster.crash(node, "wipe")
+            cluster.new_disk(node).result(60)
+            wait_for(lambda: not cluster.kept("L2"))  # so that L1 needs the snapshot
+        for n in range(KEYS * (ROUNDS - 1), KEYS * ROUNDS):
+            last = cluster.submit(f"set k{n % KEYS} {n}").result(60).instance
+        wait_for(lambda: cluster.applied("L1")[0] >= last)
+    with tarfile.open(folder / "renewed.tar.xz", "w:xz") as archive:
+        archive.add(directory, "renewed", filter=_without_owner)
 
 
 def _write_course(folder: Path, state: Path) -> None:
