@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tests.test_imports import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT
+from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT
 
 PAGE = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import importlib
+import re
 import subprocess
 import sys
 from functools import cache
@@ -11,44 +12,7 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parent.parent
-ENGINE = ROOT / "paxos_engine"
-TUI = ROOT / "paxos_tui"
-
-DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
-
-MAY_IMPORT = {
-    "exports": set(),
-    "tomlfile": set(),
-    "roles": set(),
-    "faults": set(),
-    "aliases": {"journal", "ladder"},
-    "wire": {"roles"},
-    "storage": {"roles"},
-    "trace": {"roles"},
-    "ladder": {"trace", "roles"},
-    "checks": {"trace", "roles"},
-    "why": {"trace", "roles", "ladder", "checks"},
-    "node": {"roles", "storage"},
-    "journal": {"roles", "node", "storage", "wire", "trace"},
-    "runtime": {*DRIVER_PARTS, "journal"},
-    "simulation": {*DRIVER_PARTS, "journal"},
-    "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
-    "scenarios": {
-        *("roles", "node", "trace", "checks", "faults", "journal", "simulation", "why"),
-        "tomlfile",
-    },
-    "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
-    "lessons": {"roles", "trace", "scenarios", "lab"},
-    "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
-}
-"""Engine package -> the other engine packages that it may import."""
-
-FOLDER_ORDER = {
-    "trace": ("", "store", "view", "recording"),
-    "distributed": ("events", "", "process", "supervisor", "client", "attach", "init"),
-}
-"""A folder may import only those before it; "" stands for the package's own modules."""
+from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT, TUI, tree
 
 PUBLIC_PACKAGES = {
     "paxos_engine",
@@ -86,12 +50,6 @@ FORBIDDEN_BUILTINS = {
     "breakpoint",
 }
 """Built-in functions that roles must not call."""
-
-
-@cache
-def tree(source: str) -> ast.Module:
-    """Parse `source`; cached, because several rules inspect the same files."""
-    return ast.parse(source)
 
 
 @cache
@@ -231,6 +189,13 @@ def test_only_the_command_that_runs_them_imports_the_benchmarks() -> None:
         if any(m.split(".")[0] == "benchmarks" for m in imports(path.read_text(encoding="utf-8")))
     }
     assert users == {"paxos_tui/commands/bench.py"}
+
+
+def test_no_file_imports_from_a_test_file() -> None:
+    importing = re.compile(r"^ *(from|import) [\w., ]*\btest_", re.MULTILINE)
+    for path in (ROOT / "tests").rglob("*.py"):
+        found = importing.search(path.read_text(encoding="utf-8"))
+        assert not found, f"{path.name}: move what it needs into a helper module"
 
 
 def test_no_command_imports_the_cli_module() -> None:

@@ -12,8 +12,8 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.simulation import local_players, play_campaign, processors
+from tests.roles.random_schedules import ACTIONS, prefixes_are_identical, run_actions
 from tests.roles.stage import Stage
-from tests.roles.test_properties import ACTIONS, prefixes_are_identical, run_actions
 
 pytestmark = pytest.mark.soak
 

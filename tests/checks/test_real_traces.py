@@ -16,7 +16,7 @@ from paxos_engine.scenarios.wrong_rules.promises import AcceptsBelowPromise
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from tests.checks.traced_stage import TracedStage
-from tests.roles.test_properties import ACTIONS, run_actions
+from tests.roles.random_schedules import ACTIONS, run_actions
 from tests.work_budget import seeds
 
 ACTIONS_WITH_RESTART = (*ACTIONS, "restart")

@@ -20,20 +20,9 @@ from paxos_engine.roles.events import AcceptedValue, Synced
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_tui.commands.reports.check import check_file
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+from tests.distributed.inspection import follow
 
 SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}
-
-
-def follow(cluster: AttachedCluster) -> Callable[[], ClusterView]:
-    """Start `cluster`, and return a function that brings its view up to date."""
-    reader, view = cluster.trace.reader(), cluster.new_view()
-    cluster.start()
-
-    def latest() -> ClusterView:
-        view.apply_all(reader.drain())
-        return view
-
-    return latest
 
 
 def test_a_stuck_or_late_console_skips_but_learns_the_faults_and_finds_a_violation(

@@ -24,10 +24,11 @@ import pytest
 from msgspec.structs import replace
 
 from paxos_engine import judge_trace
-from paxos_engine.checks.applied import key_of
-from paxos_engine.checks.linearization_search import NEVER, Budget, Operation, is_linearizable
+from paxos_engine.checks.linearization_search import NEVER, Operation
 from tests.distributed import workload
 from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.histories import linearizable
+from tests.distributed.inspection import has_ended
 from tests.distributed.namespaces import Host, network
 from tests.tui.command import PROGRAM, call
 from tests.tui.terminals import Terminal
@@ -102,13 +103,6 @@ class Site:
         return status["primary"], {node["name"]: node["pid"] for node in status["nodes"]}
 
 
-def has_ended(process: psutil.Process) -> bool:
-    try:
-        return process.status() == psutil.STATUS_ZOMBIE
-    except psutil.NoSuchProcess:
-        return True
-
-
 @pytest.fixture
 def site(tmp_path: Path) -> Iterator[Site]:
     with ExitStack() as stack:
@@ -141,16 +135,6 @@ def fault(site: Site, kind: str, rng: random.Random) -> Iterator[None]:
         site.start(leading)
     for host in site.hosts:
         host.drop(USUAL_LOSS)
-
-
-def linearizable(history: list[Operation]) -> bool:
-    ordered = sorted(history, key=lambda operation: operation.called)
-    return all(
-        is_linearizable(
-            key, [each for each in ordered if key_of(each.command) == key], [None], Budget(10**7)
-        )
-        for key in workload.KEYS
-    )
 
 
 def test_answers_are_linearizable_through_loss_cut_links_and_kills(

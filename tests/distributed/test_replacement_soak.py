@@ -34,8 +34,9 @@ from paxos_engine.roles.disks import disk_of
 from paxos_tui.commands.reports.check import check_file
 from tests.distributed import workload
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+from tests.distributed.histories import linearizable
+from tests.distributed.inspection import has_ended
 from tests.distributed.machines import NODE_FILES, Machine, Program, start_machines
-from tests.distributed.test_namespaces import has_ended, linearizable
 from tests.tui.command import PROGRAM
 
 pytestmark = pytest.mark.soak

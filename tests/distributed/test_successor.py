@@ -24,6 +24,7 @@ from paxos_engine.storage.datadir import disk_record
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.manifest import read_manifest
 from tests.distributed.harness import TIMEOUT, LocalCluster
+from tests.distributed.inspection import stored
 from tests.released.write import KEYS, ROUNDS
 from tests.tui.command import call
 from tests.work_budget import one_in
@@ -43,15 +44,6 @@ def increment(directory: Path, times: int, **options: int) -> Path:
         for _ in range(times):
             cluster.submit("incr n").result(TIMEOUT)
     return directory
-
-
-def stored(directory: Path, key: str = "n") -> int:
-    """Return the value of `key` in a leader that starts from its disk."""
-    spec = load_spec(directory)
-    with NodeStore(spec, "L1") as store:
-        disk, leader = store.open_disk(), spec.protocol.make("L1", 1)
-        leader.restore(disk.records(), disk.mark)
-    return int(leader.log.machine.apply(f"get {key}").result)
 
 
 def logs(directory: Path) -> dict[Path, bytes]:

@@ -21,9 +21,8 @@ from paxos_engine.roles.events import Admitted, Crashed, NewDisk
 from paxos_tui.commands.reports.check import check_file
 from paxos_tui.timeline.attached import AttachedTimeline
 from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.inspection import follow, stored
 from tests.distributed.machines import NODE_FILES, Program, start_machines
-from tests.distributed.test_attached import follow
-from tests.distributed.test_successor import stored
 
 soak = pytest.mark.soak
 

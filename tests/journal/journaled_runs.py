@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import random
+from collections.abc import Iterable
 from functools import partial
 
 import msgspec
 
-from paxos_engine import Cluster, ClusterConfig, Entry
+from paxos_engine import (
+    Cluster,
+    ClusterConfig,
+    Entry,
+)
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.replay import JournalReplay, NodeStart
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.node.inputs import Input
+from paxos_engine.roles.events import TurnsTaken
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import World
 from paxos_engine.trace.recording.json_codec import to_line
@@ -87,3 +93,8 @@ def first_difference(
 
 def _bytes_of(entry: Entry) -> tuple[type, bytes]:
     return type(entry.event), msgspec.msgpack.encode(entry)
+
+
+def without_turns(entries: Iterable[Entry]) -> list[Entry]:
+    """Filter out `TurnsTaken` entries, which the journal stores in another form."""
+    return [entry for entry in entries if not isinstance(entry.event, TurnsTaken)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import errno
-import gzip
 import json
 from pathlib import Path
 
@@ -16,11 +15,9 @@ from paxos_engine.roles import election
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.trace.store.block_store import BlockStore
-from tests.journal.journaled_runs import simulate
-from tests.journal.test_past import without_turns
+from tests.journal.journaled_runs import simulate, without_turns
+from tests.journal.released_recording import LINES, RECORDING, saved
 
-RECORDING = Path(__file__).parent.parent / "released/d9ca36d/trace.jsonl.gz"
-LINES = gzip.decompress(RECORDING.read_bytes()).splitlines(keepends=True)
 TURNS = [at for at, line in enumerate(LINES) if b'"event": "turns"' in line]
 CACHED = 10
 
@@ -28,12 +25,6 @@ CACHED = 10
 @pytest.fixture(autouse=True)
 def _small_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(past_module, "CACHED_ENTRIES", CACHED)
-
-
-def saved(folder: Path, lines: list[bytes]) -> Path:
-    path = folder / "run.jsonl"
-    path.write_bytes(b"".join(lines))
-    return path
 
 
 @pytest.mark.parametrize("lost", [0, 2])

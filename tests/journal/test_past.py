@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -15,13 +14,13 @@ from paxos_engine.journal.replay import Hole
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.node.inputs import Turn
 from paxos_engine.roles.config import ProtocolConfig
-from paxos_engine.roles.events import Failed, Skipped, TurnsTaken
+from paxos_engine.roles.events import Failed, Skipped
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.runtime import journal_writer
 from paxos_engine.simulation.exhaustive.rolestate import frozen
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.trace.recording.json_codec import to_line
-from tests.journal.journaled_runs import JOURNAL_BYTES, run, simulate
+from tests.journal.journaled_runs import JOURNAL_BYTES, run, simulate, without_turns
 
 
 @pytest.fixture(scope="module")
@@ -38,11 +37,6 @@ def _nothing_at_hand(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def lines(entries: list[Entry]) -> list[bytes]:
     return [to_line(entry) for entry in entries]
-
-
-def without_turns(entries: Iterable[Entry]) -> list[Entry]:
-    """Filter out `TurnsTaken` entries, which the journal stores in another form."""
-    return [entry for entry in entries if not isinstance(entry.event, TurnsTaken)]
 
 
 def test_any_range_of_entries_can_be_replayed(real: tuple[list[Entry], Past]) -> None:

@@ -20,8 +20,8 @@ from paxos_engine.roles.events import (
     TurnsTaken,
 )
 from tests.journal.journaled_runs import JOURNAL_BYTES, first_difference, starts
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
-from tests.runtime.test_new_disks import assert_sound, incr, replace, small
+from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.replacing import assert_sound, incr, replace, small
 from tests.storage.devices import FullDevice
 
 

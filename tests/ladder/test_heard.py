@@ -20,14 +20,8 @@ from paxos_tui.picture.parts import ASCII, text_of
 from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.rows import draw, fit_label
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
-from tests.ladder.test_rows import storm
+from tests.ladder.runs import LOST_REPORT, storm
 from tests.work_budget import seeds
-
-LOST_REPORT = (
-    *("claim L1", "deliver prepare L1->*", "deliver promise *->L1", "deliver accept L1->A1"),
-    *("lose accept L1->*", "lose accepted *->*", "claim L2", "deliver prepare L2->*"),
-    *("lose promise A1->L2", "deliver promise *->L2"),
-)
 
 
 def scenario_runs():

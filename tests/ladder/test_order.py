@@ -17,7 +17,9 @@ from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.plain import lines, rows_of
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
-from tests.ladder.test_rows import TRACES, label_text, ladder_of, row_contents, storm
+from tests.ladder.reading import label_text, ladder_of, row_contents
+from tests.ladder.runs import storm
+from tests.recorded_traces import TRACES
 from tests.work_budget import seeds
 
 HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})

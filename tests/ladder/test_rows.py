@@ -4,37 +4,22 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
-from functools import cache
 from itertools import pairwise
 from operator import attrgetter
-from pathlib import Path
 
 import pytest
 
 from paxos_engine import ClusterView, Entry, Ladder, read_trace
-from paxos_engine.ladder.labels import message_label, row_label
+from paxos_engine.ladder.labels import message_label
 from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
-from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply
 from paxos_engine.roles.values import NOOP, ProposalNumber
-from paxos_engine.simulation.swarm import generate_plan
-from paxos_engine.simulation.trial import run_plan
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.ladder.reading import label_text, ladder_of, row_contents
+from tests.ladder.runs import storm
+from tests.recorded_traces import TRACES
 from tests.work_budget import seeds
-
-TRACES = Path(__file__).parents[1] / "tui/traces"
-
-
-def ladder_of(entries: Iterable[Entry]) -> Ladder:
-    ladder = Ladder()
-    ladder.apply_all(entries)
-    return ladder
-
-
-def label_text(row: Row, at: int = 1 << 62) -> str:
-    """Return a row's label as plain text, for a cluster of three acceptors."""
-    return " ".join(part.text for part in row_label(row, 3, at))
 
 
 def delivered(entries: Iterable[Entry]) -> Iterator[Entry]:
@@ -43,14 +28,6 @@ def delivered(entries: Iterable[Entry]) -> Iterator[Entry]:
         yield Entry(2 * entry.seq, entry.t, entry.node, entry.event)
         if isinstance(sent := entry.event, ev.Sent):
             yield Entry(2 * entry.seq + 1, entry.t, sent.to, ev.Delivered(sent.message, entry.node))
-
-
-@cache
-def storm(seed: int) -> tuple[Entry, ...]:
-    """Return a simulated run with faults of every kind."""
-    entries: list[Entry] = []
-    run_plan(generate_plan(seed), (entries.append,))
-    return tuple(entries)
 
 
 def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
@@ -181,12 +158,6 @@ def test_many_commands_at_once_are_few_rows() -> None:
     ladder = ladder_of(read_trace(TRACES / "load.jsonl"))
     commands = sum(row.count for row in ladder.rungs if row.what == "reply")
     assert commands > 2 * len(ladder.rungs)
-
-
-def row_contents(row: Row) -> object:
-    """Return everything that a row displays, for comparison."""
-    messages = [(message.ident, message.fate, message.why, message.end) for message in row.letters]
-    return label_text(row), row.seq, row.setting, messages
 
 
 @seeds(6, 300)

@@ -18,7 +18,7 @@ from paxos_engine.roles.events import CatchUpAsked, Sent
 from paxos_engine.roles.learner import CATCH_UP_SPAN
 from paxos_engine.roles.messages import CatchUpReply
 from paxos_engine.roles.values import Command, ProposalNumber, value_size
-from tests.runtime.test_cluster import until
+from tests.runtime.driving import until
 
 NUMBER = ProposalNumber(1, 2)
 

@@ -7,7 +7,7 @@ import signal
 import threading
 import time
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import NoReturn
 
 import pytest
 
@@ -22,39 +22,12 @@ from paxos_engine import (
 )
 from paxos_engine.roles.machine import as_outcome
 from paxos_engine.storage.disk import DiskFailure
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
-
-
-class Sum:
-    """Adds up numbers, and raises on anything else."""
-
-    total = 0
-
-    def apply(self, value: str | bytes) -> str:
-        """Add a number."""
-        self.total += int(value)
-        return str(self.total)
-
-    def snapshot(self) -> bytes:
-        """Return the total."""
-        return str(self.total).encode()
-
-    def restore(self, snapshot: bytes) -> None:
-        """Set the total."""
-        self.total = int(snapshot)
+from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.failing import Sum, bug, small
 
 
 def sum_with(**methods: object) -> type[Sum]:
     return type("Changed", (Sum,), methods)
-
-
-def bug(*args: object, **options: object) -> NoReturn:
-    raise ValueError("a bug")
-
-
-def small(**options: Any) -> Cluster:
-    quick = {"acceptors": 1, "heartbeat_every": 0.02, "election_timeout": 0.1}
-    return Cluster(ClusterConfig(**quick | options))
 
 
 def ask(cluster: Cluster, value: str) -> str:

@@ -8,7 +8,7 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig, TraceLevel
 from tests.runtime.clock import Clock
-from tests.runtime.test_cluster import LONG_ELECTION_TIMEOUT, WAIT_TIMEOUT, elect_l2
+from tests.runtime.driving import LONG_ELECTION_TIMEOUT, WAIT_TIMEOUT, elect_l2
 
 EVERY = 0.05
 BEATS, BURST = 5, 3_000

@@ -13,7 +13,7 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown
 from paxos_engine.roles.machine import KeyValueStore
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
+from tests.runtime.driving import WAIT_TIMEOUT, until
 
 ConfigFactory = Callable[..., ClusterConfig]
 

@@ -6,33 +6,8 @@ import json
 from pathlib import Path
 
 from paxos_engine import Cluster, ClusterConfig, StateReached
-from paxos_engine.roles.machine import Outcome
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
-
-
-class Stack:
-    """A stack: `push word`, `pop`."""
-
-    def __init__(self) -> None:
-        self._words: list[str] = []
-
-    def apply(self, value: str | bytes) -> Outcome:
-        """Apply one command."""
-        match str(value).split():
-            case ["push", word]:
-                self._words.append(word)
-                return Outcome(str(len(self._words)))
-            case ["pop"] if self._words:
-                return Outcome(self._words.pop())
-        return Outcome("error")
-
-    def snapshot(self) -> bytes:
-        """Serialize the stack."""
-        return json.dumps(self._words).encode()
-
-    def restore(self, snapshot: bytes) -> None:
-        """Restore the stack from a snapshot."""
-        self._words = json.loads(snapshot)
+from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.stack_machine import Stack
 
 
 def test_custom_state_machine_survives_snapshots_and_a_restart(tmp_path: Path) -> None:

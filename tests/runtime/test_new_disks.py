@@ -10,7 +10,8 @@ import pytest
 
 from paxos_engine import ChosenCommand, Cluster, ClusterConfig, ClusterFailed, judge_trace
 from paxos_engine.roles.events import NewDisk
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
+from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.replacing import assert_sound, incr, replace, small
 from tests.storage.devices import FullDevice
 
 soak = pytest.mark.soak
@@ -31,28 +32,6 @@ class Counter:
 
     def restore(self, snapshot: bytes) -> None:
         self.total = int(snapshot)
-
-
-def small(**options: Any) -> Cluster:
-    fast = {"acceptors": 3, "election_timeout": 0.2, "heartbeat_every": 0.02}
-    return Cluster(ClusterConfig(**fast | options))
-
-
-def incr(cluster: Cluster) -> int:
-    return int(cluster.submit("incr n").result(WAIT_TIMEOUT).result)
-
-
-def replace(cluster: Cluster, node: str) -> None:
-    """Replace the disk of `node`, and wait until a leader has the history again."""
-    known = max(cluster.applied(leader)[0] for leader in cluster.leaders)
-    cluster.crash(node, "wipe")
-    cluster.new_disk(node).result(WAIT_TIMEOUT)
-    if node in cluster.leaders:
-        until(lambda: cluster.applied(node)[0] >= known)
-
-
-def assert_sound(cluster: Cluster) -> None:
-    assert (cluster.violation, cluster.checked, cluster.failures) == (None, "", ())
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,8 @@ from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.recording.recorder import TraceWriter
+from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.fake_violations import FAR, choose_twice
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
 
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 

@@ -23,7 +23,7 @@ from paxos_engine import (
 )
 from paxos_engine.roles.sessions import EXPIRED
 from paxos_engine.roles.values import Command
-from tests.runtime.test_cluster import WAIT_TIMEOUT, converged_history, primaries, submit_all, until
+from tests.runtime.driving import WAIT_TIMEOUT, converged_history, primaries, submit_all, until
 from tests.storage.devices import FullDevice
 
 FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05}

@@ -19,7 +19,7 @@ from paxos_engine import (
     why_waiting,
 )
 from paxos_engine.roles.flow import INITIAL_WINDOW
-from tests.runtime.test_cluster import WAIT_TIMEOUT, primaries, submit_all, until
+from tests.runtime.driving import WAIT_TIMEOUT, primaries, submit_all, until
 
 FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05, "snapshot_every": 20, "retain": 100}
 

@@ -15,7 +15,7 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.wire import pump
 from tests.runtime.clock import Clock
-from tests.runtime.test_cluster import WAIT_TIMEOUT, converged_history
+from tests.runtime.driving import WAIT_TIMEOUT, converged_history
 
 DEFAULT_BUFFER_BYTES = 106_496
 """The buffer request that yields the kernel's default size, which is always granted."""

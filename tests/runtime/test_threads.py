@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
-from tests.runtime.test_cluster import until
+from tests.runtime.driving import until
 
 WAIT_TIMEOUT = 60.0
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}

@@ -24,9 +24,9 @@ from paxos_engine import (
 )
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.machine import KeyValueStore, Outcome
+from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.fake_violations import choose_twice
-from tests.runtime.test_cluster import WAIT_TIMEOUT, until
-from tests.runtime.test_machines import Stack
+from tests.runtime.stack_machine import Stack
 
 COMMANDS = 20
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}

@@ -11,11 +11,7 @@ from typing import ParamSpec, TypeVar
 
 import pytest
 
-from paxos_engine.roles.acceptor import PaxosAcceptor
-from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.config import Rules
-from paxos_engine.roles.effects import Effects
-from paxos_engine.roles.messages import Envelope, Reply
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation import campaign as campaigns
 from paxos_engine.simulation.campaign import (
@@ -30,6 +26,7 @@ from paxos_engine.simulation.campaign import (
     seed_batches,
 )
 from paxos_engine.simulation.executors import local_players, player_here
+from tests.simulation.broken_roles import Deaf, Falls, Stillborn
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -54,29 +51,6 @@ class ManualExecutor(Executor):
         self.given.append(lambda: future.set_result(fn(*args, **kwargs)))
         self.most = max(self.most, len(self.given))
         return future
-
-
-class Falls(PaxosAcceptor):
-    """An acceptor that raises on every message."""
-
-    def receive(self, envelope: Envelope, now: float) -> Effects:
-        raise ValueError("a\ndefect")
-
-
-class Stillborn(PaxosAcceptor):
-    """An acceptor whose constructor raises."""
-
-    def __init__(self, *_: object, **__: object) -> None:
-        raise TypeError("a\ndefect")
-
-
-class Deaf(PaxosClient):
-    """A client that ignores all replies."""
-
-    def receive(self, envelope: Envelope, now: float) -> Effects:
-        if isinstance(envelope.message, Reply):
-            return Effects()
-        return super().receive(envelope, now)
 
 
 def test_the_same_seeds_give_the_same_tally_whoever_plays_them() -> None:

@@ -9,8 +9,8 @@ import pytest
 from paxos_engine.journal import past
 from paxos_engine.simulation import play_seeds, record_run
 from paxos_engine.simulation.swarm import generate_plan
-from tests.simulation.test_recorded_turns import first_difference
-from tests.trace.test_reference_checker import agreed_verdict
+from tests.simulation.replaying import first_difference
+from tests.trace.verdicts import agreed_verdict
 
 AIMED_SEED = 11
 """A run in which a leader drops the promise of a replaced disk."""

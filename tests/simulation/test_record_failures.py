@@ -16,7 +16,7 @@ from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.json_codec import to_line
-from tests.simulation.test_campaign import Deaf, Falls
+from tests.simulation.broken_roles import Deaf, Falls
 from tests.work_budget import one_in
 
 OWN_VALUE = WRONG_RULES["own-value"].rules

@@ -6,15 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import JournalError, Rules, read_past, read_trace, write_trace
+from paxos_engine import JournalError, read_past, write_trace
 from paxos_engine.journal import past as module
-from paxos_engine.roles.config import RIGHT
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run, record_small
 from paxos_engine.simulation.record_failures import shrink_seed
-from paxos_engine.trace.recording.json_codec import to_line
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.simulation.replaying import first_difference
 from tests.work_budget import one_in
 
 WRONG = WRONG_RULES["half-is-enough"].rules
@@ -25,16 +24,6 @@ WRONG = WRONG_RULES["half-is-enough"].rules
 def _nothing_at_hand(monkeypatch: pytest.MonkeyPatch) -> None:
     """Disable the entry cache, so that every entry is regenerated from the turns."""
     monkeypatch.setattr(module, "CACHED_ENTRIES", 0)
-
-
-def first_difference(path: Path, rules: Rules = RIGHT) -> str:
-    """Replay a recording and return the first line that differs."""
-    written = [to_line(entry) for entry in read_trace(path) if entry.event.name != "turns"]
-    past = read_past(path, rules)
-    past._cache.clear()
-    again = [to_line(e) for e in past.entries(0, past.newest) if e.event.name != "turns"]
-    pairs = zip(written, again, strict=True)
-    return next((f"{was!r}\n{now!r}" for was, now in pairs if was != now), "")
 
 
 @pytest.mark.parametrize("seed", [3, 8])

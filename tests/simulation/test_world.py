@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
 import os
 import subprocess
 import sys
@@ -18,24 +16,13 @@ from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, Simulatio
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.world import World
-from paxos_engine.trace.recording.json_codec import to_json
+from tests.simulation.digest import trace_of
 from tests.work_budget import seeds
 
 
 def faults_of(seed: int, kind: str) -> list[PlannedFault]:
     """Return the planned faults of `kind` in the run of `seed`."""
     return [act for act in generate_plan(seed).acts if act.kind == kind]
-
-
-def trace_of(seed: int) -> str:
-    """Return a digest of every line that a run's trace would have in a file."""
-    digest = hashlib.sha256()
-
-    def take(entry: Entry) -> None:
-        digest.update(json.dumps(to_json(entry)).encode())
-
-    run_plan(generate_plan(seed), (take,))
-    return digest.hexdigest()
 
 
 def test_a_cluster_stays_safe_under_any_faults_and_answers_once_they_end() -> None:
@@ -98,7 +85,7 @@ def test_a_deaf_leader_hears_nothing_though_everything_is_healed_and_others_are_
 def test_a_seed_gives_the_same_trace_to_the_byte_in_another_process_under_another_hash_seed(
     seeds: range,
 ) -> None:
-    program = f"from tests.simulation.test_world import *\nfor s in {seeds}: print(trace_of(s))"
+    program = f"from tests.simulation.digest import *\nfor s in {seeds}: print(trace_of(s))"
     hash_seed = "1" if os.environ.get("PYTHONHASHSEED") != "1" else "2"
     done = subprocess.run(
         [sys.executable, "-c", program],

@@ -13,8 +13,8 @@ from paxos_engine.storage.datadir import DataDir
 from paxos_engine.storage.device import Device
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.wal import DurableDisk, log_files
+from tests.storage.logs import RECORDS, write
 from tests.storage.powercut import CrashState, ProcessRun, every_crash_state
-from tests.storage.test_wal import RECORDS, write
 
 KEPT = RECORDS[2:6]
 MORE = RECORDS[6:]

@@ -20,25 +20,10 @@ from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import EMPTY_NOTE, DamagedLog, InUse, StorageError
 from paxos_engine.storage.manifest import read_manifest, write_manifest
 from paxos_engine.storage.wal_format import read_header
+from tests.storage.data_dirs import open_dir
 from tests.storage.devices import FullDevice
 
 NODES = ["L1", "A1", "A2", "A3"]
-
-
-def open_dir(path: Path, **more: bool) -> DataDir:
-    """Open the directory of a cluster of one leader and three acceptors."""
-    return DataDir(path, ["L1"], ["A1", "A2", "A3"], **more)  # type: ignore[arg-type]
-
-
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    """Return a data directory in which every node has written one record."""
-    data = open_dir(tmp_path / "data")
-    for disk in data.disks.values():
-        disk.append([RoundRecord(5)])
-        disk.sync()
-    data.close()
-    return tmp_path / "data"
 
 
 def test_a_data_directory_knows_its_cluster(path: Path) -> None:

@@ -14,11 +14,9 @@ from paxos_engine.roles.rejoin import first_record
 from paxos_engine.storage.datadir import DataDir, disk_record
 from paxos_engine.storage.device import Device
 from paxos_engine.storage.disk import StorageError
+from tests.storage.data_dirs import open_dir
 from tests.storage.devices import FullDevice
 from tests.storage.powercut import every_crash_state
-from tests.storage.test_datadir import open_dir, path
-
-__all__ = ["path"]
 
 
 def replace_disk(data: DataDir, node: str = "A1") -> int:

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, OrderedDict, deque
-from collections.abc import Mapping
-from pathlib import Path
+from collections import OrderedDict, deque
 from typing import Any
 
 import pytest
@@ -15,24 +13,10 @@ from paxos_engine.trace.recording.reader import read_trace
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.gaplog import GapLog
 from tests.bundled_scenarios import played
+from tests.recorded_traces import TRACES
+from tests.trace.contents import contents
 
-TRACES = Path(__file__).parent.parent / "tui" / "traces"
 NAMES = sorted(path.stem for path in TRACES.glob("*.jsonl"))
-
-
-def contents(thing: Any) -> Any:
-    """Return an object's complete state, private attributes included, in comparable form."""
-    if isinstance(thing, Counter):
-        return {key: count for key, count in thing.items() if count}
-    if isinstance(thing, Mapping):
-        return [(contents(key), contents(value)) for key, value in thing.items()]
-    if isinstance(thing, tuple | list | deque):
-        return [contents(item) for item in thing]
-    if not type(thing).__module__.startswith("paxos_engine.trace"):
-        return thing
-    names = getattr(type(thing), "__slots__", None) or vars(thing)
-    own = [name for name in names if name not in ("_handlers", "_load_older", "_shared_up_to")]
-    return {name: contents(getattr(thing, name)) for name in own}
 
 
 @pytest.mark.parametrize("name", NAMES)

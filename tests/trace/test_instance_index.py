@@ -9,7 +9,7 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig, ClusterView, read_trace
 from paxos_engine.trace.recording import instance_index
 from paxos_engine.trace.view import matrix
-from tests.runtime.test_cluster import submit_all, until
+from tests.runtime.driving import submit_all, until
 
 
 @pytest.fixture

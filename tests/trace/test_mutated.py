@@ -13,7 +13,7 @@ import pytest
 
 from tests.trace.mutate import mutated
 from tests.trace.staged import TracedStage, run_randomly
-from tests.trace.test_reference_checker import agreed_verdict, simulated
+from tests.trace.verdicts import agreed_verdict, simulated
 
 RECORDED = Path(__file__).parents[1] / "tui" / "traces"
 FEW = (300, 20)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import json
-from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +15,7 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig, SafetyChecker
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.events import Entry, Header, Violation
+from paxos_engine.roles.events import Header
 from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.wrong_rules.promises import (
     AcceptKeepsThePromise,
@@ -26,15 +25,11 @@ from paxos_engine.scenarios.wrong_rules.promises import (
 )
 from paxos_engine.scenarios.wrong_rules.quorums import CountsMessages
 from paxos_engine.scenarios.wrong_rules.value_choice import LastReplyOnly, OnlyMajorityReports
-from paxos_engine.simulation import trial
-from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.trace.recording.json_codec import to_line
-from paxos_engine.trace.recording.reader import Recording
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
-from tests.trace.reference_checker import judge
-from tests.trace.reference_disks import DiskStranger
 from tests.trace.staged import TracedStage, run_randomly
+from tests.trace.verdicts import agreed_verdict, simulated
 from tests.work_budget import one_in
 
 STRANGER = Path(__file__).parent / "reference_checker.py"
@@ -42,40 +37,6 @@ DISK_RULES = STRANGER.with_name("reference_disks.py")
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
 REAL = sorted(path for path in TRACES if path.stem != "durable")
 """All recorded traces except the one that starts from existing disks."""
-
-
-def engine_verdict(lines: Iterable[bytes]) -> tuple[str, int, set[str]]:
-    """Return the engine's verdict, the line of the first violation, and the rules broken."""
-    recording = Recording(lines)
-    checker = SafetyChecker.of(recording.header)
-    claims: set[str] = set()
-    for entry in recording:
-        if recording.hole:
-            checker.miss(recording.hole)
-        checker.observe(entry)
-        if checker.violations:
-            return "violated", recording.line, {each.rule for each in checker.violations}
-        if isinstance(entry.event, Violation):
-            claims.add(entry.event.rule)
-    if recording.hole:
-        checker.miss(recording.hole)
-    unchecked = recording.damage is not None or not checker.checked
-    return "violated" if claims else "not checked" if unchecked else "safe", 0, claims
-
-
-def agreed_verdict(lines: list[bytes], what: str = "") -> tuple[str, int, set[str]]:
-    """Run both checkers on a trace, assert that they agree, and return the verdict."""
-    mine, theirs = engine_verdict(lines), judge(lines, DiskStranger())
-    assert mine[:2] == theirs[:2], (what, mine, theirs)
-    assert mine[2] & theirs[2] or not mine[2], (what, mine, theirs)
-    return mine
-
-
-def simulated(seed: int) -> list[bytes]:
-    """Return the trace of the simulated run of `seed`, with its faults."""
-    entries: list[Entry] = []
-    trial.run_plan(generate_plan(seed), (entries.append,))
-    return [to_line(entry) for entry in entries]
 
 
 def test_the_independent_checker_is_short_and_imports_no_engine_code() -> None:

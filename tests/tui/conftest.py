@@ -21,6 +21,7 @@ from textual.widgets import Input
 
 from paxos_engine import Cluster
 from tests.tui.clock import Clock
+from tests.tui.random_consoles import make_app  # noqa: F401 - a fixture
 
 WITH_A_CLUSTER = {
     "test_attach.py": "the console on a cluster of processes",

@@ -284,3 +284,9 @@ def is_settled(view: ClusterView) -> bool:
     """Return whether all leaders agree on one primary; on a busy machine two may compete."""
     heard = {node.heartbeat_from for node in view.leaders}
     return len(view.primaries) == 1 and heard == set(view.primaries)
+
+
+def painted(console: ConsoleDriver) -> str:
+    """Return the rendered screen, including borders and scroll bars."""
+    strips = console.app.screen._compositor.render_strips()
+    return "\n".join(strip.text for strip in strips)

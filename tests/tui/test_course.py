@@ -9,49 +9,21 @@ import pytest
 from textual.pilot import Pilot
 
 from paxos_engine.lab import Lab
-from paxos_engine.lessons.catalog import Course, read_course
+from paxos_engine.lessons.catalog import read_course
 from paxos_engine.lessons.comparison import compare_with_right_rules
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.course.progress import CourseProgress
-from paxos_tui.course.session import LessonSession, LessonTimeline
 from tests.tui.command import call
-from tests.tui.driving import lines_of, timeline_of
+from tests.tui.driving import lines_of, painted, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
-from tests.tui.test_learn_cli import COURSE, EXAMPLE
-from tests.tui.test_picture import painted
+from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, attempt, lesson
 from tests.work_budget import one_in
-
-SOLUTIONS = {
-    "two-phases": (". . . . . . . . . . . .", ""),
-    "majority": ("l > > l >", ""),
-    "overlap": ("right right . up . down . up up .", "keeps waiting"),
-    "adopt": ("> T > > >", "L2 proposes X in #1"),
-    "replace": ("l > > >", ""),
-    "highest": ("right right . > >", "L1 proposes Y in #1"),
-    "stale-accept": ("> > > down >", "A1 answers 1.L1 with a nack"),
-    "disk": ("n n n K r down > down down >", "A2 answers 1.L1 with a nack, because it has"),
-    "duel": ("T > > down > T > down down >", ""),
-    "log": ("s Y enter > >", ""),
-    "gap": ("L p T > > >", ""),
-    "no-op": ("> L p T > > >", "L2 proposes X in #2"),
-    "retry": ("T > > down > space", "L2 skips #3"),
-    "same-number": ("T right l > > >", ""),
-    "be-the-leader": ("T l . . l . > L T > > >", ""),
-    "mystery": ("l l l > T . . . L > . . . L T l l > > >", "L1 proposes Y in #1"),
-    "new-disk": ("n n D . > down . . T . l . > s Y enter >", "L1 first runs phase 1 under 2.L1"),
-}
-"""The keys that solve each lesson, and what the right rule then does instead."""
 
 
 @pytest.fixture(autouse=True)
 def queued_moves_wait_for_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
     """Keep the wall clock out of replays."""
     monkeypatch.setattr("paxos_tui.console.handlers.lab.moves.MOVE_SECONDS", float("inf"))
-
-
-def lesson(name: str, course: Course = COURSE) -> LessonTimeline:
-    """Return the first page of a lesson."""
-    return LessonSession(course, course.find(name), CourseProgress(course)).timeline
 
 
 def text(console: LabDriver) -> str:
@@ -160,14 +132,6 @@ async def test_a_branch_is_exported_and_saved_with_its_narration(tmp_path: Path)
     exports.append(call("play", str(tmp_path / "a.toml"), "--ladder").stdout)
     assert ["Make L1 fail." in export for export in exports] == [True] * 3
     assert "Lose accept #2 1.L1 from L1 to A1." in exports[-1]
-
-
-def attempt(name: str, moves: str) -> Lab:
-    """Return a lesson's lab after moves that are separated by semicolons."""
-    lab = COURSE.find(name).lab()
-    for move in moves.split("; "):
-        lab.do(move)
-    return lab
 
 
 def test_the_replay_passes_over_a_harmless_difference() -> None:

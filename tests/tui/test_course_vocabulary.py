@@ -11,10 +11,9 @@ import pytest
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Feature
 from paxos_tui.course.session import LessonSession, Stage
+from tests.tui.driving import painted
 from tests.tui.lab_driving import LabDriver, open_lab
-from tests.tui.test_course import SOLUTIONS, lesson
-from tests.tui.test_learn_cli import COURSE
-from tests.tui.test_picture import painted
+from tests.tui.lessons import COURSE, SOLUTIONS, lesson
 
 WORDS: Final = (
     *("leader", "acceptor", "majority", "quorum", "prepare", "promise", "accepted", "nack"),

@@ -28,7 +28,8 @@ from paxos_tui.timeline import index
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.index import RecordedIndex
 from paxos_tui.timeline.sources import MemorySource, Source
-from tests.trace.test_copies import TRACES, contents
+from tests.recorded_traces import TRACES
+from tests.trace.contents import contents
 
 MIN_ROWS = 5
 """The minimum number of rows kept before the cursor, if the trace has that many."""

@@ -221,7 +221,7 @@ def test_a_single_run_that_fails_is_saved_too(
 def test_the_plan_of_a_run_that_does_not_end_is_made_small_and_saved(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    from tests.simulation.test_campaign import Deaf
+    from tests.simulation.broken_roles import Deaf
 
     monkeypatch.setattr(CampaignRequest, "rules", Rules(client=Deaf))
     report = explore(CampaignRequest(1, 0), 1, "", tmp_path)
@@ -258,7 +258,7 @@ def test_the_plan_of_a_run_that_a_defect_ends_is_made_small_too(tmp_path: Path) 
 def test_a_run_that_cannot_be_played_is_saved_whole(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    from tests.simulation.test_campaign import Stillborn
+    from tests.simulation.broken_roles import Stillborn
 
     monkeypatch.setattr(CampaignRequest, "rules", Rules(acceptor=Stillborn))
     report = explore(CampaignRequest(1, 0), 1, "", tmp_path)

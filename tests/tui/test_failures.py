@@ -12,8 +12,8 @@ from paxos_engine import SafetyChecker
 from paxos_engine.storage.wal import SEAL, DurableDisk
 from paxos_tui.cli import cli
 from paxos_tui.commands.reports.run import run_demo
-from tests.runtime.test_cluster import WAIT_TIMEOUT
-from tests.runtime.test_failures import Sum, bug, small
+from tests.runtime.driving import WAIT_TIMEOUT
+from tests.runtime.failing import Sum, bug, small
 from tests.tui.terminals import Terminal
 
 BROKEN_CONSOLE = """

@@ -13,10 +13,9 @@ from paxos_tui.picture.parts import GLYPHS
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
-from tests.tui.driving import open_run, open_trace
+from tests.tui.driving import open_run, open_trace, painted
 from tests.tui.lab_driving import open_lab
-from tests.tui.test_course import lesson
-from tests.tui.test_picture import painted
+from tests.tui.lessons import lesson
 
 
 async def test_the_four_panes_are_named_at_every_size_and_shown_where_there_is_room() -> None:

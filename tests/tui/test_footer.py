@@ -12,7 +12,7 @@ from paxos_tui.picture.parts import text_of
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline, Timeline
 from tests.tui.driving import timeline_of
-from tests.tui.test_lesson_session import at_task
+from tests.tui.lessons import at_task
 
 LIVE = " s submit  w load  1-5 fail acceptor  p primary  a adversary  ? help  q quit"
 

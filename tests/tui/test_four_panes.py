@@ -20,9 +20,8 @@ from paxos_tui.picture.parts import Part, clipped, text_of, width_of
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.verdict import SafetyVerdict
 from tests.bundled_scenarios import played
-from tests.tui.driving import ConsoleDriver, lines_of, open_run, open_trace
-from tests.tui.test_picture import painted
-from tests.tui.test_status import HEADER, view_of
+from tests.tui.driving import ConsoleDriver, lines_of, open_run, open_trace, painted
+from tests.tui.scripted_views import HEADER, view_of
 
 TITLES = ("heartbeats", "instance table", "gap filling", "message log")
 SIZES = ((80, 24), (120, 36), (200, 50))

@@ -22,7 +22,7 @@ from tests.grader.files import SKIPS_PHASE_ONE, TIMEOUT_BODY, line_with, loaded,
 from tests.tui.command import call
 from tests.tui.driving import lines_of
 from tests.tui.lab_driving import open_lab
-from tests.tui.test_random_input import make_app, use_at_random  # noqa: F401 - a fixture
+from tests.tui.random_consoles import use_at_random
 
 HALF = USUAL_BUGS["half is a quorum"]
 

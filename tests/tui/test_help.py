@@ -14,7 +14,7 @@ from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activit
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from tests.tui.driving import open_run, timeline_of
-from tests.tui.test_lesson_session import at_task
+from tests.tui.lessons import at_task
 
 
 def rows(timeline: Timeline, page: str, glyphs: Glyphs = GLYPHS) -> list[tuple[str, str]]:

@@ -12,7 +12,7 @@ from paxos_engine import TraceFile
 from paxos_tui.cli import cli
 from paxos_tui.picture.status import status_sentences
 from paxos_tui.timeline.timeline import RecordedTimeline
-from tests.journal.test_missing import LINES, saved
+from tests.journal.released_recording import LINES, saved
 
 SKIPPED = b'{"seq": 1, "t": 0.0, "node": "trace", "event": "skipped", "count": 299}\n'
 INCOMPLETE = {

@@ -12,10 +12,7 @@ from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_engine.scenarios import ScenarioError
 from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
-
-PAGE = (Path(__file__).parents[2] / "docs" / "lessons.md").read_text(encoding="utf-8")
-EXAMPLE = PAGE.split("```toml\n")[1].split("```")[0]
-COURSE = read_course()
+from tests.tui.lessons import COURSE, EXAMPLE
 
 
 def test_the_built_in_course_passes_its_check() -> None:

@@ -7,24 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.lessons.catalog import Course, read_course
+from paxos_engine.lessons.catalog import read_course
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.scenarios.model import Feature
 from paxos_engine.scenarios.wrong_rules.pseudocode import PSEUDOCODE
 from paxos_tui.course.pages import feedback, pseudocode
-from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession, Stage
 from tests.tui.command import call
-from tests.tui.test_course import attempt
-from tests.tui.test_learn_cli import COURSE, EXAMPLE
-
-
-def at_task(name: str, course: Course = COURSE) -> LessonSession:
-    session = LessonSession(course, course.find(name), CourseProgress(course))
-    while session.stage is Stage.INTRODUCTION:
-        session.marked = 1
-        session.proceed()
-    return session
+from tests.tui.lessons import COURSE, EXAMPLE, at_task, attempt
 
 
 def play(session: LessonSession, *moves: str) -> None:

@@ -16,7 +16,7 @@ from paxos_tui.timeline.first_lines import PAGE_SIZE, FirstLines
 from paxos_tui.timeline.sources import MemorySource
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
-from tests.trace.test_copies import contents
+from tests.trace.contents import contents
 from tests.work_budget import one_in
 
 NAME = "S02"

@@ -12,7 +12,7 @@ from paxos_tui.picture.node_state import state_lines
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.rows import move_line
 from paxos_tui.timeline.lab import LabTimeline
-from tests.ladder.test_heard import LOST_REPORT
+from tests.ladder.runs import LOST_REPORT
 from tests.tui.lab_driving import open_lab
 from tests.work_budget import one_in
 

@@ -16,7 +16,7 @@ import pytest
 from paxos_engine import Recording
 from paxos_tui.output import checked_output
 from tests.tui.command import PROGRAM, call
-from tests.tui.test_scenario import write_scenario
+from tests.tui.scenario_files import write_scenario
 
 FRESH = Path(__file__).parent / "traces" / "fresh.jsonl"
 FULL = Path("/dev/full")

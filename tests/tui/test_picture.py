@@ -23,7 +23,7 @@ from paxos_tui.picture.rows import fit_label
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
-from tests.tui.driving import ConsoleDriver, open_run, open_trace, recorded
+from tests.tui.driving import open_run, open_trace, painted, recorded
 
 
 def view_after(name: str, *, wrong: bool = False) -> ClusterView:
@@ -71,12 +71,6 @@ def test_a_plain_ladder_is_ascii_but_for_what_somebody_submitted(zoe: Path) -> N
         assert "o---" in shown
         assert non_ascii(shown) == SUBMITTED
         assert max(map(len, shown.splitlines())) <= int(width)
-
-
-def painted(console: ConsoleDriver) -> str:
-    """Return the rendered screen, including borders and scroll bars."""
-    strips = console.app.screen._compositor.render_strips()
-    return "\n".join(strip.text for strip in strips)
 
 
 @pytest.mark.soak

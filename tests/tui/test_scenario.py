@@ -10,19 +10,9 @@ import pytest
 from paxos_tui.commands.reports import scenarios
 from tests.bundled_scenarios import BUNDLED_SCENARIOS
 from tests.tui.command import call
+from tests.tui.scenario_files import write_scenario
 
 FULL = Path("/dev/full")
-
-
-def write_scenario(tmp_path: Path, history: str) -> str:
-    """Write a scenario of a user's own; return its path."""
-    file = tmp_path / "mine.toml"
-    file.write_text(
-        'id = "mine"\ntitle = "Mine"\nquestion = "Does it work?"\nanswer = "It does."\n'
-        '[start]\nprimary = "L1"\n[[step]]\nsay = "X is submitted."\ndo = "submit X at L1"\n'
-        f'[expect.right]\nhistory = ["{history}"]\n'
-    )
-    return str(file)
 
 
 def test_the_scenarios_are_listed() -> None:

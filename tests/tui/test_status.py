@@ -19,15 +19,7 @@ from paxos_tui.picture.status import (
     recovery_hint,
     status_sentences,
 )
-
-HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
-
-
-def view_of(*events: tuple[float, str, Event]) -> ClusterView:
-    """Return the view after the given events."""
-    view = ClusterView()
-    view.apply_all([Entry(seq, t, node, event) for seq, (t, node, event) in enumerate(events)])
-    return view
+from tests.tui.scripted_views import HEADER, view_of
 
 
 def status_line(view: ClusterView) -> str:

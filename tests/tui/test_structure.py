@@ -6,7 +6,7 @@ import ast
 import re
 from graphlib import TopologicalSorter
 
-from tests.test_imports import ROOT, TUI, tree
+from tests.layers import ROOT, TUI, tree
 
 
 def test_no_modules_import_each_other_in_a_circle_even_for_types() -> None:

@@ -18,7 +18,7 @@ from paxos_tui.console.screens.main import PANES
 from paxos_tui.console.screens.scenarios import ScenarioList
 from paxos_tui.timeline import index, sources
 from paxos_tui.timeline.timeline import LiveTimeline
-from tests.trace.test_copies import contents
+from tests.trace.contents import contents
 from tests.tui.driving import ConsoleDriver, open_console, open_run
 
 CLUSTER_ACTIONS = ("submit.", "nodes.", "network.")

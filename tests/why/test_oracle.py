@@ -10,11 +10,8 @@ import pytest
 
 from paxos_engine import Entry
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.config import RIGHT, Rules
 from paxos_engine.roles.messages import Admit, Rejoin, TakeSnapshot
 from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, shipped_scenarios
-from paxos_engine.simulation.swarm import generate_plan
-from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.cell import explain_cell
 from paxos_engine.why.command import explain_command
@@ -29,6 +26,7 @@ from paxos_engine.why.waits import explain_wait
 from tests.bundled_scenarios import played
 from tests.why.oracle import GENERAL_KINDS, unconfirmed
 from tests.why.oracle_instances import SENTENCE_CHECKS
+from tests.why.random_runs import run
 from tests.why.trace_prefix import TracePrefix
 from tests.why.write_golden import explained, is_wrong
 from tests.work_budget import one_in, seeds
@@ -49,13 +47,6 @@ PLAYS = [
     for wrong in (False, True)
     if scenario.wrong_rule or not wrong
 ]
-
-
-def run(seed: int, rules: Rules = RIGHT, *, new_disks: bool = False) -> list[Entry]:
-    """Return the trace of a simulated run with faults of every kind."""
-    entries: list[Entry] = []
-    run_plan(generate_plan(seed, rules, new_disks=new_disks), (entries.append,))
-    return entries
 
 
 def moments(entries: Sequence[Entry], seed: int) -> list[int]:

@@ -22,8 +22,8 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.trace.decisions import VoteCounter
+from tests.why.random_runs import run
 from tests.why.simulated import SimulatedCluster
-from tests.why.test_oracle import run
 from tests.work_budget import seeds
 
 

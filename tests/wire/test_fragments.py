@@ -16,7 +16,7 @@ from paxos_engine.wire.codec import MAX_DATAGRAM
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.fragments import FRAGMENT_MARKER, Reassembler, split_datagram
 from paxos_engine.wire.pump import bind_ports
-from tests.wire.test_pump import Net, beat
+from tests.wire.network import Net, beat
 
 DEFAULT_SEND_BUFFER = 9_216
 """Bytes of a send buffer on macOS and FreeBSD, unless more is asked for."""

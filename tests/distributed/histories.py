@@ -1,0 +1,17 @@
+"""Judges the operations that the clients of a cluster of processes recorded."""
+
+from __future__ import annotations
+
+from paxos_engine.checks.applied import key_of
+from paxos_engine.checks.linearization_search import Budget, Operation, is_linearizable
+from tests.distributed import workload
+
+
+def linearizable(history: list[Operation]) -> bool:
+    ordered = sorted(history, key=lambda operation: operation.called)
+    return all(
+        is_linearizable(
+            key, [each for each in ordered if key_of(each.command) == key], [None], Budget(10**7)
+        )
+        for key in workload.KEYS
+    )

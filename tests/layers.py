@@ -1,0 +1,52 @@
+"""Where the source is, and which of its packages may import which."""
+
+from __future__ import annotations
+
+import ast
+from functools import cache
+from pathlib import Path
+
+ROOT = Path(__file__).parent.parent
+ENGINE = ROOT / "paxos_engine"
+TUI = ROOT / "paxos_tui"
+
+DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
+
+MAY_IMPORT = {
+    "exports": set(),
+    "tomlfile": set(),
+    "roles": set(),
+    "faults": set(),
+    "aliases": {"journal", "ladder"},
+    "wire": {"roles"},
+    "storage": {"roles"},
+    "trace": {"roles"},
+    "ladder": {"trace", "roles"},
+    "checks": {"trace", "roles"},
+    "why": {"trace", "roles", "ladder", "checks"},
+    "node": {"roles", "storage"},
+    "journal": {"roles", "node", "storage", "wire", "trace"},
+    "runtime": {*DRIVER_PARTS, "journal"},
+    "simulation": {*DRIVER_PARTS, "journal"},
+    "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
+    "scenarios": {
+        *("roles", "node", "trace", "checks", "faults", "journal", "simulation", "why"),
+        "tomlfile",
+    },
+    "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
+    "lessons": {"roles", "trace", "scenarios", "lab"},
+    "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
+}
+"""Engine package -> the other engine packages that it may import."""
+
+FOLDER_ORDER = {
+    "trace": ("", "store", "view", "recording"),
+    "distributed": ("events", "", "process", "supervisor", "client", "attach", "init"),
+}
+"""A folder may import only those before it; "" stands for the package's own modules."""
+
+
+@cache
+def tree(source: str) -> ast.Module:
+    """Parse `source`; cached, because several rules inspect the same files."""
+    return ast.parse(source)

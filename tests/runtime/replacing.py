@@ -1,0 +1,30 @@
+"""Replaces disks in a running `Cluster`."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from paxos_engine import Cluster, ClusterConfig
+from tests.runtime.driving import WAIT_TIMEOUT, until
+
+
+def small(**options: Any) -> Cluster:
+    fast = {"acceptors": 3, "election_timeout": 0.2, "heartbeat_every": 0.02}
+    return Cluster(ClusterConfig(**fast | options))
+
+
+def incr(cluster: Cluster) -> int:
+    return int(cluster.submit("incr n").result(WAIT_TIMEOUT).result)
+
+
+def replace(cluster: Cluster, node: str) -> None:
+    """Replace the disk of `node`, and wait until a leader has the history again."""
+    known = max(cluster.applied(leader)[0] for leader in cluster.leaders)
+    cluster.crash(node, "wipe")
+    cluster.new_disk(node).result(WAIT_TIMEOUT)
+    if node in cluster.leaders:
+        until(lambda: cluster.applied(node)[0] >= known)
+
+
+def assert_sound(cluster: Cluster) -> None:
+    assert (cluster.violation, cluster.checked, cluster.failures) == (None, "", ())

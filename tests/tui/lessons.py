@@ -1,0 +1,57 @@
+"""The built-in course, the keys that solve it, and its lessons opened at any stage."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from paxos_engine.lab import Lab
+from paxos_engine.lessons.catalog import Course, read_course
+from paxos_tui.course.progress import CourseProgress
+from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
+
+PAGE = (Path(__file__).parents[2] / "docs" / "lessons.md").read_text(encoding="utf-8")
+EXAMPLE = PAGE.split("```toml\n")[1].split("```")[0]
+COURSE = read_course()
+
+
+SOLUTIONS = {
+    "two-phases": (". . . . . . . . . . . .", ""),
+    "majority": ("l > > l >", ""),
+    "overlap": ("right right . up . down . up up .", "keeps waiting"),
+    "adopt": ("> T > > >", "L2 proposes X in #1"),
+    "replace": ("l > > >", ""),
+    "highest": ("right right . > >", "L1 proposes Y in #1"),
+    "stale-accept": ("> > > down >", "A1 answers 1.L1 with a nack"),
+    "disk": ("n n n K r down > down down >", "A2 answers 1.L1 with a nack, because it has"),
+    "duel": ("T > > down > T > down down >", ""),
+    "log": ("s Y enter > >", ""),
+    "gap": ("L p T > > >", ""),
+    "no-op": ("> L p T > > >", "L2 proposes X in #2"),
+    "retry": ("T > > down > space", "L2 skips #3"),
+    "same-number": ("T right l > > >", ""),
+    "be-the-leader": ("T l . . l . > L T > > >", ""),
+    "mystery": ("l l l > T . . . L > . . . L T l l > > >", "L1 proposes Y in #1"),
+    "new-disk": ("n n D . > down . . T . l . > s Y enter >", "L1 first runs phase 1 under 2.L1"),
+}
+"""The keys that solve each lesson, and what the right rule then does instead."""
+
+
+def lesson(name: str, course: Course = COURSE) -> LessonTimeline:
+    """Return the first page of a lesson."""
+    return LessonSession(course, course.find(name), CourseProgress(course)).timeline
+
+
+def attempt(name: str, moves: str) -> Lab:
+    """Return a lesson's lab after moves that are separated by semicolons."""
+    lab = COURSE.find(name).lab()
+    for move in moves.split("; "):
+        lab.do(move)
+    return lab
+
+
+def at_task(name: str, course: Course = COURSE) -> LessonSession:
+    session = LessonSession(course, course.find(name), CourseProgress(course))
+    while session.stage is Stage.INTRODUCTION:
+        session.marked = 1
+        session.proceed()
+    return session
