@@ -9,6 +9,7 @@ from msgspec import Meta, Struct
 from paxos_engine.distributed.events.eventlog import EventChunk, Position
 from paxos_engine.node.node import Status
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable
+from paxos_engine.roles.transfer import TransferProgress
 
 Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps"]
 
@@ -41,6 +42,7 @@ class NodeStatus(Struct, frozen=True):
         lagging: whether a leader with a new disk has yet to fetch the history.
         directory: the absolute path of the cluster directory, on its machine.
         disk_lost: whether it has no process, and its disk is missing or was refused.
+        fetching: the progress of the snapshot that a leader is fetching.
     """
 
     name: str
@@ -63,6 +65,7 @@ class NodeStatus(Struct, frozen=True):
     lagging: bool = False
     directory: bytes = b""
     disk_lost: bool = False
+    fetching: TransferProgress | None = None
 
     @property
     def takes_part(self) -> bool:

@@ -56,7 +56,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
-from paxos_engine.roles.transfer import SnapshotTransfer, make_chunk
+from paxos_engine.roles.transfer import SnapshotTransfer, TransferProgress, make_chunk
 from paxos_engine.roles.values import ProposalNumber, Value, value_size
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
 
@@ -250,6 +250,13 @@ class Learner:
     def snapshot_applied(self) -> int:
         """The last instance that the local snapshot covers; 0 if there is none."""
         return self.log.snapshot.applied if self.log.snapshot else 0
+
+    @property
+    def fetching(self) -> TransferProgress | None:
+        """The progress of the snapshot that is being fetched, if any."""
+        if self._transfer is None:
+            return None
+        return TransferProgress(self._source, self._transfer.received, self._transfer.size)
 
     def take_snapshot(self, effects: Effects) -> None:
         """Take and store a snapshot, unless the last one covers everything that is applied."""

@@ -2,12 +2,20 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.messages import SnapshotChunk, SnapshotRequest
 from paxos_engine.roles.snapshot import Snapshot
 
 CHUNK_BYTES: Final = 32_000
+
+
+class TransferProgress(NamedTuple):
+    """How many bytes of a snapshot a leader has received from the peer `source`."""
+
+    source: str
+    received: int
+    size: int
 
 
 def make_chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
@@ -27,7 +35,7 @@ class SnapshotTransfer:
     """
 
     def __init__(self, first: SnapshotChunk) -> None:
-        self.applied = first.applied
+        self.applied, self.size = first.applied, first.size
         self._identity = (first.applied, first.state, first.size, first.digest)
         self._body = bytearray()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import shutil
 import sys
 from pathlib import Path
@@ -76,6 +77,7 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
         "unreachable": node.unreachable,
         "disk": disk_of(node.disks, node.name) if node.name in node.seen else None,
         "lagging": node.lagging,
+        "fetching": node.fetching and node.fetching._asdict(),
     }
 
 
@@ -98,4 +100,11 @@ def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
 def _note(node: dict[str, Any]) -> str:
     reason = "" if node["status"] == "refused" else node["reason"]  # that is said once, below
     unreachable = node["unreachable"] and f"cannot reach {' '.join(node['unreachable'])}"
-    return "; ".join(filter(None, (reason, unreachable)))
+    fetching = node.get("fetching") and _fetch_note(**node["fetching"])
+    return "; ".join(filter(None, (reason, fetching, unreachable)))
+
+
+def _fetch_note(source: str, received: int, size: int) -> str:
+    unit, unit_bytes = ("MB", 10**6) if size >= 10**7 else ("KB", 10**3)
+    amount = f"{received // unit_bytes:,} of {math.ceil(size / unit_bytes):,} {unit}"
+    return f"fetches a snapshot from {source}: {amount}"

@@ -289,6 +289,7 @@ class NodeProcess:
             unreachable=self._unreachable,
             refusal=refusal,
             size_error=str(log.size_error or "") if log else "",
+            fetching=role.learner.fetching if isinstance(role, PaxosLeader) else None,
             blocked=self._pump.blocked,
             heard_at=contacts.heard_at,
             joining=self._running.node.is_joining,
