@@ -13,6 +13,7 @@ from typing import Final
 from paxos_engine.distributed.address import PORT_KINDS, Address, parse_host
 from paxos_engine.distributed.keys import KEY_FILE, ClusterKey
 from paxos_engine.distributed.node_store import storage_errors
+from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, Options, check_count
 from paxos_engine.roles.config import node_names
 from paxos_engine.runtime.config import ConfigError
@@ -96,7 +97,7 @@ def write_cluster(spec: ClusterSpec) -> None:
         StorageError: it cannot be written.
     """
     directory, device = spec.directory, SystemDevice()
-    with storage_errors(directory):
+    with storage_errors(directory), handing_over(directory, service_user(directory)):
         refuse_existing(directory)
         make_directory(directory, device)
         write_key(directory)

@@ -13,6 +13,7 @@ from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
 from paxos_engine.distributed.disk_ids import KnownDisk, known_disk
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
+from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.rpc import RpcClient, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.status import StatusPoller, admission_obstacle, successor_command
@@ -67,6 +68,7 @@ def replace_disks(
             raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
     stores = {name: NodeStore(spec, name, device) for name in names}
     with contextlib.ExitStack() as locks:
+        locks.enter_context(handing_over(spec.directory, service_user(spec.directory)))
         nodes = _poll(spec, key, names)
         supervised = [name for name in names if _is_supervised(spec, nodes.get(name))]
         unsupervised = [name for name in names if name not in supervised]

@@ -24,6 +24,7 @@ from paxos_engine.distributed.control import (
 )
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.rpc import Caller, RpcServer
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.supervisor import preflight
@@ -86,6 +87,7 @@ class Supervisor:
         spec, key = self._spec, self._key
         allow_open_files(FILES_PER_NODE * len(spec.nodes))
         with contextlib.ExitStack() as resources:
+            resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
             try:
                 stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
                 preflight.check_not_retired(spec)

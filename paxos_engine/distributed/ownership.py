@@ -1,0 +1,81 @@
+"""Keeps a cluster's files usable by its service's user when root runs a command on them."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import stat
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from paxos_engine.distributed.keys import KEY_FILE
+from paxos_engine.distributed.spec import CLUSTER_FILE
+from paxos_engine.storage import manifest
+
+ROOT: Final = 0
+
+_WRITTEN: Final = (
+    *(CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock"),
+    *(manifest.NAME, manifest.RETIRED_NAME),
+)
+"""What the commands create in a cluster's directory. Whatever else is there keeps its owner."""
+
+_DEPTH: Final = 2
+"""The levels below those, as in data/A1/lock."""
+
+
+class Owner(NamedTuple):
+    """The user and group of a file."""
+
+    uid: int
+    gid: int
+
+
+def service_user(*directories: Path) -> Owner | None:
+    """Return who runs the first cluster that is not root's; None unless we are root.
+
+    Only the owner of the key can read it. Without such a key, it is the owner of the directory.
+    """
+    if os.geteuid() == ROOT:
+        for path in (each for parent in directories for each in (parent / KEY_FILE, parent)):
+            with contextlib.suppress(OSError):
+                if (found := path.stat()).st_uid != ROOT:
+                    return Owner(found.st_uid, found.st_gid)
+    return None
+
+
+@contextlib.contextmanager
+def handing_over(
+    directory: Path, owner: Owner | None, names: Iterable[str] = _WRITTEN
+) -> Iterator[None]:
+    """Afterwards, also after an error, give root's files among `names` to `owner`, if any."""
+    created = [path for path in (directory, *directory.parents) if not os.path.lexists(path)]
+    try:
+        yield
+    finally:
+        if owner is not None:
+            for path in created:
+                _hand_over(str(path), None, owner, 0)
+            for name in names:
+                _hand_over(str(directory / name), None, owner, _DEPTH)
+
+
+def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:
+    """Change the owner through a descriptor: the user could swap a name for a link meanwhile."""
+    with contextlib.suppress(FileNotFoundError, NotADirectoryError):
+        found = os.stat(name, dir_fd=parent, follow_symlinks=False)
+        is_file = stat.S_ISREG(found.st_mode)
+        flags = os.O_NOFOLLOW | os.O_NONBLOCK if is_file else os.O_DIRECTORY
+        descriptor = os.open(name, os.O_RDONLY | os.O_CLOEXEC | flags, dir_fd=parent)
+        try:
+            opened = os.fstat(descriptor)
+            # A link may lead to root's own files. One to a directory of the user is a moved disk.
+            is_link = not os.path.samestat(found, opened) or (is_file and opened.st_nlink > 1)
+            if opened.st_uid == ROOT and not is_link:
+                os.fchown(descriptor, *owner)
+            if depth and not is_file and (not is_link or opened.st_uid == owner.uid):
+                for child in os.listdir(descriptor):
+                    _hand_over(child, descriptor, owner, depth - 1)
+        finally:
+            os.close(descriptor)
