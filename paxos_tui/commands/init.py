@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +15,7 @@ from paxos_tui.commands.shared.options import quorum_options
 from paxos_tui.commands.shared.repeats import merge_lists
 
 if TYPE_CHECKING:
+    from paxos_engine.distributed.init.salvage import Loss
     from paxos_engine.distributed.spec import ClusterSpec
 
 _QUORUM_OPTIONS: list[Callable[[Any], Any]] = quorum_options()
@@ -57,7 +58,14 @@ _phase1_option, _phase2_option = _QUORUM_OPTIONS
     metavar="OLD",
     help="Take over the history and settings of this stopped cluster or --data-dir, and retire it.",
 )
-def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options: Any) -> None:
+@click.option(
+    "--accept-loss",
+    is_flag=True,
+    help="With --from: go on from too few disks, although answered commands may be missing.",
+)
+def init(
+    directory: Path, hosts: tuple[str, ...], source: Path | None, accept_loss: bool, **options: Any
+) -> None:
     """Create a cluster whose nodes run as processes.
 
     This writes cluster.toml and the secret cluster.key into DIR. Copy both to every machine that
@@ -68,8 +76,12 @@ def init(directory: Path, hosts: tuple[str, ...], source: Path | None, **options
     if hosts and not merge_lists(hosts):
         raise click.UsageError("--hosts is empty: name the machines, or leave it out")
     if source is not None:
-        _init_successor(directory, source, hosts=merge_lists(hosts), **options)
+        _init_successor(
+            directory, source, hosts=merge_lists(hosts), accept_loss=accept_loss, **options
+        )
         return
+    if accept_loss:
+        raise click.UsageError("--accept-loss needs --from OLD")
     with one_line_errors():
         spec = plan_cluster(directory, hosts=merge_lists(hosts), **options)
         write_cluster(spec)
@@ -90,12 +102,28 @@ def _init_successor(directory: Path, source: Path, **options: Any) -> None:
     else:
         _print_summary(successor.spec)
         click.echo(f"The new disks hold the history up to instance {successor.instances}.")
+        if successor.loss is not None:
+            click.echo("\n".join(_loss_lines(successor.loss, successor.instances)))
+        elif options["accept_loss"]:
+            click.echo("Enough disks were left: no answered command is missing.")
         click.echo(f"{source} is retired. Never start a copy of it, on any machine.")
     start = "Start it with"
     if len({address.host for address in successor.spec.nodes.values()}) > 1:
         click.echo("Move data/NAME and state/NAME of each node to its host.")
         start = "Copy cluster.toml and cluster.key to each host, and run there"
     click.echo(f"{start}: paxos-tui up {shlex.quote(str(directory))}")
+
+
+def _loss_lines(loss: Loss, last: int) -> Iterator[str]:
+    yield f"The history is certain up to instance {loss.certain}."
+    if last > loss.certain:
+        yield "The rest is taken from votes, which may not have been chosen."
+    if loss.stranded:
+        yield (
+            f"Nothing is known of instance {last + 1}, so {counted(loss.stranded, 'instance')}"
+            " after it had to be left out."
+        )
+    yield "Commands that were answered later may be missing."
 
 
 def _print_summary(spec: ClusterSpec) -> None:

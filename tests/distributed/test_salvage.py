@@ -19,26 +19,10 @@ from paxos_engine.roles.rejoin import first_record
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
+from tests.distributed.disks import play_rounds
 
 THREE = Quorums.majorities(node_names("A", 3))
 NUMBER, VALUE = ProposalNumber(1, 1), Command("C1", 1, "x")
-
-
-def play_rounds(rng: random.Random, quorums: Quorums) -> tuple[dict, dict]:
-    """Run basic Paxos with lost accepts; return each acceptor's votes and the chosen values."""
-    wals, chosen = {name: [] for name in quorums.acceptors}, {}
-    for instance, round_ in itertools.product(range(1, 9), range(1, 4)):
-        promised = rng.sample(quorums.acceptors, quorums.phase1)
-        reports = [vote for name in promised for vote in wals[name] if vote.instance == instance]
-        value = Command("C1", instance, f"round {round_}")
-        if reports:
-            value = max(reports, key=lambda vote: vote.number).value
-        voters = rng.sample(quorums.acceptors, rng.randint(0, quorums.phase2))
-        for name in voters:
-            wals[name].append(AcceptRecord(ProposalNumber(round_, 1), instance, value))
-        if len(voters) == quorums.phase2:
-            chosen[instance] = value
-    return wals, chosen
 
 
 @pytest.mark.parametrize(("phase1", "phase2"), [(3, 3), (4, 2), (2, 4), (5, 3), (1, 5)])

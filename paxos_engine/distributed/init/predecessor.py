@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.distributed.disk_ids import known_disk
-from paxos_engine.distributed.init.salvage import StoredWal, read_wal, void_disks
+from paxos_engine.distributed.init.salvage import StoredWal, read_remains, read_wal, void_disks
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_errors
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, load_spec, read_small_file
@@ -73,14 +73,21 @@ class Predecessor(ABC):
         void = void_disks(wals, self._disk_numbers())
         for node, wal in stored.items():
             try:
-                if node not in void:
-                    self._verify(node, wal)
-                elif node not in self.leaders:  # a leader's chosen values are true on any disk
+                if node in self.leaders:  # its chosen values are true on any disk
+                    continue
+                if node in void:
                     reasons[node] = void[node]
+                else:
+                    self._verify(node, wal)
             except StorageError as error:
                 reasons[node] = str(error)
         usable = {node: records for node, records in wals.items() if node not in reasons}
         return usable, {node: reasons[node] for node in self.nodes if node in reasons}
+
+    def read_remains(self) -> list[Record]:
+        """Return every record that can be read, also from disks that cannot be trusted."""
+        logs = (read_remains(self._data_dir(node), self.id, node) for node in self.nodes)
+        return [record for log in logs for record in log]
 
     def retire(self, successor: ClusterSpec) -> None:
         """Make sure that no node starts from this directory again; idempotent."""

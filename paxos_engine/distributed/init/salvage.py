@@ -5,11 +5,14 @@ This is phase 1 with files in place of messages. No promise is needed, as no nod
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from functools import reduce
 from pathlib import Path
 
+from paxos_engine.distributed.extent import dropped_up_to, witnesses_needed
 from paxos_engine.distributed.node_store import storage_errors
 from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import (
@@ -32,13 +35,35 @@ from paxos_engine.storage.wal import SEAL, log_files
 from paxos_engine.storage.wal_format import read_log
 
 
+class IncompleteHistory(StorageError):
+    """The disks are too few to find every answered command."""
+
+
+@dataclass(frozen=True, slots=True)
+class Loss:
+    """What is in doubt in a history from too few disks.
+
+    Args:
+        certain: the last instance up to which the history is the old cluster's. Later entries
+            begin with a vote that may not have been chosen.
+        stranded: how many instances were found behind a gap, and left out.
+    """
+
+    certain: int
+    stranded: int
+
+
 @dataclass(frozen=True, slots=True)
 class History:
-    """Instances 1 to `last`: the newest snapshot, if any, and every entry after it."""
+    """Instances 1 to `last`: the newest snapshot, if any, and every entry after it.
+
+    `loss` is set if answered commands may be missing from it.
+    """
 
     snapshot: Snapshot | None
     entries: Sequence[ChosenRecord]
     last: int
+    loss: Loss | None = None
 
     def leader_records(self) -> list[Record]:
         """Return the WAL of a leader that has learned this history."""
@@ -75,10 +100,24 @@ def read_wal(directory: Path, cluster: str, node: str) -> StoredWal:
     """Return a node's log; StorageError if it is missing, foreign or damaged."""
     with storage_errors(directory):
         files = log_files(directory) if directory.is_dir() else []
-        if not files:
-            raise StorageError(f"{directory} holds no log")
-        path = files[-1]
-        contents = read_log(path.read_bytes(), str(path))
+    if not files:
+        raise StorageError(f"{directory} holds no log")
+    return _read_file(files[-1], cluster, node, accept_damaged_tail=False)
+
+
+def read_remains(directory: Path, cluster: str, node: str) -> list[Record]:
+    """Return what can still be read of a node's logs, also of those that were set aside."""
+    records: list[Record] = []
+    with suppress(OSError):
+        for path in sorted(directory.glob("*log-*")):
+            with suppress(StorageError):
+                records += _read_file(path, cluster, node, accept_damaged_tail=True).records
+    return records
+
+
+def _read_file(path: Path, cluster: str, node: str, *, accept_damaged_tail: bool) -> StoredWal:
+    with storage_errors(path):
+        contents = read_log(path.read_bytes(), str(path), accept_damaged_tail=accept_damaged_tail)
     header = contents.header
     if (header.cluster, header.node) != (cluster, node):
         raise StorageError(f"{path} belongs to {header.node} of cluster {header.cluster}")
@@ -118,36 +157,80 @@ def recover_history(wals: Mapping[str, Sequence[Record]], quorums: Quorums) -> H
     with a void disk does not count, but what a leader has learned is true on any disk.
 
     Raises:
-        StorageError: the WALs are too few to be sure of that.
+        IncompleteHistory: the WALs are too few to be sure of that.
     """
-    void = void_disks(wals).keys() & quorums.acceptors
-    wals = {name: wal for name, wal in wals.items() if name not in void}
-    acceptors = [wals[name] for name in quorums.acceptors if name in wals]
-    needed = len(quorums.acceptors) - quorums.phase2 + 1  # meets every phase 2 quorum
-    if len(acceptors) < needed:
-        raise StorageError(
-            f"it takes the disks of {needed} of {len(quorums.acceptors)} acceptors to find every"
-            f" answered command, and {len(acceptors)} can be used"
+    found = _Findings(wals, quorums)
+    if len(found.acceptors) < found.needed:
+        raise IncompleteHistory(
+            f"it takes the disks of {found.needed} of {len(quorums.acceptors)} acceptors to find"
+            f" every answered command, and {len(found.acceptors)} can be used"
         )
-    records = [record for wal in wals.values() for record in wal]
-    snapshots = (each.snapshot for each in records if isinstance(each, SnapshotRecord))
-    snapshot = max(snapshots, key=lambda each: each.applied, default=None)
-    base = snapshot.applied if snapshot else 0
-    learned = {each.instance: each for each in records if isinstance(each, ChosenRecord)}
-    # Up to here, too few acceptors still have their votes. A new disk has none up to its floor.
-    dropped = sorted(map(_compacted_up_to, acceptors))[needed - 1]
-    if any(instance not in learned for instance in range(base + 1, dropped + 1)):
-        raise StorageError(
-            f"the acceptors have dropped the instances up to {dropped}, and no usable disk of a"
-            " leader has them all: add the newest disk of a leader, or use a backup"
+    if any(instance not in found.learned for instance in range(found.base + 1, found.dropped + 1)):
+        raise IncompleteHistory(
+            f"the acceptors have dropped the instances up to {found.dropped}, and no usable disk"
+            " of a leader has them all"
         )
-    known = _highest_votes(records) | learned
-    last = max([base, *known])
-    entries = [
-        known.get(instance) or ChosenRecord(instance, known[last].number, NOOP)
-        for instance in range(base + 1, last + 1)
-    ]
-    return History(snapshot, entries, last)
+    return found.history(found.last)
+
+
+def recover_prefix(
+    wals: Mapping[str, Sequence[Record]], quorums: Quorums, remains: Iterable[Record] = ()
+) -> History:
+    """Return as much of the history as the disks still show, which may be nothing.
+
+    It ends before the first instance of which nothing is known: a command may be missing there,
+    and later ones would be applied to a state that never existed.
+
+    Args:
+        wals: the records of each node whose disk can be trusted.
+        quorums: those of the old cluster.
+        remains: records from other disks. They are true, but what they lack proves nothing.
+    """
+    found = _Findings(wals, quorums, remains)
+    with_votes = (vote for wal in found.acceptors for vote in _highest_votes(wal).values())
+    votes = Counter((vote.instance, vote.number) for vote in with_votes)
+    chosen = {instance for (instance, _), count in votes.items() if count >= quorums.phase2}
+    chosen |= found.learned.keys()
+    has_quorum = len(found.acceptors) >= found.needed
+    certain = last = found.base
+    for instance in range(found.base + 1, found.last + 1):
+        is_certain = instance in chosen or (has_quorum and instance > found.dropped)
+        if not is_certain and instance not in found.known:
+            break
+        last = instance
+        certain += is_certain and certain == instance - 1
+    if has_quorum and certain >= found.dropped:
+        return found.history(last)
+    stranded = sum(instance > last for instance in found.known)
+    return replace(found.history(last), loss=Loss(certain, stranded))
+
+
+class _Findings:
+    """What a set of disks says about each instance."""
+
+    def __init__(
+        self, wals: Mapping[str, Sequence[Record]], quorums: Quorums, remains: Iterable[Record] = ()
+    ) -> None:
+        void = void_disks(wals).keys() & quorums.acceptors
+        wals = {name: wal for name, wal in wals.items() if name not in void}
+        self.acceptors = [wals[name] for name in quorums.acceptors if name in wals]
+        self.needed = witnesses_needed(quorums)
+        records = [*remains, *(record for wal in wals.values() for record in wal)]
+        snapshots = (each.snapshot for each in records if isinstance(each, SnapshotRecord))
+        self.snapshot = max(snapshots, key=lambda each: each.applied, default=None)
+        self.base = self.snapshot.applied if self.snapshot else 0
+        self.learned = {each.instance: each for each in records if isinstance(each, ChosenRecord)}
+        self.dropped = dropped_up_to(map(_compacted_up_to, self.acceptors), quorums)
+        self.known = _highest_votes(records) | self.learned
+        self.last = max([self.base, *self.known])
+
+    def history(self, last: int) -> History:
+        """Return the history up to `last`, with a no-op wherever nothing is known."""
+        entries = [
+            self.known.get(instance) or ChosenRecord(instance, self.known[self.last].number, NOOP)
+            for instance in range(self.base + 1, last + 1)
+        ]
+        return History(self.snapshot, entries, last)
 
 
 def _compacted_up_to(records: Iterable[Record]) -> int:

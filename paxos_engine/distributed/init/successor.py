@@ -12,6 +12,8 @@ So the two clusters can never both run, and a repetition simply starts again at 
 
 from __future__ import annotations
 
+import shutil
+from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -21,9 +23,16 @@ import msgspec
 
 from paxos_engine.distributed.init.create import plan_cluster, refuse_existing, write_key
 from paxos_engine.distributed.init.predecessor import Predecessor, find_predecessor
-from paxos_engine.distributed.init.salvage import History, recover_history
+from paxos_engine.distributed.init.salvage import (
+    History,
+    IncompleteHistory,
+    Loss,
+    recover_history,
+    recover_prefix,
+)
 from paxos_engine.distributed.keys import KEY_FILE
 from paxos_engine.distributed.node_store import NodeStore, storage_errors
+from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.spec import (
     CLUSTER_FILE,
     ClusterSpec,
@@ -43,17 +52,24 @@ PENDING_FILE: Final = f"{CLUSTER_FILE}.pending"
 
 @dataclass(frozen=True, slots=True)
 class Successor:
-    """The new cluster. `instances` is None if it was complete already."""
+    """The new cluster. `instances` is None if it was complete already.
+
+    `loss` is set if answered commands may be missing.
+    """
 
     spec: ClusterSpec
     instances: int | None = None
     warnings: tuple[str, ...] = ()
+    loss: Loss | None = None
 
 
-def create_successor(directory: Path, source: Path, **options: Any) -> Successor:
+def create_successor(
+    directory: Path, source: Path, *, accept_loss: bool = False, **options: Any
+) -> Successor:
     """Create the successor of the cluster at `source`, and retire that one.
 
     `options` are those of `plan_cluster`. Omitted ones are inherited from the old cluster.
+    With `accept_loss`, too few disks will do, if they have the beginning of the history.
 
     Raises:
         ConfigError: an option, a directory or the state machine does not fit.
@@ -61,6 +77,9 @@ def create_successor(directory: Path, source: Path, **options: Any) -> Successor
     """
     old = find_predecessor(source)
     with storage_errors(directory), ExitStack() as locks:
+        locks.enter_context(handing_over(old.directory, service_user(old.directory)))
+        owner = service_user(directory, old.directory)
+        locks.enter_context(handing_over(directory, owner))
         if (directory / CLUSTER_FILE).exists() and load_spec(directory).id in old.retirement:
             SystemDevice().sync_directory(directory)
             return Successor(load_spec(directory))
@@ -73,18 +92,21 @@ def create_successor(directory: Path, source: Path, **options: Any) -> Successor
                 f"{old.directory} is retired, and {old.retirement}: use that one, or remove"
                 f" {old.marker} to give up whatever it has answered"
             )
-        history = _recover(old)
+        history = _recover(old, accept_loss=accept_loss)
+        modules = _machine_modules(old.directory, spec)
         try:
-            history.apply(spec.load_machine())
+            home = replace(spec, directory=old.directory) if modules else spec
+            history.apply(home.load_machine())
         except StateMachineError as error:
             raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
-        _write_pending(spec, history)
+        with handing_over(directory, owner, [path.name for path in modules]):
+            _write_pending(spec, history, modules)
         with storage_errors(old.directory):
             old.retire(spec)
         device = SystemDevice()
         device.rename(directory / PENDING_FILE, directory / CLUSTER_FILE)
         device.sync_directory(directory)
-    return Successor(spec, history.last, tuple(old.warnings))
+    return Successor(spec, history.last, tuple(old.warnings), history.loss)
 
 
 def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> ClusterSpec:
@@ -140,19 +162,54 @@ def _same_key(*directories: Path) -> bool:
         return False
 
 
-def _recover(old: Predecessor) -> History:
+def _recover(old: Predecessor, *, accept_loss: bool) -> History:
     wals, left_out = old.read()
-    old.warnings += [f"left out {node}: {reason}" for node, reason in left_out.items()]
     try:
-        return recover_history(wals, old.quorums)
-    except StorageError as error:
-        raise StorageError("; ".join([str(error), *left_out.values()])) from error
+        history = recover_history(wals, old.quorums)
+    except IncompleteHistory as error:
+        history = recover_prefix(wals, old.quorums, old.read_remains())
+        if history.loss and not (accept_loss and history.last):
+            remedy = (
+                "add the missing disks, or give --accept-loss to go on with a history that is"
+                f" certain up to instance {history.loss.certain}"
+                if history.last
+                else "no disk has the beginning of the history, so without the missing ones only a"
+                " backup is left"
+            )
+            raise StorageError("; ".join([str(error), *left_out.values(), remedy])) from error
+        verb = "could not rely on"  # what can be read of them is used
+    else:
+        verb = "left out"
+    old.warnings += [f"{verb} {node}: {reason}" for node, reason in left_out.items()]
+    return history
 
 
-def _write_pending(spec: ClusterSpec, history: History) -> None:
+def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
+    """Return the modules to copy, if the state machine lies in the old directory alone."""
+    name = spec.machine.partition(":")[0].partition(".")[0]
+
+    def find(directory: Path) -> list[Path]:
+        return [path for path in (directory / f"{name}.py", directory / name) if path.exists()]
+
+    if not name or not (own := find(old)) or find(spec.directory):
+        return []
+    # It may import its neighbours. It comes last, so that an interrupted copy is repeated.
+    others = {*old.glob("*.py"), *(path.parent for path in old.glob("*/__init__.py"))} - {*own}
+    return [path for path in (*sorted(others), *own) if not (spec.directory / path.name).exists()]
+
+
+def _write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path]) -> None:
     device = SystemDevice()
     make_directory(spec.directory, device)
     write_atomically(spec.directory / PENDING_FILE, spec.to_toml().encode(), device)
+    for path in modules:
+        copy = spec.directory / f"{path.name}.new"
+        if path.is_dir():
+            shutil.copytree(path, copy, dirs_exist_ok=True)
+        else:
+            shutil.copy(path, copy)
+        device.rename(copy, spec.directory / path.name)
+    make_directory(spec.directory / "events", device)  # `up` may not be able to
     records = dict.fromkeys(spec.leaders, history.leader_records())
     records |= dict.fromkeys(spec.acceptors, history.acceptor_records())
     for name in spec.nodes:

@@ -1,0 +1,14 @@
+"""Fixtures for the tests of clusters of processes."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine.storage.device import SystemDevice
+
+
+@pytest.fixture
+def no_syncs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Save the time of fsync in tests that write many disks."""
+    for name in ("sync", "sync_directory"):
+        monkeypatch.setattr(SystemDevice, name, lambda device, target: None)

@@ -1,0 +1,148 @@
+"""`init --from --accept-loss` goes on from whatever survives, and says what is certain."""
+
+from __future__ import annotations
+
+import itertools
+import random
+import shutil
+from pathlib import Path
+
+import pytest
+
+from paxos_engine.distributed.init import predecessor
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
+from paxos_engine.distributed.init.salvage import Loss, recover_prefix
+from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.roles.config import node_names
+from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.values import NOOP
+from tests.distributed.commands import mistake, run
+from tests.distributed.disks import ENTRIES, LAST, NUMBER, learned, play_rounds, votes
+from tests.distributed.inspection import stored
+
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
+THREE = Quorums.majorities(node_names("A", 3))
+
+
+@pytest.fixture(autouse=True)
+def _no_waiting_for_old_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(predecessor, "PROBE_SECONDS", 0.0)
+
+
+def survivors(directory: Path, machine: str = "", **logs: list) -> ClusterSpec:
+    spec = plan_cluster(directory / "old", clients=1, machine=machine)
+    write_cluster(spec)
+    for name, records in logs.items():
+        with NodeStore(spec, name) as store:
+            store.create(records)
+    return spec
+
+
+@pytest.mark.parametrize(
+    ("logs", "certain", "last"),
+    [
+        ({"L1": learned(LAST, snapshot=4)}, LAST, LAST),
+        ({"A3": votes()}, 0, LAST),
+        ({"L2": learned(3), "A3": votes()}, 3, LAST),
+        ({"L2": learned(4, snapshot=4), "A3": votes(compacted=4)}, 4, LAST),
+        ({"L2": learned(2), "A2": votes(compacted=4), "A3": votes(compacted=4)}, 2, 2),
+        ({"A3": [*votes()[:3], *votes()[4:]]}, 0, 3),
+    ],
+    ids=["a leader", "an acceptor", "a mix", "a snapshot", "a leader that lags", "a hole"],
+)
+def test_the_refusal_names_the_flag_and_the_flag_says_what_is_certain(
+    tmp_path: Path, logs: dict, certain: int, last: int
+) -> None:
+    command = ("init", tmp_path / "new", "--from", survivors(tmp_path, **logs).directory)
+    assert mistake(*command).endswith(
+        f"give --accept-loss to go on with a history that is certain up to instance {certain}"
+    )
+    assert not (tmp_path / "old/retired").exists()
+    output = run(*command, "--accept-loss").output
+    assert f"hold the history up to instance {last}." in output
+    assert f"is certain up to instance {certain}." in output
+    assert "answered later may be missing" in output
+    assert ("may not have been chosen" in output) == (last > certain)
+    assert (f"Nothing is known of instance {last + 1}, so 2 instances" in output) == (last < LAST)
+    assert stored(tmp_path / "new") == last - 1  # the first instance opens the session
+
+
+@pytest.mark.parametrize("logs", [{}, dict.fromkeys(THREE.acceptors, votes(compacted=4))])
+@pytest.mark.parametrize("flags", [[], ["--accept-loss"]])
+def test_without_the_beginning_only_a_backup_is_left(tmp_path: Path, logs: dict, flags) -> None:
+    old = survivors(tmp_path, **logs).directory
+    refusal = mistake("init", tmp_path / "new", "--from", old, *flags)
+    assert refusal.endswith("only a backup is left")
+    assert "--accept-loss" not in refusal
+    assert not (old / "retired").exists()
+
+
+def test_the_flag_loses_nothing_where_the_disks_are_enough(tmp_path: Path) -> None:
+    old = survivors(tmp_path, A1=votes(), A2=votes()[:2]).directory
+    output = run("init", tmp_path / "new", "--from", old, "--accept-loss").output
+    assert "no answered command is missing" in output
+    assert stored(tmp_path / "new") == LAST - 1
+    assert "needs --from" in mistake("init", tmp_path / "other", "--accept-loss")
+
+
+@pytest.mark.parametrize("node", ["L1", "A1"])
+@pytest.mark.parametrize("fate", ["lacks its state", "was set aside", "has a damaged end"])
+def test_a_log_that_no_node_may_start_from_still_tells_the_truth(
+    tmp_path: Path, node: str, fate: str
+) -> None:
+    spec = survivors(tmp_path, **{node: learned(LAST) if node == "L1" else votes()})
+    if fate == "lacks its state":
+        shutil.rmtree(spec.state_dir(node))
+    elif fate == "was set aside":
+        NodeStore(spec, node).replace_disk(2)
+    else:
+        (log,) = spec.data_dir(node).glob("log-*")
+        log.write_bytes(log.read_bytes()[:-1] + b"?")
+    run("init", tmp_path / "new", "--from", spec.directory, "--accept-loss")
+    assert stored(tmp_path / "new") == LAST - 1
+
+
+def test_a_state_machine_in_the_old_directory_comes_along(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.syspath_prepend(tmp_path)  # restores the path afterwards
+    old = survivors(tmp_path, "heirloom:Store", L1=learned(LAST)).directory
+    (old / "heirloom.py").write_text("from heirloom_parts import Store")
+    (old / "heirloom_parts").mkdir()
+    (old / "heirloom_parts/__init__.py").write_text(
+        "from paxos_engine.roles.machine import KeyValueStore as Store"
+    )
+    assert run("init", tmp_path / "new", "--from", old, "--accept-loss").exception is None
+    for name in ("heirloom.py", "heirloom_parts/__init__.py"):
+        assert (tmp_path / "new" / name).read_text() == (old / name).read_text()
+
+
+@pytest.mark.parametrize(("phase1", "phase2"), [(3, 3), (4, 2), (2, 4)])
+def test_what_is_called_certain_is_never_another_value(phase1: int, phase2: int) -> None:
+    quorums, certain = Quorums(node_names("A", 5), phase1, phase2), 0
+    for seed in range(20):
+        wals, chosen = play_rounds(random.Random(seed), quorums)
+        for count in range(1, 5 - phase2 + 1):
+            for disks in itertools.combinations(wals.items(), count):
+                history = recover_prefix(dict(disks), quorums)
+                values = [entry.value for entry in history.entries]
+                assert NOOP not in values
+                sure = history.loss.certain
+                assert values[:sure] == [chosen.get(n) for n in range(1, sure + 1)]
+                certain += sure
+    assert certain or phase2 > 2
+
+
+def test_a_learned_value_beats_a_vote_and_doubtful_votes_make_no_quorum() -> None:
+    ghost = AcceptRecord(NUMBER._replace(round=9), 1, NOOP)
+    history = recover_prefix({"L1": ENTRIES[:1], "A3": [ghost, votes()[1]]}, THREE, votes()[1:2])
+    assert (history.entries, history.loss) == (ENTRIES[:2], Loss(certain=1, stranded=0))
+
+
+def test_a_gap_is_never_filled_with_a_no_op() -> None:
+    wals = {"A1": [CompactedRecord(2)], "A2": [], "L1": [ChosenRecord(3, NUMBER, NOOP), ENTRIES[0]]}
+    history = recover_prefix(wals, THREE)
+    assert (history.entries, history.loss) == (ENTRIES[:1], Loss(certain=1, stranded=1))
