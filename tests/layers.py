@@ -14,19 +14,20 @@ DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
 MAY_IMPORT = {
     "exports": set(),
+    "runner": set(),
     "tomlfile": set(),
     "roles": set(),
     "faults": set(),
     "aliases": {"journal", "ladder"},
     "wire": {"roles"},
     "storage": {"roles"},
-    "trace": {"roles"},
+    "trace": {"roles", "runner"},
     "ladder": {"trace", "roles"},
-    "checks": {"trace", "roles"},
+    "checks": {"trace", "roles", "runner"},
     "why": {"trace", "roles", "ladder", "checks"},
     "node": {"roles", "storage"},
     "journal": {"roles", "node", "storage", "wire", "trace"},
-    "runtime": {*DRIVER_PARTS, "journal"},
+    "runtime": {*DRIVER_PARTS, "journal", "runner"},
     "simulation": {*DRIVER_PARTS, "journal"},
     "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
     "scenarios": {

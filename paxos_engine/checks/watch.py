@@ -7,6 +7,7 @@ from typing import Protocol
 
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.roles.machine import error_text
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.poller import Poller
 
@@ -95,9 +96,9 @@ class SafetyWatch:
         """The number of entries waiting to be checked."""
         return self._reader.backlog
 
-    def start(self) -> None:
+    def start(self, runner: Runner = THREADS) -> None:
         """Start the checker thread."""
-        self._poller.start()
+        self._poller.start(runner)
 
     def stop(self) -> None:
         """Check the remaining entries and stop the thread. Idempotent."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import itertools
 import secrets
-import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import replace
@@ -23,6 +22,7 @@ from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, FaultsChanged, Violation
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import Reply
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures, OutcomeUnknown
@@ -54,7 +54,8 @@ class Cluster:
 
     Args:
         config: its size and options; by default two leaders and five acceptors.
-        clock: a monotonic clock in seconds.
+        clock: a monotonic clock in seconds; by default the system's.
+        runner: for this package's own tests, which replace the threads and the clock.
 
     Raises:
         PortInUse: a fixed port is taken; the text names it.
@@ -67,9 +68,11 @@ class Cluster:
         self,
         config: ClusterConfig | None = None,
         *,
-        clock: Callable[[], float] = time.monotonic,
+        clock: Callable[[], float] | None = None,
+        runner: Runner = THREADS,
     ) -> None:
         self.config = config or ClusterConfig()
+        self._runner, clock = runner, clock or runner.clock
         began = clock()
         self._clock: Callable[[], float] = lambda: clock() - began
         # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
@@ -116,7 +119,7 @@ class Cluster:
             self._running.update((name, self._new_node(name)) for name in everyone)
             self._journal_writer = self._new_journal_writer()
             scheduler = TurnScheduler([*self._running.values()], self._protocol)
-            self.ui_priority = UiPriority()  # lets a UI pause the nodes briefly
+            self.ui_priority = UiPriority(runner)  # lets a UI pause the nodes briefly
             self._observers.watch.yield_cpu = self.ui_priority.wait
             self._loops = loops_for(
                 scheduler,
@@ -457,16 +460,16 @@ class Cluster:
 
     def _start_all(self) -> None:
         self._write_offs.begin()
-        self._observers.start()
+        self._observers.start(self._runner)
         if self._journal_writer is not None:
-            self._journal_writer.start()
+            self._journal_writer.start(self._runner)
         try:
             for running in self._running.values():
                 running.begin()
             self._histories.on_restored()
             self._new_disks.begin()
             for loop in self._loops:
-                loop.start()
+                loop.start(self._runner)
         except Exception as error:
             self._failures.report("the cluster could not start", error)
             raise

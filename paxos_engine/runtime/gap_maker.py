@@ -11,9 +11,9 @@ injected from a trace hook, after the event that calls for them and before its m
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import threading
-import time
 from collections.abc import Callable, Iterator
 from typing import Any, Final
 
@@ -55,42 +55,35 @@ def check_can_make_gap(cluster: Cluster) -> None:
         raise GapError(f"a gap needs a quorum of acceptors: {up} up, {needed} needed")
 
 
-def make_gap(
-    cluster: Cluster,
-    *,
-    found: bool = False,
-    cancelled: Callable[[], bool] = lambda: False,
-    on_made: Callable[[int], None] = lambda seq: None,
-) -> ev.GapFilled:
+async def make_gap(cluster: Cluster, *, found: bool = False) -> tuple[ev.GapFilled, int]:
     """Make a gap and wait until it is filled. Afterwards nodes and faults are as they were.
 
     Args:
         cluster: a running cluster.
         found: let one acceptor accept the value, so that it fills the gap instead of a no-op.
-        cancelled: polled while waiting; True ends the attempt.
-        on_made: called on success, with the `seq` of the event in which a leader found the gap.
+
+    Returns:
+        The event that filled the gap, and the `seq` of the one in which that leader found it.
 
     Raises:
-        GapError: it is impossible, was cancelled, or did not succeed.
+        GapError: it is impossible, or did not succeed.
     """
     check_can_make_gap(cluster)
     with _suspended(cluster.faults):
         for _ in range(MAX_ATTEMPTS):
-            attempt = _Attempt(cluster, found, cancelled)
-            filled = attempt.run()
+            attempt = _Attempt(cluster, found)
+            filled = await attempt.run()
             if filled is not None and filled.outcome == ("found" if found else "no-op"):
-                on_made(attempt.opened_seq)
-                return filled
+                return filled, attempt.opened_seq
     raise GapError(f"elections got in the way of the gap {MAX_ATTEMPTS} times: try again")
 
 
 class _Attempt:
     """One run of the three steps. The `_on_` methods run on the threads of the nodes."""
 
-    def __init__(self, cluster: Cluster, found: bool, cancelled: Callable[[], bool]) -> None:
+    def __init__(self, cluster: Cluster, found: bool) -> None:
         self._cluster = cluster
         self._found = found
-        self._cancelled = cancelled
         self._lock = threading.RLock()
         self._primary = ""
         self._instance = 0  # of the gap
@@ -104,17 +97,19 @@ class _Attempt:
         self._found_seqs: dict[str, int] = {}  # by leader
         self.opened_seq = 0  # of the `GapFound` event of the leader that filled the gap
 
-    def run(self) -> ev.GapFilled | None:
+    async def run(self) -> ev.GapFilled | None:
         """Return the event that filled the gap, or None if the instance never became a gap."""
         cluster = self._cluster
-        self._wait_for_room()
+        await self._wait_for_room()
         try:
             with cluster.trace.hooked(self._on_entry):
                 answer = cluster.submit(GAP_VALUE)
-                self._wait(lambda: self._primary_is_down or answer.done(), "nothing was chosen")
+                await self._wait(
+                    lambda: self._primary_is_down or answer.done(), "nothing was chosen"
+                )
                 if self._primary_is_down and cluster.status(self._primary) == "crashed":
                     self._recover_primary()
-                self._wait(answer.done, "no leader took over")
+                await self._wait(answer.done, "no leader took over")
         finally:
             with self._lock:
                 self._finished = True
@@ -124,7 +119,7 @@ class _Attempt:
             raise GapError(f"no gap was made: {error}")
         return self._filled
 
-    def _wait_for_room(self) -> None:
+    async def _wait_for_room(self) -> None:
         """Wait until few commands are unanswered, however long their number keeps falling."""
         cluster = self._cluster
         capacity = min(cluster.config.pipeline, MIN_WINDOW) // 2
@@ -134,21 +129,19 @@ class _Attempt:
             return cluster.unanswered < fewest
 
         while fewest >= capacity:
-            self._wait(has_fallen, "too many commands are waiting")
+            await self._wait(has_fallen, "too many commands are waiting")
             fewest = min(fewest - 1, cluster.unanswered)
-        deadline = time.monotonic() + DRAIN_SECONDS
-        while cluster.unanswered and time.monotonic() < deadline and not self._cancelled():
-            time.sleep(POLL_INTERVAL)
+        deadline = self._cluster.now + DRAIN_SECONDS
+        while cluster.unanswered and self._cluster.now < deadline:
+            await asyncio.sleep(POLL_INTERVAL)
 
-    def _wait(self, condition: Callable[[], bool], failure: str) -> None:
+    async def _wait(self, condition: Callable[[], bool], failure: str) -> None:
         seconds = 10 + 10 * self._cluster.config.election_timeout
-        deadline = time.monotonic() + seconds
+        deadline = self._cluster.now + seconds
         while not condition():
-            if self._cancelled():
-                raise GapError("the gap was cancelled")
-            if time.monotonic() > deadline:
+            if self._cluster.now > deadline:
                 raise GapError(f"there is no gap after {seconds:g} s: {failure}")
-            time.sleep(POLL_INTERVAL)
+            await asyncio.sleep(POLL_INTERVAL)
 
     def _recover_primary(self) -> None:
         if self._stopped_primary:

@@ -21,6 +21,7 @@ from paxos_engine.journal.throttle import Throttle
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import Entry, TurnsTaken
 from paxos_engine.roles.machine import KeyValueStore, error_text
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.observers import Observers
@@ -97,9 +98,9 @@ class JournalWriter:
                 self._state_throttle.end()
                 self._next_state_seq = seq + CHECKPOINT_SPACING
 
-    def start(self) -> None:
+    def start(self, runner: Runner = THREADS) -> None:
         """Start the writer thread."""
-        self._poller.start()
+        self._poller.start(runner)
 
     def stop(self) -> None:
         """Write the remaining inputs of the stopped nodes, and join the thread if started."""

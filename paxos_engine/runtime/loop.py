@@ -16,6 +16,7 @@ from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
 from paxos_engine.roles.effects import earliest
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.ui_priority import UiPriority
@@ -87,6 +88,7 @@ class NodeLoop:
         ui_priority: UiPriority,
         turn_lock: TurnLock | None = None,
     ) -> None:
+        self.name = f"paxos-{name}"
         self._ui_priority = ui_priority
         self._turn_lock = turn_lock or TurnLock()
         self._nodes = tuple(nodes)
@@ -97,7 +99,10 @@ class NodeLoop:
         self._wake_in, self._wake_out = socket.socketpair()
         self._wake_in.setblocking(False)
         self._wake_out.setblocking(False)
-        self._thread = threading.Thread(target=self._run, name=f"paxos-{name}", daemon=True)
+        self._selector = selectors.DefaultSelector()
+        self._due: dict[RunningNode, float | None] = dict.fromkeys(self._nodes, 0.0)
+        self._thread_id: int | None = None
+        self._join: Callable[[], None] = lambda: None
         for node in self._nodes:
             node.on_post = self._wake
             node.yield_to_ui = ui_priority.wait
@@ -105,13 +110,15 @@ class NodeLoop:
     @property
     def is_current(self) -> bool:
         """Whether the caller is running on this loop's thread."""
-        return threading.get_ident() == self._thread.ident
+        return threading.get_ident() == self._thread_id
 
-    def start(self) -> None:
+    def start(self, runner: Runner = THREADS) -> None:
         """Start the nodes and the thread."""
+        self._selector.register(self._wake_in, selectors.EVENT_READ, None)
         for node in self._nodes:
             node.begin()
-        self._thread.start()
+            self._selector.register(node, selectors.EVENT_READ, node)
+        self._join = runner.start(self)
 
     def stop(self) -> None:
         """Ask the thread to end; `join` waits for it."""
@@ -120,8 +127,8 @@ class NodeLoop:
 
     def join(self) -> None:
         """Wait for the thread to end, then close the wake-up sockets and the nodes."""
-        if self._thread.ident is not None:
-            self._thread.join()
+        self._join()
+        self._selector.close()
         self._wake_in.close()
         self._wake_out.close()
         for node in self._nodes:
@@ -145,46 +152,49 @@ class NodeLoop:
 
     # --- the thread ----------------------------------------------------------------------
 
-    def _run(self) -> None:
+    def run(self) -> None:
+        """Serve the nodes until stopped. A bug in the loop breaks them all."""
+        self._thread_id = threading.get_ident()
         try:
-            self._serve()
+            while not self._stopping:
+                self._serve(self._timeout())
         except BaseException as error:
             for node in self._nodes:
                 node.break_down(error)
 
-    def _serve(self) -> None:
-        due: dict[RunningNode, float | None] = dict.fromkeys(self._nodes, 0.0)
-        with selectors.DefaultSelector() as selector:
-            selector.register(self._wake_in, selectors.EVENT_READ, None)
-            for node in self._nodes:
-                selector.register(node, selectors.EVENT_READ, node)
-            while not self._stopping:
-                ready = {key.data for key, _ in selector.select(self._timeout(due))}
-                if None in ready:
-                    self._drain_wake_up()
-                now = self._clock()
-                runnable = [
-                    node
-                    for node, at in due.items()
-                    if node in ready or node.posted or (at is not None and at <= now)
-                ]
-                picked = self._pick(runnable, now)
-                if runnable and not picked:
-                    time.sleep(IDLE_SLEEP)
-                for node in picked:
-                    self._ui_priority.wait()
-                    self._run_turn(node, selector)
-                    due[node] = node.next_turn(self._clock())
+    def step(self) -> float:
+        """Serve the nodes once; return the seconds until a timer is due, or 0 if any had work."""
+        return 0.0 if self._serve(0.0) else max(0.0, self._timeout())
 
-    def _timeout(self, due: dict[RunningNode, float | None]) -> float:
+    def _serve(self, timeout: float) -> bool:
+        """Wait for input or a timer, and run the turns; return whether any node was runnable."""
+        ready = {key.data for key, _ in self._selector.select(timeout)}
+        if None in ready:
+            self._drain_wake_up()
+        now = self._clock()
+        runnable = [
+            node
+            for node, at in self._due.items()
+            if node in ready or node.posted or (at is not None and at <= now)
+        ]
+        picked = self._pick(runnable, now)
+        if runnable and not picked and self.is_current:
+            time.sleep(IDLE_SLEEP)
+        for node in picked:
+            self._ui_priority.wait()
+            self._run_turn(node)
+            self._due[node] = node.next_turn(self._clock())
+        return bool(runnable)
+
+    def _timeout(self) -> float:
         for node in self._nodes:
             if node.posted:
                 return 0.0
-        first = earliest(due.values())
+        first = earliest(self._due.values())
         # A selector does not block if the timeout is negative.
         return MAX_SLEEP if first is None else min(first - self._clock(), MAX_SLEEP)
 
-    def _run_turn(self, node: RunningNode, selector: selectors.BaseSelector) -> None:
+    def _run_turn(self, node: RunningNode) -> None:
         listened = node.listens
         locked = self._turn_lock.acquire()
         try:
@@ -195,9 +205,9 @@ class NodeLoop:
         if node.listens == listened:
             return
         if listened:
-            selector.unregister(node)
+            self._selector.unregister(node)
         else:
-            selector.register(node, selectors.EVENT_READ, node)
+            self._selector.register(node, selectors.EVENT_READ, node)
 
 
 def loops_for(

@@ -8,6 +8,7 @@ from typing import Any, Final
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.checks.watch import SafetyWatch
 from paxos_engine.roles.events import Header, Violation
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.trace.hub import CountingTrace, Trace
 from paxos_engine.trace.level import TraceLevel
@@ -73,12 +74,12 @@ class Observers:
             backlog = max(backlog, self.recorder.backlog)
         return backlog < MAX_BACKLOG
 
-    def start(self) -> None:
+    def start(self, runner: Runner = THREADS) -> None:
         """Start the checker and recorder threads."""
         if self.checker.rules:
-            self.watch.start()
+            self.watch.start(runner)
         if self.recorder is not None:
-            self.recorder.start()
+            self.recorder.start(runner)
 
     def stop(self) -> None:
         """Process the remaining entries and stop the threads; safe without `start`."""

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import threading
-import time
-from collections.abc import Callable
 from typing import Final
+
+from paxos_engine.runner import THREADS, Runner
 
 MAX_PAUSE: Final = 0.1
 """The longest single pause, in seconds: shorter than any protocol timer."""
@@ -21,11 +21,11 @@ class UiPriority:
     wait ten times as long for a response.
 
     Args:
-        clock: a monotonic clock in seconds.
+        runner: supplies the clock, and does the waiting.
     """
 
-    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
-        self._clock = clock
+    def __init__(self, runner: Runner = THREADS) -> None:
+        self._clock, self._wait = runner.clock, runner.wait
         self._since = self._until = 0.0  # the start of the pause, and its expiry
         self._not_before = 0.0
         self._released = threading.Event()
@@ -57,4 +57,4 @@ class UiPriority:
     def wait(self) -> None:
         """Block the calling thread until the current pause, if any, ends."""
         if remaining := self.remaining:
-            self._released.wait(remaining)
+            self._wait(self._released, remaining)

@@ -6,6 +6,8 @@ import logging
 import threading
 from collections.abc import Callable
 
+from paxos_engine.runner import THREADS, Runner
+
 _log = logging.getLogger(__name__)
 
 
@@ -29,22 +31,25 @@ class Poller:
         poll: Callable[[], None],
         on_error: Callable[[Exception], None],
     ) -> None:
+        self.name = name
         self._interval = interval
         self._poll = poll
         self._on_error = on_error
         self._failed = False
         self._stopping = threading.Event()
-        self._thread = threading.Thread(target=self._run, name=name, daemon=True)
+        self._clock = THREADS.clock
+        self._due = 0.0  # the time of the next poll by `step`
+        self._join: Callable[[], None] = lambda: None
 
-    def start(self) -> None:
+    def start(self, runner: Runner = THREADS) -> None:
         """Start the thread."""
-        self._thread.start()
+        self._clock = runner.clock
+        self._join = runner.start(self)
 
     def stop(self) -> None:
         """Wait for the last poll. Does nothing before `start`, or a second time."""
         self._stopping.set()
-        if self._thread.ident is not None:
-            self._thread.join()
+        self._join()
 
     def poll(self) -> None:
         """Poll once on the calling thread."""
@@ -57,10 +62,19 @@ class Poller:
         """Report `error`, unless an earlier one was reported."""
         if not self._failed:
             self._failed = True
-            _log.error("%s failed", self._thread.name, exc_info=error)
+            _log.error("%s failed", self.name, exc_info=error)
             self._on_error(error)
 
-    def _run(self) -> None:
+    def step(self) -> float:
+        """Poll if that is due; return the seconds until the next poll."""
+        now = self._clock()
+        if now >= self._due:
+            self._due = now + self._interval
+            self.poll()
+        return self._due - now
+
+    def run(self) -> None:
+        """Poll until stopped, and once more."""
         while not self._stopping.wait(self._interval):
             self.poll()
         self.poll()

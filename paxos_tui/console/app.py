@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import time
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any, ClassVar, Final
@@ -16,6 +15,7 @@ from textual.screen import Screen
 from textual.theme import Theme
 from textual.widgets import Input
 
+from paxos_engine.runner import THREADS, Runner
 from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
 from paxos_tui.console.compositor import repaint_now, use_occlusion
@@ -64,6 +64,7 @@ class PaxosApp(PaintingApp):
         fps: frames per second; 0 disables the frame timer.
         notice: a warning to show at startup.
         glyphs: the glyph set to draw with.
+        runner: supplies the clocks, and runs long work in the background.
     """
 
     CSS = stylesheet()
@@ -89,6 +90,7 @@ class PaxosApp(PaintingApp):
         fps: int = 10,
         notice: str = "",
         glyphs: Glyphs = GLYPHS,
+        runner: Runner = THREADS,
     ) -> None:
         super().__init__(
             driver_class=None if os.environ.get("TEXTUAL_DRIVER") else HangupSafeDriver
@@ -105,12 +107,12 @@ class PaxosApp(PaintingApp):
             found = LiveTimeline(cluster)
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
-        self.viewer = Viewer(found, self.frame, self._on_switch)
+        self.viewer = Viewer(found, self.frame, self._on_switch, runner)
         self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
         use_occlusion(self.main)
         self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
-        self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw)
+        self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw, runner.clock)
         self.shutdown = Shutdown(
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash
         )
@@ -119,7 +121,7 @@ class PaxosApp(PaintingApp):
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
         self._fps = fps
         self._notice = notice
-        self._frame_rate = FrameRateLimiter()
+        self._frame_rate = FrameRateLimiter(runner.clock, runner.cpu_clock)
         self._scheduler = FrameScheduler(
             None if cluster is None else cluster.ui_priority,
             run_frame=self.tick,
@@ -127,8 +129,9 @@ class PaxosApp(PaintingApp):
             is_index_behind=self._is_index_behind,
             call_later=self._call_after_others,
         )
-        self._garbage = garbage.GarbageCollector()
-        self._last_frame = time.monotonic()
+        self._garbage = garbage.GarbageCollector(runner.clock)
+        self._clock = runner.clock
+        self._last_frame = runner.clock()
         self._heartbeat_step: object = None
         self._violation_shown = False
 
@@ -367,7 +370,7 @@ class PaxosApp(PaintingApp):
 
     def _advance_frame(self) -> bool:
         """Advance workload, index and playback; return whether the main screen is mounted."""
-        now = time.monotonic()
+        now = self._clock()
         elapsed, self._last_frame = min(now - self._last_frame, MAX_FRAME_SECONDS), now
         if not self.main.is_fully_mounted:
             return False  # not composed yet, or being unmounted
@@ -387,7 +390,8 @@ class PaxosApp(PaintingApp):
         if isinstance(home := self.viewer.home, LiveTimeline):
             home.postpone_checkpoints(self._scheduler.key_waits or self._frame_rate.expects_key)
         if home.is_live:
-            home.index_for(INDEX_SECONDS, interrupted=lambda: self._scheduler.key_waits)
+            end = self._clock() + INDEX_SECONDS
+            home.index_until(lambda: self._scheduler.key_waits or self._clock() >= end)
 
     def _call_after_others(self, callback: Callable[[], None]) -> None:
         """Queue `callback` after a round of the event loop.

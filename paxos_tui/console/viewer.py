@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
+from paxos_engine.runner import Runner
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
@@ -24,16 +25,22 @@ class Viewer:
         home: the initial timeline. A live cluster keeps running while another is displayed.
         repaint: paints the displayed timeline now.
         on_switch: resets the screen for another timeline.
+        runner: the clock by which timelines play, and the threads for long work on them.
 
     Attributes:
         labs: the labs that were displayed and still exist, each with its saved branches.
     """
 
     def __init__(
-        self, home: Timeline, repaint: Callable[[], None], on_switch: Callable[[], None]
+        self,
+        home: Timeline,
+        repaint: Callable[[], None],
+        on_switch: Callable[[], None],
+        runner: Runner,
     ) -> None:
         self.home = self.timeline = home
         self.repaint = repaint
+        self.runner = runner
         self._on_switch = on_switch
         self.labs: WeakKeyDictionary[LabTimeline, set[SavedMoves]] = WeakKeyDictionary()
         self._track_lab()

@@ -5,7 +5,6 @@ A timeline is read-only: it never acts on a cluster.
 
 from __future__ import annotations
 
-import time
 from bisect import bisect_right
 from collections.abc import Callable, Collection
 from pathlib import Path
@@ -364,11 +363,11 @@ class Timeline:
             return False
         return not self.cursor.is_indexed
 
-    def index_for(self, seconds: float, interrupted: Callable[[], bool] = bool) -> None:
-        """Index new events until none is left, `seconds` have passed or `interrupted` says so."""
-        index, end = self.cursor.index, time.monotonic() + seconds
+    def index_until(self, interrupted: Callable[[], bool]) -> None:
+        """Index new events until none is left or `interrupted` says so."""
+        index = self.cursor.index
         index.advance(LIVE_CHUNK)
-        while not (index.at_end or interrupted()) and time.monotonic() < end:
+        while not (index.at_end or interrupted()):
             index.advance(LIVE_CHUNK)
 
     def work_once(self) -> bool:
@@ -377,20 +376,19 @@ class Timeline:
             self.is_opening = self.seek_initial()
         return self.cursor.work(CHUNK) or self.is_opening
 
-    def play(self, elapsed: float, budget: float) -> None:
+    def play(self, elapsed: float, is_late: Callable[[], bool]) -> None:
         """Advance playback, unless it is paused.
 
         Args:
             elapsed: real seconds since the last call.
-            budget: maximum seconds to spend applying entries.
+            is_late: whether the time for applying entries is used up.
         """
         if not self.player.playing:
             return
         self.player.stop_at = self._stop_at()
-        end = time.monotonic() + budget
         while self.player.advance(elapsed, CHUNK):
             elapsed = 0.0
-            if time.monotonic() > end:
+            if is_late():
                 self.player.drop_lag()
                 return
 

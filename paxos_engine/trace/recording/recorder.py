@@ -8,6 +8,7 @@ from typing import Final
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.machine import error_text
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.poller import Poller
 from paxos_engine.trace.recording.files import compressor
@@ -123,9 +124,9 @@ class Recorder:
         """How many entries are not written yet."""
         return 0 if self.error else self._reader.backlog
 
-    def start(self) -> None:
+    def start(self, runner: Runner = THREADS) -> None:
         """Start the writer thread."""
-        self._poller.start()
+        self._poller.start(runner)
 
     def stop(self) -> None:
         """Flush the backlog and close the file. Idempotent, and safe before `start`."""

@@ -17,6 +17,7 @@ class Handler:
         self.viewer = viewer
         self.main = main
         self.dialogs = dialogs
+        self.clock = viewer.runner.clock
 
     @property
     def timeline(self) -> Timeline:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 from collections.abc import Collection, Sequence
 from functools import partial
 
@@ -106,11 +105,9 @@ class NetworkHandler(ClusterHandler):
 
     async def _make_gap(self, *, found: bool) -> None:
         who = "one acceptor" if found else "no acceptor"
-        ended = threading.Event()
-        opened: list[int] = []
 
         def describe() -> str:
-            if ended.is_set() or not self.viewer.is_home:
+            if not self._making_gap or not self.viewer.is_home:
                 return ""
             if (waiting := self.cluster.unanswered) > MIN_WINDOW:
                 return f"Making a gap, after {waiting:,} waiting commands."
@@ -119,22 +116,14 @@ class NetworkHandler(ClusterHandler):
         try:
             check_can_make_gap(self.local_cluster)
             self.dialogs.show_guide(describe)
-            filled = await asyncio.to_thread(
-                make_gap,
-                self.local_cluster,
-                found=found,
-                cancelled=ended.is_set,
-                on_made=opened.append,
-            )
+            filled, seq = await make_gap(self.local_cluster, found=found)
         except GapError as error:
             self.dialogs.show_status(sentence(error), warning=True)
         else:
-            (seq,) = opened
             while self.viewer.home.indexed_count <= seq:
                 await asyncio.sleep(POLL_INTERVAL)
             self._stop_at_gap(filled, seq)
         finally:
-            ended.set()  # stops the thread if the console quits
             self._making_gap = self._submit.is_held = False
 
     def _stop_at_gap(self, filled: GapFilled, seq: int) -> None:

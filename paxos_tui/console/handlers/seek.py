@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import re
-import time
 from typing import Final
 
 from paxos_engine import Entry
@@ -192,7 +191,8 @@ class SeekHandler(Handler):
         """Advance playback by `elapsed` seconds, and continue seeking and indexing."""
         timeline = self.timeline
         was_playing = timeline.player.playing
-        timeline.play(elapsed, WORK_SECONDS)
+        end = self.clock() + WORK_SECONDS
+        timeline.play(elapsed, lambda: self.clock() > end)
         has_ended = was_playing and not timeline.player.playing
         if has_ended and timeline.verdict.violation is not None and not self._violation_shown:
             self.show_violation()
@@ -218,17 +218,17 @@ class SeekHandler(Handler):
 
     def _seek_and_paint(self) -> None:
         """Seek for up to `WORK_SECONDS`, schedule any remainder, and repaint."""
-        end = time.monotonic() + WORK_SECONDS
-        while self.timeline.is_seeking and time.monotonic() < end:
+        end = self.clock() + WORK_SECONDS
+        while self.timeline.is_seeking and self.clock() < end:
             self._work_once()
         self._schedule_slice(self.timeline.is_seeking)
         self.viewer.repaint()
 
     def _work(self) -> None:
         """Run one slice of work, and schedule another if work remains."""
-        end = time.monotonic() + SLICE_SECONDS
+        end = self.clock() + SLICE_SECONDS
         has_more = True
-        while has_more and time.monotonic() < end:
+        while has_more and self.clock() < end:
             has_more = self._work_once()
         self._schedule_slice(has_more)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import re
-import time
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -81,7 +80,7 @@ class SubmitHandler(ClusterHandler):
             cluster.submit(f"burst-{self._burst_number}")
             self._burst_left -= 1
         if self._workload_started is not None:
-            elapsed = time.monotonic() - self._workload_started
+            elapsed = self.clock() - self._workload_started
             due = self._workload_base + int(elapsed * self._rate) - self._workload_count
             for _ in range(min(due, BURST_CHUNK, capacity)):
                 self._workload_count += 1
@@ -183,7 +182,7 @@ class SubmitHandler(ClusterHandler):
         self._start_workload()
 
     def _start_workload(self) -> None:
-        self._workload_started, self._workload_base = time.monotonic(), self._workload_count
+        self._workload_started, self._workload_base = self.clock(), self._workload_count
         self.main.footer.set_load(is_on=True)
 
     def give_up(self) -> None:

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import math
-import threading
-import time
 from collections.abc import Callable
-from concurrent.futures import CancelledError, Future, wait
+from concurrent.futures import CancelledError, Future
 from typing import Any, ClassVar, Final, Generic, TypeVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 
+from paxos_engine.runner import Runner
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.console.widgets.progress import MAX_BAR, progress_bar
@@ -52,13 +51,15 @@ class Job(Generic[T]):
         self.is_cancelled = False
         self.progress = (0, 0)
         self.future: Future[T] = Future()
-        self.started = time.monotonic()
+        self.elapsed: Callable[[], float] = float  # seconds since the start
         self._work = work
 
-    def start(self) -> bool:
+    def start(self, runner: Runner) -> bool:
         """Start the thread; return whether the work finished within `QUICK_SECONDS`."""
-        threading.Thread(target=self._run, name="paxos-job", daemon=True).start()
-        return bool(wait([self.future], QUICK_SECONDS).done)
+        started = runner.clock()
+        self.elapsed = lambda: runner.clock() - started
+        runner.call("paxos-job", self._run, QUICK_SECONDS)
+        return self.future.done()
 
     def report(self, done: int, total: int) -> None:
         """Record the progress, or raise `CancelledError` if the user has cancelled."""
@@ -116,7 +117,7 @@ class WorkScreen(DialogScreen[None]):
             return
         if (text := visible(job.text, full=True)) != self._text.content:
             self._text.update(text)
-        seconds = time.monotonic() - job.started
+        seconds = job.elapsed()
         if self.is_busy and seconds > job.hold_keys:
             self.resume_input()
         done, total = job.progress

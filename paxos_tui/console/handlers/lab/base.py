@@ -35,7 +35,7 @@ class JobHandler(Handler):
             else:
                 then(result)
 
-        if job.start():
+        if job.start(self.viewer.runner):
             finish()
         else:
             self.dialogs.open(WorkScreen(job), finish)
