@@ -1,16 +1,18 @@
-"""Settings for all tests: the environment, the work budget and the Hypothesis profiles."""
+"""Settings for all tests: environment, clock, work budget and Hypothesis profiles."""
 
 from __future__ import annotations
 
+import asyncio
 import gc
 import os
 import signal
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 
 from paxos_engine import relax_collector
+from tests.virtual_time import VirtualTime, current_runner, on_virtual_time
 from tests.work_budget import bounded_work
 
 settings.register_profile(
@@ -71,3 +73,38 @@ def _no_test_takes_long(request: pytest.FixtureRequest) -> Iterator[None]:
     """Limit each test that is not marked `soak` to about ten seconds of work."""
     with bounded_work(soak=request.node.get_closest_marker("soak") is not None):
         yield
+
+
+def is_real_time(item: pytest.Item) -> bool:
+    return item.get_closest_marker("real_time") is not None
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
+    """Give a test a virtual clock unless it is marked. A fixture would miss those of its module."""
+    if is_real_time(item):
+        return (yield)
+    with on_virtual_time():
+        return (yield)
+
+
+@pytest.fixture
+def virtual_time() -> VirtualTime:
+    """Return the clock of this test."""
+    runner = current_runner()
+    assert isinstance(runner, VirtualTime), "this test is marked real_time"
+    return runner
+
+
+def _new_event_loop() -> asyncio.AbstractEventLoop:
+    runner = current_runner()
+    return runner.new_event_loop() if isinstance(runner, VirtualTime) else asyncio.new_event_loop()
+
+
+def pytest_asyncio_loop_factories(
+    item: pytest.Item,
+) -> dict[str, Callable[[], asyncio.AbstractEventLoop]]:
+    """Run each coroutine test on its own clock."""
+    return {
+        "loop": _new_event_loop if item.path.parent.name == "runtime" else asyncio.new_event_loop
+    }

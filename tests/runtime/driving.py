@@ -1,24 +1,57 @@
-"""Drives a running `Cluster`, and waits for what it does."""
+"""Makes and drives a `Cluster`: on the virtual clock, unless the test is marked `real_time`."""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
 
-from paxos_engine import (
-    Cluster,
-)
+from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.roles.leader import LeaderState, PaxosLeader
-from tests.runtime.clock import Clock
+from tests.virtual_time import VirtualTime, current_runner
 
 WAIT_TIMEOUT = 60.0
 
-LONG_ELECTION_TIMEOUT = 600.0
-"""An election timeout, in seconds, that never expires even on a busy machine."""
+
+def new_cluster(config: ClusterConfig | None = None) -> Cluster:
+    """Return a cluster on the test's clock. It has not started yet."""
+    runner = current_runner()
+    kind = _VirtualCluster if isinstance(runner, VirtualTime) else Cluster
+    return kind(config, runner=runner)
+
+
+class _VirtualCluster(Cluster):
+    """A cluster that runs while the test waits for one of its futures."""
+
+    def submit(self, value: str | bytes) -> Any:
+        return _VirtualFuture(super().submit(value), self._runner)
+
+    def new_disk(self, node: str) -> Any:
+        return _VirtualFuture(super().new_disk(node), self._runner)
+
+
+class _VirtualFuture:
+    def __init__(self, future: Future[Any], clock: VirtualTime) -> None:
+        self._future, self._clock = future, clock
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._future, name)
+
+    def result(self, timeout: float = WAIT_TIMEOUT) -> Any:
+        self._clock.run_until(self._future.done, timeout)
+        return self._future.result(0)
+
+    def exception(self, timeout: float = WAIT_TIMEOUT) -> BaseException | None:
+        self._clock.run_until(self._future.done, timeout)
+        return self._future.exception(0)
 
 
 def until(holds: Callable[[], object]) -> None:
-    """Poll until `holds()` is true; fail after `WAIT_TIMEOUT` seconds."""
+    """Wait until `holds()` is true; fail after `WAIT_TIMEOUT` seconds on the test's clock."""
+    if isinstance(runner := current_runner(), VirtualTime):
+        assert runner.run_until(holds, WAIT_TIMEOUT)
+        return
     end = time.monotonic() + WAIT_TIMEOUT
     while not holds():
         assert time.monotonic() < end
@@ -35,15 +68,6 @@ def primaries(cluster: Cluster) -> list[str]:
         and role.state is LeaderState.PRIMARY
         and not cluster.is_failed(role.name)
     ]
-
-
-def elect_l2(cluster: Cluster, clock: Clock) -> None:
-    """Advance the clock to L2's first election; L1's timeout is a third longer."""
-    elections = [cluster._running[name].role.election for name in cluster.leaders]  # type: ignore[attr-defined]
-    until(lambda: all(election.suspect_at for election in elections))
-    clock.ahead += 0.55 * cluster.config.election_timeout
-    cluster._running["L2"].on_post()
-    until(lambda: primaries(cluster))
 
 
 def submit_all(cluster: Cluster, values: list[str]) -> list[int]:

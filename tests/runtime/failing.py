@@ -8,6 +8,7 @@ from paxos_engine import (
     Cluster,
     ClusterConfig,
 )
+from tests.runtime.driving import new_cluster
 
 
 class Sum:
@@ -35,4 +36,4 @@ def bug(*args: object, **options: object) -> NoReturn:
 
 def small(**options: Any) -> Cluster:
     quick = {"acceptors": 1, "heartbeat_every": 0.02, "election_timeout": 0.1}
-    return Cluster(ClusterConfig(**quick | options))
+    return new_cluster(ClusterConfig(**quick | options))

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 from paxos_engine import Cluster, ClusterConfig
-from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
 
 
 def small(**options: Any) -> Cluster:
     fast = {"acceptors": 3, "election_timeout": 0.2, "heartbeat_every": 0.02}
-    return Cluster(ClusterConfig(**fast | options))
+    return new_cluster(ClusterConfig(**fast | options))
 
 
 def incr(cluster: Cluster) -> int:

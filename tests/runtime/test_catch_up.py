@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
@@ -18,7 +16,8 @@ from paxos_engine.roles.events import CatchUpAsked, Sent
 from paxos_engine.roles.learner import CATCH_UP_SPAN
 from paxos_engine.roles.messages import CatchUpReply
 from paxos_engine.roles.values import Command, ProposalNumber, value_size
-from tests.runtime.driving import until
+from tests.runtime.driving import new_cluster, until
+from tests.virtual_time import VirtualTime
 
 NUMBER = ProposalNumber(1, 2)
 
@@ -42,7 +41,7 @@ def put_on_disk(cluster: Cluster, node: str, records: list[Record]) -> None:
 
 def with_history(missed: int) -> Cluster:
     """Return a cluster, not started yet, in which L2 and the acceptors have what L1 missed."""
-    cluster = Cluster(ClusterConfig(acceptors=1, election_timeout=5.0, retain=10_000_000))
+    cluster = new_cluster(ClusterConfig(acceptors=1, election_timeout=5.0, retain=10_000_000))
     commands = {instance: command(instance) for instance in range(1, missed + 1)}
     chosen = [ChosenRecord(instance, NUMBER, value) for instance, value in commands.items()]
     accepted = [AcceptRecord(NUMBER, instance, value) for instance, value in commands.items()]
@@ -53,14 +52,17 @@ def with_history(missed: int) -> Cluster:
 
 
 @pytest.mark.parametrize("missed", [10_000, pytest.param(100_000, marks=pytest.mark.soak)])
-def test_lagging_leader_catches_up_in_bounded_batches_and_reports_progress(missed: int) -> None:
+def test_lagging_leader_catches_up_in_bounded_batches_and_reports_progress(
+    missed: int, virtual_time: VirtualTime
+) -> None:
     cluster = with_history(missed)
     reader, view = cluster.trace.reader(), cluster.new_view()
     asked: list[CatchUpAsked] = []
     behind: list[int] = []
     with cluster:
         while cluster.applied("L1")[0] < missed:
-            time.sleep(0.02)  # looking on must not cost those who work
+            assert cluster.now < 600
+            virtual_time.sleep(0.02)
             for entry in reader.drain():
                 view.apply(entry)
                 match entry.event:

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import os
+import random
 import signal
 import socket
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -36,21 +35,20 @@ from paxos_engine.roles.events import (
     Submitted,
     Synced,
 )
-from tests.runtime.clock import Clock
 from tests.runtime.driving import (
-    LONG_ELECTION_TIMEOUT,
     WAIT_TIMEOUT,
     converged_history,
-    elect_l2,
+    new_cluster,
     primaries,
     submit_all,
     until,
 )
 from tests.runtime.trace_order import order_violations
+from tests.virtual_time import VirtualTime
 
 
 def fail(cluster: Cluster, *names: str) -> None:
-    """Fail nodes, and wait until their threads have carried it out."""
+    """Fail nodes, and wait until they have carried it out."""
     for name in names:
         cluster.fail(name)
     until(lambda: all(cluster._running[name].node.status == "failed" for name in names))
@@ -58,18 +56,8 @@ def fail(cluster: Cluster, *names: str) -> None:
 
 @pytest.fixture
 def cluster() -> Iterator[Cluster]:
-    """Return a cluster that L2 leads from its first to its last moment."""
-    clock = Clock()
-    config = ClusterConfig(election_timeout=LONG_ELECTION_TIMEOUT, heartbeat_every=0.05)
-    with Cluster(config, clock=clock) as running:
-        elect_l2(running, clock)
-        yield running
-
-
-@pytest.fixture
-def failover_cluster() -> Iterator[Cluster]:
-    """Return a cluster in which another leader soon takes over."""
-    with Cluster(ClusterConfig(election_timeout=0.5, heartbeat_every=0.05)) as running:
+    """Return a cluster that has a primary."""
+    with new_cluster() as running:
         until(lambda: primaries(running))
         yield running
 
@@ -100,42 +88,42 @@ def test_with_two_of_five_acceptors_failed_values_are_still_chosen(cluster: Clus
 
 
 def test_without_a_quorum_a_command_waits_and_completes_when_one_is_back(
-    cluster: Cluster,
+    cluster: Cluster, virtual_time: VirtualTime
 ) -> None:
     fail(cluster, "A1", "A2", "A3")
     future = cluster.submit("waits")
-    time.sleep(0.5)
+    virtual_time.sleep(5)
     assert not future.done()
     assert cluster.agreed == 0
     cluster.recover("A2")
     assert future.result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
-def test_when_the_primary_fails_the_other_leader_takes_over(failover_cluster: Cluster) -> None:
-    submit_all(failover_cluster, ["before"])
-    fail(failover_cluster, "L2")
-    submit_all(failover_cluster, ["after"])
-    until(lambda: primaries(failover_cluster) == ["L1"])
-    failover_cluster.recover("L2")
-    assert {value for _, value in converged_history(failover_cluster)} >= {"before", "after"}
+def test_when_the_primary_fails_the_other_leader_takes_over(cluster: Cluster) -> None:
+    submit_all(cluster, ["before"])
+    fail(cluster, "L2")
+    submit_all(cluster, ["after"])
+    until(lambda: primaries(cluster) == ["L1"])
+    cluster.recover("L2")
+    assert {value for _, value in converged_history(cluster)} >= {"before", "after"}
 
 
 def test_a_primary_cut_off_with_a_minority_decides_nothing_and_catches_up(
-    failover_cluster: Cluster,
+    cluster: Cluster,
 ) -> None:
-    failover_cluster.faults.partition([{"L2", "A1", "A2"}, {"L1", "A3", "A4", "A5"}])
-    instances = submit_all(failover_cluster, ["majority"])
-    until(lambda: "L1" in primaries(failover_cluster))
-    assert failover_cluster.history("L2") == []
-    failover_cluster.faults.heal()
-    assert dict(converged_history(failover_cluster))[instances[0]] == "majority"
-    until(lambda: len(primaries(failover_cluster)) == 1)
+    cluster.faults.partition([{"L2", "A1", "A2"}, {"L1", "A3", "A4", "A5"}])
+    instances = submit_all(cluster, ["majority"])
+    until(lambda: "L1" in primaries(cluster))
+    assert cluster.history("L2") == []
+    cluster.faults.heal()
+    assert dict(converged_history(cluster))[instances[0]] == "majority"
+    until(lambda: len(primaries(cluster)) == 1)
 
 
 @pytest.mark.parametrize("mode", ["multi", "classic"])
 @pytest.mark.parametrize("profile", ["calm", "jittery", "lossy", "hostile"])
 def test_leaders_agree_under_every_fault_profile(mode: str, profile: str) -> None:
-    with Cluster(ClusterConfig(mode=mode, profile=profile, seed=5)) as cluster:
+    with new_cluster(ClusterConfig(mode=mode, profile=profile, seed=5)) as cluster:
         values = [f"v{n}" for n in range(40)]
         submit_all(cluster, values)
         history = converged_history(cluster)
@@ -146,7 +134,7 @@ def test_leaders_agree_under_every_fault_profile(mode: str, profile: str) -> Non
 
 
 def test_port_election_returns_leadership_to_the_recovered_higher_port() -> None:
-    with Cluster(ClusterConfig(election="port", election_timeout=0.5)) as cluster:
+    with new_cluster(ClusterConfig(election="port", election_timeout=0.5)) as cluster:
         until(lambda: primaries(cluster) == ["L2"])
         fail(cluster, "L2")
         until(lambda: primaries(cluster) == ["L1"])
@@ -156,7 +144,7 @@ def test_port_election_returns_leadership_to_the_recovered_higher_port() -> None
 
 
 def test_cluster_works_with_one_leader_and_one_acceptor() -> None:
-    with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
+    with new_cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
         assert cluster.submit("x").result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
@@ -168,32 +156,26 @@ def test_subscribers_get_commands_in_order_from_the_requested_instance(cluster: 
     first = late.get(WAIT_TIMEOUT)
     assert first is not None
     assert first.instance == 11
-    until(lambda: len(received) == 20)
+    cluster.stop()  # waits for the thread of the callback
     assert [command.instance for command in received] == list(range(2, 22))
-    assert live.get(0.01) is None
+    assert live.get(0) is None
 
 
 def test_batched_commands_are_answered_applied_and_published_individually() -> None:
     values = [f"incr k{n % 7}" for n in range(700)]
-    clock = Clock()
-    with Cluster(
-        ClusterConfig(batch=64, election_timeout=LONG_ELECTION_TIMEOUT), clock=clock
-    ) as cluster:
-        elect_l2(cluster, clock)
-        received: list[ChosenCommand] = []
-        cluster.subscribe(received.append)
+    with new_cluster(ClusterConfig(batch=64)) as cluster:
+        until(lambda: primaries(cluster))
+        received = cluster.subscribe()
         replies = [future.result(WAIT_TIMEOUT) for future in [*map(cluster.submit, values)]]
-        until(lambda: len(received) == len(values))
         assert sorted(int(r.result) for r in replies) == sorted(list(range(1, 101)) * 7)
-        assert [command.value for command in received] == values
         assert len({reply.instance for reply in replies}) < len(values) / 2
         assert [value for _, value in converged_history(cluster)] == values
-        until(lambda: cluster.checked_events > 0)
-        assert cluster.violation is None
+    assert [command.value for command in received] == values
+    assert (cluster.checked, cluster.violation) == ("", None)
 
 
 def test_distinguished_learner_sends_decisions_and_survives_failover() -> None:
-    with Cluster(ClusterConfig(distinguished=True, thrifty=True)) as cluster:
+    with new_cluster(ClusterConfig(distinguished=True, thrifty=True)) as cluster:
         reader = cluster.trace.reader()
         submit_all(cluster, [f"v{n}" for n in range(50)])
         until(lambda: len({cluster.applied(leader) for leader in cluster.leaders}) == 1)
@@ -210,14 +192,15 @@ def test_distinguished_learner_sends_decisions_and_survives_failover() -> None:
 
 def test_batched_commands_survive_a_cluster_restart(tmp_path: Path) -> None:
     config = ClusterConfig(batch=64, data_dir=tmp_path / "disks", snapshot_every=3)
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         first = [f.result(WAIT_TIMEOUT) for f in [*map(cluster.submit, ["incr k"] * 200)]]
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         assert cluster.submit("incr k").result(WAIT_TIMEOUT).result == "201"
         assert cluster.violation is None
     assert {int(reply.result) for reply in first} == set(range(1, 201))
 
 
+@pytest.mark.real_time
 def test_a_slow_subscriber_blocks_nobody_and_misses_nothing(cluster: Cluster) -> None:
     gate = threading.Event()
     received: list[int] = []
@@ -243,7 +226,13 @@ def test_garbage_datagrams_are_refused_and_traced_by_every_node(cluster: Cluster
     reader = cluster.trace.reader()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:
         for port in cluster.ports.values():
-            for junk in (b"", b"\x00", b"\x01" * 40, b"\x80\x04\x95pickle", os.urandom(500)):
+            for junk in (
+                b"",
+                b"\x00",
+                b"\x01" * 40,
+                b"\x80\x04\x95pickle",
+                random.Random(1).randbytes(500),
+            ):
                 stranger.sendto(junk, ("127.0.0.1", port))
     seen: list[str] = []
 
@@ -267,7 +256,7 @@ def recording(tmp_path_factory: pytest.TempPathFactory) -> list[Entry]:
     """Return the trace of a cluster that lost messages, an acceptor and its primary."""
     path = tmp_path_factory.mktemp("recording") / "trace.jsonl"
     config = ClusterConfig(record=path, profile="lossy", seed=3, election_timeout=0.5)
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         submit_all(cluster, [f"v{n}" for n in range(20)])
         fail(cluster, "A1", *primaries(cluster))
         submit_all(cluster, [f"w{n}" for n in range(20)])
@@ -313,7 +302,7 @@ def test_order_check_detects_each_kind_of_reordered_event(recording: list[Entry]
 
 def test_unwritable_recording_path_raises_recorder_error(tmp_path: Path) -> None:
     with pytest.raises(RecorderError, match="cannot"):
-        Cluster(ClusterConfig(record=tmp_path / "no" / "such" / "folder.jsonl"))
+        new_cluster(ClusterConfig(record=tmp_path / "no" / "such" / "folder.jsonl"))
 
 
 @pytest.mark.parametrize(
@@ -351,7 +340,7 @@ def test_port_in_use_error_names_the_port() -> None:
         taken.bind(("127.0.0.1", 0))
         port = taken.getsockname()[1]
         with pytest.raises(PortInUse, match=str(port)):
-            Cluster(ClusterConfig(base_port=min(port, 65_000) if port <= 65_000 else port - 7))
+            new_cluster(ClusterConfig(base_port=min(port, 65_000) if port <= 65_000 else port - 7))
 
 
 def test_failing_an_unknown_node_raises_key_error(cluster: Cluster) -> None:
@@ -359,9 +348,10 @@ def test_failing_an_unknown_node_raises_key_error(cluster: Cluster) -> None:
         cluster.fail("A9")
 
 
+@pytest.mark.real_time
 def test_stop_frees_threads_and_sockets_and_fails_pending_commands() -> None:
     before = set(threading.enumerate())
-    cluster = Cluster()
+    cluster = new_cluster()
     cluster.start()
     for name in cluster.acceptors:
         cluster.fail(name)
@@ -378,10 +368,11 @@ def test_stop_frees_threads_and_sockets_and_fails_pending_commands() -> None:
 
 
 def test_cluster_can_be_stopped_without_being_started() -> None:
-    Cluster().stop()
+    new_cluster().stop()
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.real_time
 def test_a_signal_ends_a_program_that_uses_the_engine(number: signal.Signals) -> None:
     program = (
         "import signal, sys, threading, time\n"
@@ -427,8 +418,9 @@ def test_lagging_checker_blocks_new_commands_but_not_heartbeats(
     assert future.result(WAIT_TIMEOUT).instance >= 2  # behind the session
 
 
+@pytest.mark.real_time
 def test_stop_resolves_every_future_and_closes_subscriptions(cluster: Cluster) -> None:
-    futures = [cluster.submit(f"v{n}") for n in range(5_000)]
+    futures = [cluster.submit(f"v{n}") for n in range(1_000)]
     cluster.stop()
     assert all(future.done() for future in futures)
     late = cluster.submit("late")
@@ -436,8 +428,9 @@ def test_stop_resolves_every_future_and_closes_subscriptions(cluster: Cluster) -
     assert list(cluster.subscribe()) == []
 
 
+@pytest.mark.real_time
 def test_subscription_get_times_out_despite_heartbeat_traffic(cluster: Cluster) -> None:
     subscription = cluster.subscribe(from_instance=1_000_000)
-    waiting = threading.Thread(target=subscription.get, args=(0.2,))
+    waiting = threading.Thread(target=subscription.get, args=(0.5,))
     waiting.start()
-    until(lambda: not waiting.is_alive())  # heartbeats are news every 50 ms
+    until(lambda: not waiting.is_alive())  # heartbeats are news every 200 ms

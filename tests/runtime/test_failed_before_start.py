@@ -2,28 +2,20 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
-
-
-def until(holds: Callable[[], object]) -> None:
-    end = time.monotonic() + 60
-    while not holds():
-        assert time.monotonic() < end
-        time.sleep(0.01)
+from paxos_engine import ClusterConfig
+from tests.runtime.driving import new_cluster, until
 
 
 @pytest.mark.parametrize("done", ["failed", "paused", "crashed"])
 def test_node_taken_down_before_start_stays_down_until_recovered(tmp_path: Path, done: str) -> None:
     config = ClusterConfig(leaders=1, acceptors=1, data_dir=tmp_path / "data")
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         cluster.submit("x").result(timeout=60)
-    cluster = Cluster(config)
+    cluster = new_cluster(config)
     {"failed": cluster.fail, "paused": cluster.pause, "crashed": cluster.crash}[done]("A1")
     with cluster:
         answer = cluster.submit("y")

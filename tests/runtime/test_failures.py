@@ -164,6 +164,7 @@ def test_disk_failures_fail_commands_only_when_no_quorum_is_left(
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
+@pytest.mark.real_time
 def test_exception_from_the_clock_fails_commands(threads: str) -> None:
     clocks = [time.monotonic]
     with Cluster(ClusterConfig(threads=threads), clock=lambda: clocks[-1]()) as cluster:  # noqa: PLW0108
@@ -198,6 +199,7 @@ def test_a_failure_in_the_background_is_logged_once_and_commands_continue(
     assert isinstance(cluster.submit("late").exception(0), OutcomeUnknown)
 
 
+@pytest.mark.real_time
 def test_a_cancelled_callback_does_not_stop_its_thread(caplog: pytest.LogCaptureFixture) -> None:
     with small() as cluster:
         cluster.subscribe(cancelled)
@@ -221,6 +223,7 @@ def test_subscribers_get_every_answered_command_despite_crashes_and_the_stop() -
     assert seen == [chosen.value for chosen in unread] == ["a", "b", "c"]
 
 
+@pytest.mark.real_time
 def test_stopping_continues_after_ctrl_c() -> None:
     interrupted = threading.Event()
 

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import itertools
-from types import SimpleNamespace
+import asyncio
 
 import pytest
 
@@ -11,8 +10,8 @@ from paxos_engine import Cluster, ClusterConfig, TraceLevel
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP
-from paxos_engine.runtime import gap_maker
 from paxos_engine.runtime.gap_maker import GapError, make_gap
+from tests.runtime.driving import new_cluster
 from tests.work_budget import one_in
 
 OPTIONS = [
@@ -35,12 +34,12 @@ OPTIONS = [
 
 
 @pytest.mark.parametrize("options", one_in(5, OPTIONS), ids=str)
-def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options, tmp_path):
+async def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options, tmp_path):
     if "data_dir" in options:
         options = {"data_dir": tmp_path}
-    with Cluster(ClusterConfig(**options)) as cluster:
+    with new_cluster(ClusterConfig(**options)) as cluster:
         reader, faults = cluster.trace.reader(), cluster.faults.to_dict()
-        empty, found = make_gap(cluster), make_gap(cluster, found=True)
+        (empty, _), (found, _) = await make_gap(cluster), await make_gap(cluster, found=True)
         assert cluster.faults.to_dict() == faults
         assert not any(map(cluster.is_failed, cluster.nodes))
         cluster.submit("afterwards").result(30)
@@ -52,8 +51,8 @@ def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options, tmp_
     assert not cluster.failures
 
 
-def test_make_gap_preserves_existing_faults_and_failed_nodes():
-    with Cluster() as cluster:
+async def test_make_gap_preserves_existing_faults_and_failed_nodes():
+    with new_cluster() as cluster:
         cluster.fail("A1")
         cluster.fail("L1")
         cluster.faults.set_profile("lossy")
@@ -63,28 +62,30 @@ def test_make_gap_preserves_existing_faults_and_failed_nodes():
         cluster.faults.set_disk_delay(0.2)
         cluster.faults.set_disk_delay(0.1, ["A5"])
         before = cluster.faults.to_dict()
-        assert make_gap(cluster, found=True).outcome == "found"
+        filled, _ = await make_gap(cluster, found=True)
+        assert filled.outcome == "found"
         assert cluster.faults.to_dict() == before
         assert [*filter(cluster.is_failed, cluster.nodes)] == ["L1", "A1"]
 
 
-def test_make_gap_waits_for_a_backlog_as_long_as_it_shrinks(monkeypatch):
-    backlog, seconds = iter(range(400, 0, -1)), itertools.count()
-    with Cluster() as cluster, monkeypatch.context() as patch:
-        # Each look at the clock takes a second, so the backlog outlasts any fixed deadline.
-        clock = SimpleNamespace(monotonic=lambda: next(seconds), sleep=lambda _: None)
-        patch.setattr(gap_maker, "time", clock)
-        patch.setattr(Cluster, "unanswered", property(lambda _: next(backlog) // 4 * 4))
-        gap_maker._Attempt(cluster, False, bool)._wait_for_room()
-    assert next(seconds) > 100
+async def test_make_gap_waits_for_a_backlog_as_long_as_it_shrinks(monkeypatch):
+    with new_cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
+        # It falls by one a second, and is short enough only after twice the longest wait.
+        backlog = property(lambda _: 0 if cluster.now > 30 else 1_000 - int(cluster.now))
+        monkeypatch.setattr(Cluster, "unanswered", backlog)
+        await make_gap(cluster)
+        assert cluster.now > 30
 
 
-def test_cancelling_recovers_the_primary_and_heals_the_network():
-    with Cluster() as cluster:
-        with pytest.raises(GapError, match="cancelled"):
-            make_gap(
-                cluster, found=True, cancelled=lambda: any(map(cluster.is_failed, cluster.leaders))
-            )
+async def test_cancelling_recovers_the_primary_and_heals_the_network():
+    with new_cluster() as cluster:
+        making = asyncio.create_task(make_gap(cluster, found=True))
+        while not cluster.faults.is_partitioned or not any(map(cluster.is_failed, cluster.leaders)):
+            assert not making.done()
+            await asyncio.sleep(0.01)
+        making.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await making
         assert not cluster.faults.is_partitioned
         assert not any(map(cluster.is_failed, cluster.nodes))
 
@@ -98,10 +99,10 @@ def test_cancelling_recovers_the_primary_and_heals_the_network():
         ({}, ["A1", "A2", "A3"], "2 up, 3 needed"),
     ],
 )
-def test_an_impossible_gap_is_refused_with_the_reason(options, down, reason):
-    with Cluster(ClusterConfig(**options)) as cluster:
+async def test_an_impossible_gap_is_refused_with_the_reason(options, down, reason):
+    with new_cluster(ClusterConfig(**options)) as cluster:
         for node in down:
             cluster.fail(node)
         with pytest.raises(GapError, match=reason):
-            make_gap(cluster)
+            await make_gap(cluster)
         assert cluster.unanswered == 0

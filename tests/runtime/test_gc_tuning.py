@@ -7,9 +7,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, relax_collector
+from paxos_engine import ClusterConfig, relax_collector
 from paxos_engine.runtime.process import GC_THRESHOLDS
 from paxos_engine.simulation import local_players
+from tests.runtime.driving import new_cluster
 
 DEFAULT_THRESHOLDS = (700, 10, 10)
 
@@ -24,13 +25,14 @@ def _default_gc_thresholds() -> Iterator[None]:
 
 
 def test_gc_thresholds_change_only_when_relax_collector_is_called() -> None:
-    Cluster(ClusterConfig(leaders=1, acceptors=1)).start().stop()
+    new_cluster(ClusterConfig(leaders=1, acceptors=1)).start().stop()
     assert gc.get_threshold() == DEFAULT_THRESHOLDS
     relax_collector()
     assert gc.isenabled()
     assert gc.get_threshold()[0] > DEFAULT_THRESHOLDS[0]
 
 
+@pytest.mark.real_time
 def test_worker_processes_are_tuned_only_on_request() -> None:
     with local_players(1, relax_collector) as players:
         assert players.executor.submit(gc.get_threshold).result() == GC_THRESHOLDS

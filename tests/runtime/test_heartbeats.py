@@ -6,9 +6,14 @@ from collections import deque
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, TraceLevel
-from tests.runtime.clock import Clock
-from tests.runtime.driving import LONG_ELECTION_TIMEOUT, WAIT_TIMEOUT, elect_l2
+from paxos_engine import ClusterConfig, TraceLevel
+from tests.runtime.driving import (
+    WAIT_TIMEOUT,
+    new_cluster,
+    primaries,
+    until,
+)
+from tests.virtual_time import VirtualTime
 
 EVERY = 0.05
 BEATS, BURST = 5, 3_000
@@ -16,17 +21,17 @@ BEATS, BURST = 5, 3_000
 
 @pytest.mark.parametrize("size", [16, 8_000])
 @pytest.mark.parametrize("threads", ["one", "each"])
-def test_follower_receives_heartbeats_during_a_burst_of_commands(threads: str, size: int) -> None:
+def test_follower_receives_heartbeats_during_a_burst_of_commands(
+    threads: str, size: int, virtual_time: VirtualTime
+) -> None:
     """It would take over from a primary that is only busy."""
-    clock = Clock()
     config = ClusterConfig(
         heartbeat_every=EVERY,
-        election_timeout=LONG_ELECTION_TIMEOUT,
         threads=threads,
         trace_level=TraceLevel.PROTOCOL,
     )
-    with Cluster(config, clock=clock) as cluster:
-        elect_l2(cluster, clock)
+    with new_cluster(config) as cluster:
+        until(lambda: primaries(cluster) == ["L2"])
         # Given a row of commands that gets no shorter, however fast they are answered,
         waiting = deque(cluster.submit("v" * size) for _ in range(500 // (1 + size // 1_000)))
         reader, answered, received = cluster.trace.reader(), 0, 0
@@ -34,8 +39,8 @@ def test_follower_receives_heartbeats_during_a_burst_of_commands(threads: str, s
             assert waiting.popleft().result(WAIT_TIMEOUT).result == "ok"
             waiting.append(cluster.submit("v" * size))
             answered += 1
-            # and a heartbeat that falls due at every hundredth, or sooner on a slow machine,
-            clock.ahead += EVERY / 100
+            # and a heartbeat that falls due at every hundredth,
+            virtual_time.now += EVERY / 100
             received += [(e.node, e.event.name) for e in reader.drain()].count(("L1", "heartbeat"))
         # then L1 hears of L2 while the burst goes on, and not only behind it.
         assert received >= BEATS

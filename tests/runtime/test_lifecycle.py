@@ -15,6 +15,8 @@ from paxos_engine import Cluster, ClusterConfig, OutcomeUnknown
 from paxos_engine.roles.machine import KeyValueStore
 from tests.runtime.driving import WAIT_TIMEOUT, until
 
+pytestmark = pytest.mark.real_time
+
 ConfigFactory = Callable[..., ClusterConfig]
 
 
@@ -102,7 +104,7 @@ def test_starting_a_running_cluster_changes_nothing() -> None:
 def test_failed_start_releases_threads_and_the_data_directory(
     small: ConfigFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def fail() -> None:
+    def fail(runner: object) -> None:
         raise RuntimeError("can't start new thread")
 
     cluster = Cluster(small(threads="each"))

@@ -14,6 +14,8 @@ from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.replacing import assert_sound, incr, replace, small
 from tests.storage.devices import FullDevice
 
+pytestmark = pytest.mark.real_time
+
 soak = pytest.mark.soak
 
 

@@ -107,6 +107,7 @@ def running_with_turn_lock(*wrappers: PostsDuringRestart) -> Iterator[None]:
             loop.join()
 
 
+@pytest.mark.real_time
 def test_loops_that_share_a_turn_lock_never_overlap(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -134,6 +135,7 @@ def test_loops_that_share_a_turn_lock_never_overlap(
     assert at_once == [1] * 80
 
 
+@pytest.mark.real_time
 def test_blocked_turn_does_not_keep_other_nodes_from_running() -> None:
     waiting, helping = PostsDuringRestart(), PostsDuringRestart()
     helped: list[bool] = []
@@ -216,6 +218,7 @@ def test_message_backlog_does_not_starve_the_heartbeat_timer() -> None:
     assert pump.waiting == 0
 
 
+@pytest.mark.real_time
 def test_a_call_posted_in_a_turn_runs_before_the_loop_sleeps() -> None:
     first, second = PostsDuringRestart(), PostsDuringRestart()
 
@@ -230,6 +233,7 @@ def test_a_call_posted_in_a_turn_runs_before_the_loop_sleeps() -> None:
         assert second.called.wait(WAIT_TIMEOUT)
 
 
+@pytest.mark.real_time
 def test_no_wakeup_is_lost_for_calls_from_other_threads() -> None:
     node = PostsDuringRestart()
     done: list[int] = []
@@ -255,6 +259,7 @@ def test_no_wakeup_is_lost_for_calls_from_other_threads() -> None:
     assert sorted(done) == [*range(1000)]
 
 
+@pytest.mark.real_time
 def test_a_call_posted_during_a_restart_reaches_the_new_role() -> None:
     node = PostsDuringRestart()
     with running(node):
@@ -263,6 +268,7 @@ def test_a_call_posted_during_a_restart_reaches_the_new_role() -> None:
         assert node.called.wait(WAIT_TIMEOUT)
 
 
+@pytest.mark.real_time
 def test_exception_breaks_only_its_own_node_in_a_shared_loop() -> None:
     broken, healthy = PostsDuringRestart(), PostsDuringRestart()
 
@@ -280,6 +286,7 @@ def test_exception_breaks_only_its_own_node_in_a_shared_loop() -> None:
     assert healthy.node.status == "up"
 
 
+@pytest.mark.real_time
 def test_paused_node_runs_posted_calls_only_after_it_recovers() -> None:
     still, other = PostsDuringRestart(), PostsDuringRestart()
     with running(still, other):

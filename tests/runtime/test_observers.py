@@ -7,19 +7,19 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, Entry, read_trace
+from paxos_engine import ClusterConfig, Entry, read_trace
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.recording.recorder import TraceWriter
-from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
 from tests.runtime.fake_violations import FAR, choose_twice
 
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 
 
 def test_two_chosen_values_are_reported_with_the_votes_as_evidence() -> None:
-    with Cluster(ClusterConfig(**QUICK)) as cluster:
+    with new_cluster(ClusterConfig(**QUICK)) as cluster:
         assert cluster.submit("x").result(WAIT_TIMEOUT).instance >= 2
         assert cluster.violation is None
         reader = cluster.trace.reader()
@@ -35,6 +35,7 @@ def test_two_chosen_values_are_reported_with_the_votes_as_evidence() -> None:
     assert [e.event for e in entries if isinstance(e.event, Violation)] == [cluster.violation]
 
 
+@pytest.mark.real_time
 def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -48,7 +49,7 @@ def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
     monkeypatch.setattr("paxos_engine.runtime.observers.MAX_BACKLOG", 500)
     monkeypatch.setattr(TraceWriter, "write", slow)
     path = tmp_path / "trace.jsonl"
-    with Cluster(ClusterConfig(record=path, **QUICK)) as cluster:
+    with new_cluster(ClusterConfig(record=path, **QUICK)) as cluster:
         screen = cluster.trace.reader()
         try:
             recorder = cluster._observers.recorder

@@ -23,7 +23,14 @@ from paxos_engine import (
 )
 from paxos_engine.roles.sessions import EXPIRED
 from paxos_engine.roles.values import Command
-from tests.runtime.driving import WAIT_TIMEOUT, converged_history, primaries, submit_all, until
+from tests.runtime.driving import (
+    WAIT_TIMEOUT,
+    converged_history,
+    new_cluster,
+    primaries,
+    submit_all,
+    until,
+)
 from tests.storage.devices import FullDevice
 
 FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05}
@@ -31,14 +38,14 @@ FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 
 @pytest.fixture
 def durable(tmp_path: Path) -> Iterator[Cluster]:
-    with Cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
+    with new_cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
         until(lambda: primaries(cluster))
         yield cluster
 
 
 def test_restarted_cluster_keeps_its_history(tmp_path: Path) -> None:
     for life in range(3):
-        with Cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
+        with new_cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
             assert cluster.submit("incr n").result(WAIT_TIMEOUT).result == str(life + 1)
             history = converged_history(cluster)
             assert cluster.violation is None
@@ -49,7 +56,7 @@ def test_client_gets_a_new_id_in_each_run(tmp_path: Path) -> None:
     """Both begin with sequence 1: under one id the old answers would be given to the new one."""
     seen = set()
     for _ in range(2):
-        with Cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
+        with new_cluster(ClusterConfig(data_dir=tmp_path / "data", **FAST)) as cluster:  # type: ignore[arg-type]
             reader = cluster.trace.reader()
             cluster.submit("incr n").result(WAIT_TIMEOUT)
             seen.add(next(e.event.client for e in reader.drain() if e.event.name == "submitted"))  # type: ignore[attr-defined]
@@ -101,7 +108,7 @@ def test_wiped_acceptor_stays_down_and_the_cluster_continues(durable: Cluster) -
     submit_all(durable, ["b"])
     path = durable.config.data_dir
     durable.stop()
-    with Cluster(ClusterConfig(data_dir=path, **FAST)) as again:  # type: ignore[arg-type]
+    with new_cluster(ClusterConfig(data_dir=path, **FAST)) as again:  # type: ignore[arg-type]
         assert again.status("A1") == "broken"
         with pytest.raises(ValueError, match=r"A1 stays down.*so it does neither"):
             again.recover("A1")
@@ -121,7 +128,7 @@ def test_allow_empty_disk_lets_a_wiped_acceptor_rejoin_marked_unsafe(
 ) -> None:
     data_dir = tmp_path / "data" if disk == "disk" else None
     config = ClusterConfig(data_dir=data_dir, allow_empty_disk=True, **FAST)  # type: ignore[arg-type]
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         reader = cluster.trace.reader()
         submit_all(cluster, ["a"])
         cluster.crash("A1", "wipe")
@@ -137,12 +144,12 @@ def test_allow_empty_disk_lets_a_wiped_acceptor_rejoin_marked_unsafe(
         until(restart_is_traced)  # a quorum answers without A1, which may not have obeyed yet
         assert restarted == ["UNSAFE"]
     if data_dir:
-        with Cluster(config) as again:
+        with new_cluster(config) as again:
             assert again.status("A1") == "up"
 
 
 def test_the_preview_of_a_wipe_matches_the_current_disk() -> None:
-    with Cluster(ClusterConfig(snapshot_every=20, **FAST)) as cluster:  # type: ignore[arg-type]
+    with new_cluster(ClusterConfig(snapshot_every=20, **FAST)) as cluster:  # type: ignore[arg-type]
         submit_all(cluster, [f"set k {n}" for n in range(200)])
         until(lambda: cluster._running["A1"].role.compacted >= 180)  # type: ignore[attr-defined]
         disk = cluster._running["A1"].disk
@@ -152,14 +159,14 @@ def test_the_preview_of_a_wipe_matches_the_current_disk() -> None:
 
 def test_node_with_a_corrupt_log_stays_down_and_the_cluster_continues(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         submit_all(cluster, ["a"])
     for node in ("A1", "L2"):
         log = tmp_path / "data" / node / "log-00000001"
         data = bytearray(log.read_bytes())
         data[data.index(b"\xa5PXR") + 45] ^= 1
         log.write_bytes(data)
-    again = Cluster(config)
+    again = new_cluster(config)
     reader = again.trace.reader()  # as a console makes it, before anything happens
     with again:
         assert [n for n in again.nodes if again.status(n) == "broken"] == ["L2", "A1"]
@@ -173,9 +180,9 @@ def test_node_with_a_corrupt_log_stays_down_and_the_cluster_continues(tmp_path: 
 
 def test_trace_reader_created_before_start_gets_every_entry(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         submit_all(cluster, ["a"])
-    again = Cluster(config)
+    again = new_cluster(config)
     reader = again.trace.reader()
     with again:
         submit_all(again, ["b"])
@@ -187,10 +194,10 @@ def test_trace_reader_created_before_start_gets_every_entry(tmp_path: Path) -> N
 
 def test_view_shows_the_latest_history_of_the_previous_run(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST)  # type: ignore[arg-type]
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         submit_all(cluster, ["a", "b"])
         converged_history(cluster)
-    again = Cluster(config)
+    again = new_cluster(config)
     reader, view = again.trace.reader(), again.new_view()
     with again:
         view.apply_all(reader.drain())
@@ -236,12 +243,15 @@ def test_full_disk_stops_only_that_node_and_reports_why(durable: Cluster, node: 
     assert durable.violation is None
     config = durable.config
     durable.stop()
-    with Cluster(config) as again:  # with room again, what was torn is dropped, and it catches up
+    with new_cluster(
+        config
+    ) as again:  # with room again, what was torn is dropped, and it catches up
         assert again.status(node) == "up"
         submit_all(again, ["x"])
         assert len({value for _, value in converged_history(again)} - {None}) == 201
 
 
+@pytest.mark.real_time
 def test_run_command_exits_without_a_traceback_when_disks_fill_up(tmp_path: Path) -> None:
     python = [sys.executable, "-B"]  # the limit would truncate the bytecode files that it writes
     program = [*python, "-m", "paxos_tui", "run", "--commands", "2000", "--timeout", "3"]
@@ -283,7 +293,7 @@ def test_all_nodes_compact_and_a_late_leader_gets_the_snapshot(
     tmp_path: Path,
 ) -> None:
     config = ClusterConfig(leaders=3, data_dir=tmp_path / "data", snapshot_every=50, **FAST)  # type: ignore[arg-type]
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         until(lambda: primaries(cluster))
         submit_all(cluster, ["set early 1"])
         cluster.fail("L1")
@@ -304,7 +314,7 @@ def test_all_nodes_compact_and_a_late_leader_gets_the_snapshot(
         assert disk.mark > 400 or node == "L1", node  # which was away and got the snapshot
         (file,) = (tmp_path / "data" / node).glob("log-*")
         assert file.name > "log-00000001", node
-    with Cluster(config) as again:
+    with new_cluster(config) as again:
         assert again.submit("get k399").result(WAIT_TIMEOUT).result == "399"
         until(lambda: len({again.applied(leader) for leader in again.leaders}) == 1)
 
@@ -393,7 +403,7 @@ def kill_repeatedly(path: Path, times: int, seed: int) -> None:
     runs = KilledRuns(path, seed)
     for _ in range(times):
         runs.run_and_kill()
-    with Cluster(ClusterConfig(data_dir=path, **FAST)) as cluster:  # type: ignore[arg-type]
+    with new_cluster(ClusterConfig(data_dir=path, **FAST)) as cluster:  # type: ignore[arg-type]
         assert len(runs.answered) >= times / 2
         futures = {key: cluster.submit(f"get {key}") for key in runs.answered}
         lost = [key for key, future in futures.items() if future.result(WAIT_TIMEOUT).result != "1"]
@@ -405,10 +415,12 @@ def kill_repeatedly(path: Path, times: int, seed: int) -> None:
         assert cluster.violation is None
 
 
+@pytest.mark.real_time
 def test_sigkill_at_any_moment_loses_no_answer_and_applies_nothing_twice(tmp_path: Path) -> None:
     kill_repeatedly(tmp_path / "data", 5, seed=20)
 
 
 @pytest.mark.soak
+@pytest.mark.real_time
 def test_fifty_sigkills_lose_no_answer_and_apply_nothing_twice(tmp_path: Path) -> None:
     kill_repeatedly(tmp_path / "data", 50, seed=5)

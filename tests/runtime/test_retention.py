@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from concurrent.futures import Future
 from pathlib import Path
 
@@ -19,7 +18,8 @@ from paxos_engine import (
     why_waiting,
 )
 from paxos_engine.roles.flow import INITIAL_WINDOW
-from tests.runtime.driving import WAIT_TIMEOUT, primaries, submit_all, until
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, primaries, submit_all, until
+from tests.virtual_time import VirtualTime
 
 FAST = {"election_timeout": 0.5, "heartbeat_every": 0.05, "snapshot_every": 20, "retain": 100}
 
@@ -47,14 +47,16 @@ def answered(futures: list[Future[Reply]]) -> bool:
     return {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
 
 
-def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers() -> None:
-    with Cluster(config()) as cluster:
+def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers(
+    virtual_time: VirtualTime,
+) -> None:
+    with new_cluster(config()) as cluster:
         until(lambda: primaries(cluster))
         reader, view = cluster.trace.reader(), cluster.new_view()
         submit_all(cluster, ["before"])
         cluster.fail("L1")
         futures = fill(cluster)
-        time.sleep(0.5)
+        virtual_time.sleep(0.5)
         # Behind the limit lies what was under way when it was reached: the client's window, which
         # each answer until then has widened by one.
         in_flight = INITIAL_WINDOW + cluster.config.retain
@@ -72,7 +74,7 @@ def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers(
 
 
 def test_write_off_unblocks_compaction_and_ends_when_the_leader_recovers() -> None:
-    with Cluster(config()) as cluster:
+    with new_cluster(config()) as cluster:
         until(lambda: primaries(cluster))
         reader, view = cluster.trace.reader(), cluster.new_view()
         cluster.fail("L1")
@@ -91,7 +93,7 @@ def test_write_off_unblocks_compaction_and_ends_when_the_leader_recovers() -> No
 
 
 def test_a_write_off_survives_a_crash_of_the_primary() -> None:
-    with Cluster(config(leaders=2)) as cluster:
+    with new_cluster(config(leaders=2)) as cluster:
         until(lambda: primaries(cluster))
         cluster.fail("L1")
         cluster.write_off("L1")
@@ -107,7 +109,7 @@ def test_wiped_leader_rejoins_from_a_snapshot_and_is_no_longer_written_off(
     tmp_path: Path, disk: str
 ) -> None:
     data_dir = tmp_path / "data" if disk == "disk" else None
-    with Cluster(config(data_dir=data_dir, allow_empty_disk=True)) as cluster:
+    with new_cluster(config(data_dir=data_dir, allow_empty_disk=True)) as cluster:
         until(lambda: primaries(cluster))
         submit_all(cluster, [f"set k{n} {n}" for n in range(150)])
         cluster.crash("L1", "wipe")
@@ -125,24 +127,24 @@ def test_wiped_leader_rejoins_from_a_snapshot_and_is_no_longer_written_off(
 
 
 def test_wiped_leader_can_be_written_off_by_call_or_by_config(tmp_path: Path) -> None:
-    with Cluster(config(data_dir=tmp_path / "data")) as cluster:
+    with new_cluster(config(data_dir=tmp_path / "data")) as cluster:
         until(lambda: primaries(cluster))
         submit_all(cluster, ["a"])
         cluster.crash("L1", "wipe")
         until(lambda: cluster._running["L1"].node.status == "crashed")
-    with Cluster(config(data_dir=tmp_path / "data")) as again:
+    with new_cluster(config(data_dir=tmp_path / "data")) as again:
         assert again.status("L1") == "broken"
         assert "L1" in again.why_down("L1")
         futures = fill(again)
         again.write_off("L1")
         assert answered(futures)
-    with Cluster(config(data_dir=tmp_path / "data", written_off=("L1",))) as again:
+    with new_cluster(config(data_dir=tmp_path / "data", written_off=("L1",))) as again:
         submit_all(again, [f"v{n}" for n in range(400)])
         assert again.violation is None
 
 
 def test_a_running_leader_or_the_last_one_cannot_be_written_off(tmp_path: Path) -> None:
-    with Cluster(config(data_dir=tmp_path / "data")) as cluster:
+    with new_cluster(config(data_dir=tmp_path / "data")) as cluster:
         with pytest.raises(ValueError, match="L1 is up"):
             cluster.write_off("L1")
         with pytest.raises(ValueError, match="A1 is not a leader: choose from L1, L2"):
@@ -155,16 +157,16 @@ def test_a_running_leader_or_the_last_one_cannot_be_written_off(tmp_path: Path) 
         with pytest.raises(ValueError, match="L2 is the last leader"):
             cluster.write_off("L2")
     with pytest.raises(StorageError, match="the disk of L1 is in order"):
-        Cluster(config(data_dir=tmp_path / "data", written_off=("L1",)))
+        new_cluster(config(data_dir=tmp_path / "data", written_off=("L1",)))
     with pytest.raises(ConfigError, match="written_off is 'A1'"):
         config(written_off=("A1",))
     with pytest.raises(ConfigError, match="every leader"):
         config(written_off=("L1", "L2"))
-    Cluster(config(data_dir=tmp_path / "data")).stop()  # what refused it has let it go
+    new_cluster(config(data_dir=tmp_path / "data")).stop()  # what refused it has let it go
 
 
 def test_why_waiting_reports_a_missing_quorum_or_leader() -> None:
-    with Cluster(config()) as cluster:
+    with new_cluster(config()) as cluster:
         until(lambda: primaries(cluster))
         assert why_waiting(cluster) == ""
         for node in cluster.acceptors[:3]:

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.runtime.scheduler import MAX_DEFERRAL, TurnScheduler
+from tests.runtime.driving import new_cluster
 
 WAIT_TIMEOUT = 60.0
 BUFFER_BYTES = 10**9
@@ -17,7 +18,7 @@ class StoppedCluster:
     """The nodes of a cluster that has answered a command and then stopped: nothing changes."""
 
     def __init__(self, thrifty: bool = False) -> None:
-        with Cluster(ClusterConfig(threads="one")) as cluster:
+        with new_cluster(ClusterConfig(threads="one")) as cluster:
             cluster.submit("a").result(WAIT_TIMEOUT)
         self.nodes = cluster._running
         self.pumps = cluster._pumps

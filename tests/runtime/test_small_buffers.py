@@ -14,8 +14,8 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.wire import pump
-from tests.runtime.clock import Clock
-from tests.runtime.driving import WAIT_TIMEOUT, converged_history
+from tests.runtime.driving import WAIT_TIMEOUT, converged_history, new_cluster
+from tests.virtual_time import VirtualTime
 
 DEFAULT_BUFFER_BYTES = 106_496
 """The buffer request that yields the kernel's default size, which is always granted."""
@@ -51,11 +51,9 @@ def dropped(cluster: Cluster) -> int:
 def test_commands_in_flight_fit_the_buffers_at_any_size(
     options: dict[str, int], sizes: dict[int, int]
 ) -> None:
-    clock = Clock()
     config = ClusterConfig(threads="one", pipeline=10_000, election_timeout=0.5, **options)
-    with Cluster(config, clock=clock) as cluster:
+    with new_cluster(config) as cluster:
         cluster.submit("first").result(WAIT_TIMEOUT)
-        clock.stopped_at = clock()
         for size, count in sizes.items():
             futures = [cluster.submit("v" * size) for _ in range(count)]
             assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
@@ -64,16 +62,17 @@ def test_commands_in_flight_fit_the_buffers_at_any_size(
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
-def test_datagrams_dropped_after_a_stall_are_retransmitted(threads: str) -> None:
-    clock = Clock()
+def test_datagrams_dropped_after_a_stall_are_retransmitted(
+    threads: str, virtual_time: VirtualTime
+) -> None:
     values = [f"{number:08100}" for number in range(150)]
     config = ClusterConfig(threads=threads, coalesce_bytes=0, pipeline=10_000)
-    with Cluster(config, clock=clock) as cluster:
+    with new_cluster(config) as cluster:
         cluster.submit("first").result(WAIT_TIMEOUT)
         futures = [cluster.submit(value) for value in values]
         for answered in (30, 60, 90):
             futures[answered].result(WAIT_TIMEOUT)
-            clock.ahead += 0.5
+            virtual_time.now += 0.5
         assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
         assert {value for _, value in converged_history(cluster)} >= {*values, "first"}
         assert cluster.violation is None

@@ -7,43 +7,47 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
-from tests.distributed.harness import TIMEOUT, wait_for
+from paxos_engine import ClusterConfig
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
 
 
 def test_subscribing_from_now_skips_history_even_while_every_leader_is_down() -> None:
-    with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
-        cluster.submit("before").result(TIMEOUT)
+    with new_cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
+        cluster.submit("before").result(WAIT_TIMEOUT)
         running = cluster.subscribe(from_instance="now")
         cluster.crash("L1")
-        wait_for(lambda: cluster.applied("L1")[0] == 0)
+        until(lambda: cluster.applied("L1")[0] == 0)
         crashed = cluster.subscribe(from_instance="now")
         cluster.recover("L1")
-        reply = cluster.submit("after").result(TIMEOUT)
-        assert running.get(TIMEOUT) == crashed.get(TIMEOUT) == (reply.instance, "after")
+        reply = cluster.submit("after").result(WAIT_TIMEOUT)
+        assert running.get(WAIT_TIMEOUT) == crashed.get(WAIT_TIMEOUT) == (reply.instance, "after")
 
 
 def test_subscribing_from_now_before_start_skips_the_stored_history(tmp_path: Path) -> None:
     config = ClusterConfig(leaders=1, acceptors=1, data_dir=tmp_path / "data")
-    with Cluster(config) as cluster:
-        cluster.submit("stored").result(TIMEOUT)
-    cluster = Cluster(config)
+    with new_cluster(config) as cluster:
+        cluster.submit("stored").result(WAIT_TIMEOUT)
+    cluster = new_cluster(config)
     subscription = cluster.subscribe(from_instance="now")
     future = cluster.submit("new")
     with cluster:
-        assert subscription.get(TIMEOUT) == (future.result(TIMEOUT).instance, "new")
+        reply = future.result(WAIT_TIMEOUT)
+        assert subscription.get(0) == (reply.instance, "new")
 
 
 def test_a_dropped_subscription_is_released_unless_it_has_a_callback() -> None:
-    with Cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
+    with new_cluster(ClusterConfig(leaders=1, acceptors=1)) as cluster:
         seen: list[object] = []
         cluster.subscribe(seen.append)
         dropped = weakref.ref(cluster.subscribe())
-        wait_for(lambda: dropped() is None)
-        reply = cluster.submit("x").result(TIMEOUT)
+        until(lambda: dropped() is None)
+        reply = cluster.submit("x").result(WAIT_TIMEOUT)
     assert seen == [(reply.instance, "x")]
 
 
 def test_from_instance_refuses_any_string_but_now() -> None:
-    with Cluster(ClusterConfig()) as cluster, pytest.raises(ValueError, match='number or "now"'):
+    with (
+        new_cluster(ClusterConfig()) as cluster,
+        pytest.raises(ValueError, match='number or "now"'),
+    ):
         cluster.subscribe(from_instance="later")

@@ -10,6 +10,8 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig
 from tests.runtime.driving import until
 
+pytestmark = pytest.mark.real_time
+
 WAIT_TIMEOUT = 60.0
 QUICK = {"election_timeout": 0.5, "heartbeat_every": 0.05}
 

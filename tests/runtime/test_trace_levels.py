@@ -24,7 +24,7 @@ from paxos_engine import (
 )
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.roles.machine import KeyValueStore, Outcome
-from tests.runtime.driving import WAIT_TIMEOUT, until
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
 from tests.runtime.fake_violations import choose_twice
 from tests.runtime.stack_machine import Stack
 
@@ -40,7 +40,7 @@ PROTOCOL = {
 def demo(level: TraceLevel, record: Path | None = None) -> tuple[Cluster, list[Entry]]:
     """Run commands on a lossy cluster while an acceptor fails and recovers."""
     config = ClusterConfig(trace_level=level, record=record, profile="lossy", **QUICK)
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         reader = cluster.trace.reader()
         cluster.fail("A1")
         cluster.faults.set_profile("jittery")
@@ -138,7 +138,7 @@ def test_recording_is_refused_at_level_counters(tmp_path: Path) -> None:
 
 
 def test_two_chosen_values_are_detected_at_level_protocol() -> None:
-    with Cluster(ClusterConfig(trace_level=TraceLevel.PROTOCOL, **QUICK)) as cluster:
+    with new_cluster(ClusterConfig(trace_level=TraceLevel.PROTOCOL, **QUICK)) as cluster:
         cluster.submit("x").result(WAIT_TIMEOUT)
         choose_twice(cluster)
         until(lambda: cluster.violation is not None)
@@ -163,7 +163,7 @@ class DivergingMachine(KeyValueStore):
 @pytest.mark.parametrize("level", [TraceLevel.EVERYTHING, TraceLevel.PROTOCOL])
 def test_diverging_state_machines_are_detected_at_every_checked_level(level: TraceLevel) -> None:
     config = ClusterConfig(trace_level=level, machine=DivergingMachine, **QUICK)
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         cluster.submit("x").result(WAIT_TIMEOUT)
         until(lambda: cluster.violation is not None)
     assert cluster.violation is not None
@@ -175,6 +175,6 @@ def test_cluster_restarts_from_disk_at_any_trace_level(tmp_path: Path) -> None:
         config = ClusterConfig(
             machine=Stack, data_dir=tmp_path / "data", trace_level=level, **QUICK
         )
-        with Cluster(config) as cluster:
+        with new_cluster(config) as cluster:
             assert cluster.submit(f"push {number}").result(WAIT_TIMEOUT).result == str(number)
         assert cluster.violation is None

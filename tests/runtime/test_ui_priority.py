@@ -8,20 +8,16 @@ import time
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.runner import Runner
 from paxos_engine.runtime.ui_priority import MAX_PAUSE, MIN_WORK_RATIO, UiPriority
-from tests.tui.clock import Clock
+from tests.virtual_time import VirtualTime
 
 WAIT_TIMEOUT = 60.0
 
 
 @pytest.fixture
-def clock() -> Clock:
-    return Clock()
-
-
-@pytest.fixture
-def priority(clock: Clock) -> UiPriority:
-    return UiPriority(clock)
+def priority(virtual_time: VirtualTime) -> UiPriority:
+    return UiPriority(virtual_time)
 
 
 def test_nodes_pause_until_the_ui_releases_priority(priority: UiPriority) -> None:
@@ -32,31 +28,36 @@ def test_nodes_pause_until_the_ui_releases_priority(priority: UiPriority) -> Non
     assert priority.remaining == 0
 
 
-def test_pause_expires_if_the_ui_hangs(priority: UiPriority, clock: Clock) -> None:
+def test_pause_expires_if_the_ui_hangs(priority: UiPriority, virtual_time: VirtualTime) -> None:
     priority.take()
-    clock.now += MAX_PAUSE
+    virtual_time.now += MAX_PAUSE
     assert priority.remaining == 0
     priority.take()
     assert priority.remaining == 0, "they have not worked yet"
-    clock.now += MAX_PAUSE * MIN_WORK_RATIO * 1.01
+    virtual_time.now += MAX_PAUSE * MIN_WORK_RATIO * 1.01
     priority.take()
     assert priority.remaining > 0
 
 
-def test_nodes_get_a_minimum_run_time_between_pauses(priority: UiPriority, clock: Clock) -> None:
+def test_nodes_get_a_minimum_run_time_between_pauses(
+    priority: UiPriority, virtual_time: VirtualTime
+) -> None:
     priority.take()
-    clock.now += 0.03
+    virtual_time.now += 0.03
     priority.leave()
-    clock.now += 0.03 * MIN_WORK_RATIO / 2
+    virtual_time.now += 0.03 * MIN_WORK_RATIO / 2
     priority.take()
     assert priority.remaining == 0
-    clock.now += 0.03 * MIN_WORK_RATIO
+    virtual_time.now += 0.03 * MIN_WORK_RATIO
     priority.take()
     assert priority.remaining > 0
 
 
+@pytest.mark.real_time
 def test_a_paused_thread_resumes_when_released() -> None:
-    priority = UiPriority(lambda: 1.0)  # time stands still: nothing else ends this rest early
+    runner = Runner()
+    runner.clock = lambda: 1.0  # time stands still: nothing else ends this rest early
+    priority = UiPriority(runner)
     paused = threading.Thread(target=lambda: [priority.wait() for _ in range(1_000)])
     priority.take()
     paused.start()
@@ -66,6 +67,7 @@ def test_a_paused_thread_resumes_when_released() -> None:
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])
+@pytest.mark.real_time
 def test_ui_that_never_releases_priority_does_not_stall_the_cluster(threads: str) -> None:
     with Cluster(ClusterConfig(acceptors=3, threads=threads)) as cluster:  # type: ignore[arg-type]
         answers = [cluster.submit(f"command {number}") for number in range(20)]

@@ -9,7 +9,7 @@ import pytest
 from paxos_engine import Cluster, ClusterConfig, ClusterView, read_trace
 from paxos_engine.trace.recording import instance_index
 from paxos_engine.trace.view import matrix
-from tests.runtime.driving import submit_all, until
+from tests.runtime.driving import new_cluster, submit_all, until
 
 
 @pytest.fixture
@@ -20,7 +20,7 @@ def short_memory(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def played(path: Path, count: int) -> tuple[Cluster, ClusterView]:
     """Run a recorded cluster through `count` commands; return it, stopped, and what a view saw."""
-    cluster = Cluster(ClusterConfig(record=path))
+    cluster = new_cluster(ClusterConfig(record=path))
     reader, view = cluster.trace.reader(), cluster.new_view()
     with cluster:
         submit_all(cluster, [f"v{n}" for n in range(count)])

@@ -25,6 +25,7 @@ main()
 """
 
 
+@pytest.mark.real_time
 def test_the_console_shows_a_failure_and_prints_its_traceback_at_the_end() -> None:
     with Terminal([sys.executable, "-c", BROKEN_CONSOLE], size=(160, 36)) as terminal:
         terminal.expect(" is primary.")
@@ -36,6 +37,7 @@ def test_the_console_shows_a_failure_and_prints_its_traceback_at_the_end() -> No
         assert b"Traceback" in terminal.raw
 
 
+@pytest.mark.real_time
 def test_run_names_the_exception_that_broke_the_leaders(capsys: pytest.CaptureFixture[str]) -> None:
     report = run_demo(small(machine=Sum), 3, [], WAIT_TIMEOUT)
     report.print(as_json=False, full=False)
@@ -45,6 +47,7 @@ def test_run_names_the_exception_that_broke_the_leaders(capsys: pytest.CaptureFi
     assert "self.total += int(value)" in printed.err
 
 
+@pytest.mark.real_time
 def test_a_run_whose_checker_failed_is_not_good(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(SafetyChecker, "observe", bug)
     report = run_demo(small(), 3, [], WAIT_TIMEOUT)
@@ -52,6 +55,7 @@ def test_a_run_whose_checker_failed_is_not_good(monkeypatch: pytest.MonkeyPatch)
     assert report.failures == ("the checker stopped: ValueError: a bug",)
 
 
+@pytest.mark.real_time
 def test_run_names_a_failed_seal_in_one_line(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
