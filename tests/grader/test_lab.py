@@ -20,10 +20,9 @@ from tests.grader.files import (
     line_with,
     loaded,
 )
-from tests.work_budget import one_in
 
 
-@pytest.mark.parametrize("edits", one_in(2, [SKIPS_PHASE_ONE, SHARES_NUMBERS]))
+@pytest.mark.parametrize("edits", [SKIPS_PHASE_ONE, SHARES_NUMBERS])
 def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> None:
     with loaded(tmp_path, edits):
         lab = Lab.single(USER_CODE)
@@ -34,7 +33,6 @@ def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> 
         assert first_broken_rule(lab) is not None
 
 
-@pytest.mark.soak
 def test_break_it_finds_two_values_in_the_users_code(tmp_path: Path) -> None:
     with loaded(tmp_path, REPEATED_PROMISE):
         *_, result = break_it(Lab.single(USER_CODE))

@@ -23,7 +23,6 @@ from paxos_engine.grader.source import MAX_FILE_BYTES, read_source
 from paxos_engine.grader.stages import STAGES, grade
 from paxos_engine.grader.steps import CodeError
 from tests.grader.files import FIRST_LINE, TIMEOUT_BODY, line_with, loaded, write
-from tests.work_budget import one_in
 
 PRELUDE = f"import os, random, sys, time\nSEEN, count = [], 0\n{FIRST_LINE}"
 
@@ -60,7 +59,7 @@ def _in_timeout(statement: str) -> Edits:
     return {FIRST_LINE: PRELUDE, TIMEOUT_BODY: f"{statement}  # here\n        {TIMEOUT_BODY}"}
 
 
-@pytest.mark.parametrize("statement", one_in(3, STATEMENTS))
+@pytest.mark.parametrize("statement", STATEMENTS)
 def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
     with loaded(tmp_path, _in_timeout(statement)) as program:
         line, text = _failure(program)
@@ -93,16 +92,13 @@ def test_a_mistaken_interface_gets_advice(mistake: Callable[..., Any], advice: s
     assert "node.value" not in text
 
 
-@pytest.mark.parametrize(
-    "statement", one_in(2, ["time.sleep(999 * self.round)", "9 ** 9 ** 9 ** 9"])
-)
+@pytest.mark.parametrize("statement", ["time.sleep(999 * self.round)", "9 ** 9 ** 9 ** 9"])
 def test_a_call_that_does_not_return_ends_the_child(tmp_path: Path, statement: str) -> None:
     with loaded(tmp_path, _in_timeout(statement), max_seconds=1) as program:
         assert _failure(program) == (line_with(program.path, "# here"), "no return after 1 seconds")
         assert program.fatal is not None
 
 
-@pytest.mark.soak
 def test_a_loop_that_catches_the_stop_ends_the_child(tmp_path: Path) -> None:
     loop = (
         "while True:\n            try:\n                while True: pass\n            except: pass"
@@ -121,22 +117,19 @@ def test_the_first_init_fails_without_a_story(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     ("edits", "reason"),
-    one_in(
-        3,
-        [
-            ({FIRST_LINE: "def ("}, "line 3: SyntaxError"),
-            ({FIRST_LINE: "import no_such_module"}, "line 3: ModuleNotFoundError"),
-            ({"class Acceptor": "class acceptor"}, "there is no class Acceptor"),
-            (
-                {"def on_accepted": "def accepted"},
-                r"no method on_accepted\(self, acceptor, number\)",
-            ),
-            ({"on_prepare(self, number)": "on_prepare(self)"}, "line 14: Acceptor.on_prepare has"),
-            ({"def on_timeout": "async def on_timeout"}, "must be a plain method"),
-            ({FIRST_LINE: "import os; os.abort()"}, "line 3: the code has ended its process"),
-            ({"        self.vote = value": "\tself.vote = value"}, "line 27: TabError"),
-        ],
-    ),
+    [
+        ({FIRST_LINE: "def ("}, "line 3: SyntaxError"),
+        ({FIRST_LINE: "import no_such_module"}, "line 3: ModuleNotFoundError"),
+        ({"class Acceptor": "class acceptor"}, "there is no class Acceptor"),
+        (
+            {"def on_accepted": "def accepted"},
+            r"no method on_accepted\(self, acceptor, number\)",
+        ),
+        ({"on_prepare(self, number)": "on_prepare(self)"}, "line 14: Acceptor.on_prepare has"),
+        ({"def on_timeout": "async def on_timeout"}, "must be a plain method"),
+        ({FIRST_LINE: "import os; os.abort()"}, "line 3: the code has ended its process"),
+        ({"        self.vote = value": "\tself.vote = value"}, "line 27: TabError"),
+    ],
 )
 def test_a_file_that_cannot_be_loaded_gets_one_line(
     tmp_path: Path, edits: Edits, reason: str
@@ -185,7 +178,7 @@ def test_any_bytes_give_text_or_a_refusal(tmp_path: Path) -> None:
         read_source(path)
 
 
-@pytest.mark.parametrize("how", one_in(3, [signal.SIGKILL, signal.SIGINT, signal.SIGTERM]))
+@pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGINT, signal.SIGTERM])
 def test_no_process_outlives_the_command(tmp_path: Path, how: signal.Signals) -> None:
     started = tmp_path / "started"
     hang = f"import subprocess; subprocess.Popen(['sleep', '99']); open({str(started)!r}, 'w')"
