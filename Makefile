@@ -7,7 +7,7 @@ ARGS ?=
 # One more worker than cores, because tests of real clusters spend time waiting.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
-.PHONY: run test pytest lint format soak bench model picture clean
+.PHONY: run test pytest lint format soak mutants bench model picture clean
 .DEFAULT_GOAL := run
 
 $(STAMP): pyproject.toml constraints.txt
@@ -37,6 +37,10 @@ format: $(STAMP)
 
 soak: $(STAMP)
 	$(BIN)/pytest -n $(JOBS) -m soak --timeout 3600 $(ARGS)
+
+mutants: $(STAMP)
+	PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.[mutants]'
+	PYTHONHASHSEED=0 $(BIN)/python -m tests.mutants $(ARGS)
 
 bench: $(STAMP)
 	PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.[bench]'
