@@ -1,10 +1,13 @@
-"""The package metadata declares only dependencies that are used."""
+"""The package metadata declares only dependencies that are used, in versions that work."""
 
 from __future__ import annotations
 
 import re
 import tomllib
+from importlib.metadata import version
 from pathlib import Path
+
+from packaging.requirements import Requirement
 
 ROOT = Path(__file__).parent.parent
 
@@ -18,3 +21,10 @@ def test_every_package_that_is_required_is_imported() -> None:
             imported |= {*re.findall(r"^ *(?:from|import) (\w+)", source, re.MULTILINE)}
     imported = {"pyzmq" if module == "zmq" else module for module in imported}
     assert {re.split(r"[^\w-]", each)[0] for each in project["dependencies"]} <= imported
+
+
+def test_an_install_without_the_constraints_gets_no_untested_textual_or_click() -> None:
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    allowed = {each.name: each.specifier for each in map(Requirement, project["dependencies"])}
+    assert allowed["textual"] == f"=={version('textual')}"
+    assert "9.0" not in allowed["click"]

@@ -18,7 +18,6 @@ from textual.widgets import Input
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
-from paxos_tui.console.compositor import repaint_now, use_occlusion
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
@@ -31,8 +30,10 @@ from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
-from paxos_tui.console.stylesheet import IncrementalStylesheet
-from paxos_tui.console.terminal import HangupSafeDriver
+from paxos_tui.console.textual_private.app import CrashReportingApp
+from paxos_tui.console.textual_private.compositor import repaint_now, use_occlusion
+from paxos_tui.console.textual_private.driver import HangupSafeDriver
+from paxos_tui.console.textual_private.stylesheet import IncrementalStylesheet
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
@@ -53,7 +54,7 @@ MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
 
 
-class PaxosApp(PaintingApp):
+class PaxosApp(PaintingApp, CrashReportingApp):
     """The console for a running cluster, a recording or a scenario.
 
     Args:
@@ -197,16 +198,9 @@ class PaxosApp(PaintingApp):
         """Return whether a signal or a hang-up has asked the console to exit."""
         return self.shutdown.is_requested
 
-    def fail(self, error: Exception) -> None:
-        """End the console because of a bug; safe to call from driver threads."""
-        self.call_later(self._handle_exception, error)
-
-    def _handle_exception(self, error: Exception) -> None:
-        """Exit after a bug. Textual would print a traceback of several screens."""
-        if self.shutdown.record_crash(error):
-            self.panic()
-        else:
-            super()._handle_exception(error)
+    def record_crash(self, error: Exception) -> bool:
+        """Report a bug, unless the console runs without a terminal, as in tests."""
+        return self.shutdown.record_crash(error)
 
     def _report_crash(self, error: Exception) -> str:
         return report_crash(error, self.viewer.labs)

@@ -9,9 +9,9 @@ from typing import Final, TypeVar
 from textual.app import App
 from textual.screen import Screen
 
-from paxos_tui.console.compositor import use_occlusion
 from paxos_tui.console.keyboard import Keyboard
 from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
+from paxos_tui.console.textual_private.compositor import use_occlusion
 from paxos_tui.picture.parts import Part
 
 T = TypeVar("T")

@@ -1,33 +1,19 @@
-"""Terminal handling that survives hang-ups, signals and job control.
-
-Textual's driver reads and writes on its own threads. If the terminal closes, the writer's queue
-would fill up, or the reader would spin on end of file.
-"""
+"""Questions to the terminal, and a forced exit that restores its modes."""
 
 from __future__ import annotations
 
-import codecs
 import contextlib
 import os
 import queue
 import re
 import select
 import signal
-import sys
 import termios
 import threading
 import time
 import tty
 from collections.abc import Callable
-from io import TextIOWrapper
-from itertools import chain
-from typing import IO, Any, Final, Protocol, runtime_checkable
-
-from textual import events
-from textual._xterm_parser import XTermParser
-from textual.app import App
-from textual.drivers.linux_driver import LinuxDriver
-from textual.message import Message
+from typing import Any, Final
 
 from paxos_engine.roles.machine import error_text
 from paxos_tui.text import visible
@@ -40,216 +26,6 @@ REPORT_TIMEOUT: Final = 1.0
 
 HUNG_UP: Final = 128 + signal.SIGHUP
 """The exit code when the terminal is gone, with or without a signal."""
-
-DEFAULT_SIZE: Final = (80, 24)
-"""Columns and rows of a terminal that reports no size, such as a serial line."""
-
-KITTY_KEYBOARD_SWITCH: Final = re.compile(r"\x1b\[[<>]\d*u")
-"""Textual's requests to enter and leave kitty's keyboard protocol, which are not sent.
-
-Under that protocol, Textual misreads the keypad, and Ctrl-C with a layout that is not Latin.
-"""
-
-
-class TerminalOutput:
-    """A file wrapper that discards output after the first write error.
-
-    Args:
-        file: the terminal.
-        on_hangup: called once, when a write fails.
-    """
-
-    def __init__(self, file: IO[str], on_hangup: Callable[[], None]) -> None:
-        self._file = file
-        self._on_hangup = on_hangup
-        self._dead = False
-
-    def write(self, text: str) -> None:
-        """Write `text`, unless the terminal has hung up."""
-        if not self._dead:
-            try:
-                self._file.write(text)
-            except OSError:
-                self._give_up()
-
-    def flush(self) -> None:
-        """Flush, unless the terminal has hung up."""
-        if not self._dead:
-            try:
-                self._file.flush()
-            except OSError:
-                self._give_up()
-
-    def fileno(self) -> int:
-        """Return the descriptor."""
-        return self._file.fileno()
-
-    def _give_up(self) -> None:
-        self._dead = True
-        # Otherwise flushing the buffers at process exit would fail again and print an error.
-        with contextlib.suppress(OSError), open(os.devnull, "w", encoding="ascii") as devnull:
-            os.dup2(devnull.fileno(), self._file.fileno())
-        self._on_hangup()
-
-
-@runtime_checkable
-class DriverHost(Protocol):
-    """The application's interface for the terminal driver, whose threads call these methods."""
-
-    def is_exit_requested(self) -> bool:
-        """Return whether a signal or a hang-up has asked the console to exit."""
-
-    def request_exit(self, code: int) -> None:
-        """Request a clean exit."""
-
-    def fail(self, error: Exception) -> None:
-        """End the console because of a bug."""
-
-    def acquire_ui_priority(self) -> None:
-        """Pause the node threads until the next repaint is complete."""
-
-
-class HangupSafeDriver(LinuxDriver):
-    """A Textual driver that makes the app exit when the terminal hangs up."""
-
-    def __init__(self, app: App[Any], **options: Any) -> None:
-        super().__init__(app, **options)
-        assert isinstance(app, DriverHost)
-        self._host: DriverHost = app
-        assert isinstance(sys.__stderr__, TextIOWrapper)
-        # Write UTF-8, as the input side reads it: terminals use it even under a legacy locale.
-        sys.__stderr__.reconfigure(encoding="utf-8", errors="backslashreplace")
-        self._file = TerminalOutput(sys.__stderr__, self._handle_hangup)  # type: ignore[assignment]
-        self._size = self._size or self._get_terminal_size()  # or Textual would ask Rich
-        self._has_terminal = False
-
-    def _get_terminal_size(self) -> tuple[int, int]:
-        """Measure the terminal that we draw on; Textual measures standard output."""
-        try:
-            columns, rows = os.get_terminal_size(self._file.fileno())  # type: ignore[union-attr]
-        except OSError:
-            columns = rows = 0
-        return (
-            _size_from_environment("COLUMNS") or columns or DEFAULT_SIZE[0],
-            _size_from_environment("LINES") or rows or DEFAULT_SIZE[1],
-        )
-
-    def start_application_mode(self) -> None:
-        """Take the terminal once we are in the foreground, unless we are killed before that."""
-        while is_background(self.fileno):
-            time.sleep(0.2)  # `kill %1` sends SIGTERM with SIGCONT, and any thread may receive it
-            if self._host.is_exit_requested():
-                return
-            if is_background(self.fileno):
-                os.kill(0, signal.SIGTTOU)
-        self._has_terminal = True
-        super().start_application_mode()  # type: ignore[no-untyped-call]
-
-    def stop_application_mode(self) -> None:
-        """Give the terminal back, if we have it."""
-        if not self._has_terminal:
-            return
-        if is_background(self.fileno):
-            self.attrs_before = None  # after a SIGSTOP the shell has set its own modes
-        super().stop_application_mode()
-        self._has_terminal = False
-
-    def disable_input(self) -> None:
-        """Stop reading keys. Textual also flushes the input, which stops a background job."""
-        if self._has_terminal:
-            previous = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
-            super().disable_input()
-            signal.signal(signal.SIGTTOU, previous)
-
-    def write(self, data: str) -> None:
-        """Write to the terminal, unless the shell has it."""
-        if self._has_terminal and not KITTY_KEYBOARD_SWITCH.fullmatch(data):
-            super().write(data)
-
-    def send_message(self, message: Message) -> None:
-        """Give the UI priority over the node threads as soon as a key is read."""
-        if isinstance(message, events.Key):
-            self._host.acquire_ui_priority()
-        super().send_message(message)
-
-    def _run_input_thread(self) -> None:
-        """Report a bug in the reader like any other. Textual would exit with code 0."""
-        try:
-            self.run_input_thread()
-        except Exception as error:
-            self._host.fail(error)
-
-    def run_input_thread(self) -> None:
-        """Read keys. Unlike Textual's loop, this survives bad UTF-8 and bad escape sequences."""
-        parser = XTermParser(self._debug)
-        decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
-        while not self.exit_event.is_set():
-            try:
-                text = decoder.decode(self._read_input())
-            except (OSError, EOFError):
-                self._handle_hangup()
-                return
-            try:
-                for message in chain(parser.feed(text) if text else (), parser.tick()):
-                    self.process_message(message)
-            except (ValueError, ArithmeticError):  # such as a key code beyond Unicode
-                parser = XTermParser(self._debug)
-
-    def _read_input(self) -> bytes:
-        """Return what is typed within a moment, or raise EOFError if the terminal has closed."""
-        if not select.select([self.fileno], [], [], 0.1)[0] or is_background(self.fileno):
-            return b""
-        data = os.read(self.fileno, 4096)
-        if not data and is_hung_up(self.fileno):
-            raise EOFError
-        return data
-
-    def _sigtstp_application(self, *_: object) -> None:
-        """Handle SIGTSTP by scheduling the suspend on the event loop.
-
-        The signal may interrupt the loop while it holds the output lock, so stopping the writer
-        here could deadlock.
-        """
-        self._loop.call_soon_threadsafe(self._suspend_job)
-
-    def _suspend_job(self) -> None:
-        """Restore the terminal and stop the process group until SIGCONT.
-
-        The signal goes to the whole job, which may include `make run`. Without a job control shell
-        it has no effect, and the console resumes immediately.
-        """
-        self.suspend_application_mode()
-        self._must_signal_resume = True
-        handlers = {
-            number: signal.signal(number, signal.SIG_DFL)
-            for number in (signal.SIGTSTP, signal.SIGCONT)
-        }
-        os.kill(0, signal.SIGTSTP)
-        for number, handler in handlers.items():
-            signal.signal(number, handler)
-        self._resume_job()
-
-    def _sigcont_application(self, *_: object) -> None:
-        """Handle SIGCONT by scheduling the resume on the event loop, to avoid a deadlock."""
-        self._loop.call_soon_threadsafe(self._resume_job)
-
-    def _resume_job(self) -> None:
-        """Re-enter application mode, restoring the terminal modes and the I/O threads."""
-        if is_hung_up(self.fileno):
-            return  # SIGCONT comes with a hang-up too
-        # SIGSTOP allows no cleanup, so stop the old threads before starting new ones.
-        if self._has_terminal:
-            self.suspend_application_mode()
-        super()._sigcont_application()
-        self._app.refresh(layout=True)  # the terminal's contents are lost
-
-    def _handle_hangup(self) -> None:
-        self._host.request_exit(HUNG_UP)
-
-
-def _size_from_environment(name: str) -> int:
-    value = os.environ.get(name, "")
-    return int(value) if value.isdecimal() else 0
 
 
 def is_background(descriptor: int) -> bool:

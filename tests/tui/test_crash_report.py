@@ -21,7 +21,7 @@ BROKEN_CONSOLE = """
 import sys
 from paxos_tui.__main__ import main
 from paxos_tui.console.handlers.display import DisplayHandler
-from paxos_tui.console.terminal import HangupSafeDriver
+from paxos_tui.console.textual_private.driver import HangupSafeDriver
 
 send = HangupSafeDriver.send_message
 HangupSafeDriver.send_message = lambda self, message: (

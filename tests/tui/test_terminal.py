@@ -18,7 +18,7 @@ import pytest
 from textual import events
 from textual.drivers.linux_driver import LinuxDriver
 
-from paxos_tui.console.terminal import HangupSafeDriver
+from paxos_tui.console.textual_private.driver import HangupSafeDriver
 from tests.tui.command import PROGRAM
 from tests.tui.terminals import Terminal
 from tests.work_budget import one_in

@@ -12,7 +12,7 @@ from textual.message import Message
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
-from paxos_tui.console.screens.resizing import UsesLatestSize
+from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import Quoting
 

@@ -15,7 +15,7 @@ from textual.widgets import Input, Static
 
 from paxos_engine import ClusterView, Explanation
 from paxos_tui.console.screens.footer_actions import footer_actions
-from paxos_tui.console.screens.resizing import UsesLatestSize
+from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.widgets.activity_strip import ActivityStrip
 from paxos_tui.console.widgets.choice_pane import ChoicePane
 from paxos_tui.console.widgets.client_pane import ClientPane

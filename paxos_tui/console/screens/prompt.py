@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, ClassVar, TypeVar
 
-from rich.cells import cell_len
-from rich.text import Text
 from textual import events
 from textual.app import ComposeResult
 from textual.await_complete import AwaitComplete
@@ -17,8 +15,8 @@ from textual.screen import ModalScreen
 from textual.widgets import Input
 
 from paxos_tui.console.screens.closing import ClosesOnce
+from paxos_tui.console.textual_private.widgets import EscapesControlCharacters
 from paxos_tui.console.widgets.quoting import Field, QuotedText
-from paxos_tui.text import display_character
 
 Answer = TypeVar("Answer")
 
@@ -26,28 +24,18 @@ REFRESH_SECONDS = 0.2
 """Interval at which a confirmation dialog recomputes its text."""
 
 
-class ValueInput(Field):
+class ValueInput(EscapesControlCharacters, Field):
     """An input that keeps all pasted characters and displays control characters safely."""
 
-    @property
-    def _value(self) -> Text:
-        return Text(
-            "".join(map(display_character, self.value)), no_wrap=True, overflow="ignore", end=""
-        )
-
-    def _position_to_cell(self, position: int) -> int:
-        return cell_len("".join(map(display_character, self.value[:position])))
-
-    async def _on_key(self, event: events.Key) -> None:
+    async def on_key(self, event: events.Key) -> None:
+        """Submit on Enter directly: a binding would run after keys that were pressed later."""
         if event.key == "enter":
-            # Submit directly: a binding would run after keys that were pressed later.
             event.stop()
             event.prevent_default()
             await self.action_submit()
-        else:
-            await super()._on_key(event)
 
-    def _on_paste(self, event: events.Paste) -> None:
+    def on_paste(self, event: events.Paste) -> None:
+        """Insert all of the text, of which Textual would keep only the first line."""
         event.stop()
         event.prevent_default()
         if self.selection.is_empty:

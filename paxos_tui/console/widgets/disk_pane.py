@@ -37,7 +37,7 @@ class DiskPane(LineTable):
             column(node.disk or "-", 6),
             _pending(node),
             column(str(node.synced), 7),
-            column("-" if node.disk == "memory" else _size(node.disk_bytes), 8),
+            column("-" if node.disk == "memory" else _size_text(node.disk_bytes), 8),
         ]
         if width < NARROW:
             del parts[1]
@@ -46,7 +46,7 @@ class DiskPane(LineTable):
         return parts
 
 
-def _size(count: int) -> str:
+def _size_text(count: int) -> str:
     """Return a number of bytes in at most eight characters."""
     if count < 100_000:
         return f"{count:,}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any, Final, NamedTuple
 
 from rich.cells import cell_len
@@ -13,7 +13,8 @@ from textual.filter import LineFilter
 from textual.geometry import Region, Size
 from textual.strip import Strip
 
-from paxos_tui.console.compositor import repaint_soon
+from paxos_tui.console.textual_private.compositor import repaint_soon
+from paxos_tui.console.textual_private.widgets import CachingWidget
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.picture.parts import Part
 
@@ -93,7 +94,7 @@ class _StripRenderer:
         return Strip(segments, self.full_width)
 
 
-class Drawn(Painter):
+class Drawn(Painter, CachingWidget):
     """The base of frequently updated widgets: comparing a line is cheaper than painting it.
 
     A line is rendered once, and reused when it scrolls. That saves most in a widget without
@@ -148,7 +149,7 @@ class Drawn(Painter):
         self._strip_renderer = None
         super().notify_style_update()
 
-    def _set_dirty(self, *regions: Region) -> None:
+    def forget_regions(self, regions: Sequence[Region]) -> None:
         """Forget the content of `regions`, or without any, all content and the styles."""
         for region in regions:
             for y in region.line_range:
@@ -156,7 +157,6 @@ class Drawn(Painter):
         if not regions:
             self._drawn.clear()
             self._is_look_stale = True
-        super()._set_dirty(*regions)
 
     def _set_drawn_width(self, width: int) -> None:
         if width != self._drawn_width:

@@ -13,6 +13,7 @@ from textual.reactive import reactive
 from textual.scroll_view import ScrollView
 
 from paxos_engine import ClusterView
+from paxos_tui.console.textual_private.widgets import set_virtual_size
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped
 from paxos_tui.text import fit
@@ -141,15 +142,9 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         if self.CHRONOLOGICAL and not self.follow and grown > 0:
             self.cursor += grown  # keep the cursor on the same item
         self.cursor = max(0, min(self.cursor, count - 1))
-        self._update_virtual_size(Size(self.scrollable_content_region.width, count + 1))
+        set_virtual_size(self, Size(self.scrollable_content_region.width, count + 1))
         if self.follow:
             self._show_cursor()
-
-    def _update_virtual_size(self, size: Size) -> None:
-        """Update the virtual size and the scroll bar without triggering a layout."""
-        if size != self.virtual_size:
-            self.set_reactive(LineTable.virtual_size, size)
-            self._scroll_update(size)
 
     # --- moving --------------------------------------------------------------------------
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, cast
 
-from textual._compositor import Compositor
+from textual._compositor import Compositor  # the class has no public name
 from textual.geometry import Region
 from textual.screen import Screen
 from textual.strip import Strip
@@ -22,7 +22,10 @@ class OcclusionCompositor(Compositor):
     def _render_chops(
         self, crop: Region, is_rendered_line: Callable[[int], bool]
     ) -> Sequence[Mapping[int, Strip]]:
-        """Return the pieces of each line by their left edge; those not rendered are None."""
+        """Return the pieces of each line by their left edge; those not rendered are None.
+
+        Every update comes through here, and no public method decides what is rendered.
+        """
         cuts = self.cuts
         chops: list[dict[int, Strip | None]] = [dict.fromkeys(line[:-1]) for line in cuts]
         wanted = {  # the left edges of the pieces that are still to be rendered
@@ -60,17 +63,17 @@ class OcclusionCompositor(Compositor):
 
 def use_occlusion(screen: Screen[Any]) -> None:
     """Give a screen that is not shown yet an `OcclusionCompositor`."""
-    screen._compositor = OcclusionCompositor()  # noqa: SLF001 - Textual offers no hook
+    screen._compositor = OcclusionCompositor()  # a screen takes no compositor as an argument
 
 
 def repaint_soon(widget: Widget, *regions: Region) -> None:
     """Like `widget.refresh(*regions)`, but without the detour through its message queue."""
-    widget._set_dirty(*regions)  # noqa: SLF001
+    widget._set_dirty(*regions)  # what `refresh` does first
     screen = widget.screen
-    screen._dirty_widgets.add(widget)  # noqa: SLF001
+    screen._dirty_widgets.add(widget)  # what the screen does when the widget's message arrives
     screen.check_idle()
 
 
 def repaint_now(screen: Screen[Any]) -> None:
     """Send the changed lines to the terminal, without waiting for Textual's timer."""
-    screen._on_timer_update()  # noqa: SLF001
+    screen._on_timer_update()  # what that timer calls

@@ -49,18 +49,20 @@ class IncrementalStylesheet(Stylesheet):
         if node.parent in self._restyled:
             self._restyled.add(node)
             node.notify_style_update()  # it inherits colours
-        self._process_component_classes(node)
+        self._process_component_classes(node)  # the part of `apply` that must not be skipped
 
     def _matches(self, node: DOMNode) -> Matches:
         rules_map = self.rules_map
         if rules_map is not self._cached_for:  # the theme has changed, or rules were added
             self._cached_for = rules_map
             self._candidates.clear()
-        names = frozenset(rules_map.keys() & node._selector_names)  # noqa: SLF001
+        # The keys by which Textual's `apply` looks rules up; no public property has them all.
+        names = frozenset(rules_map.keys() & node._selector_names)
         rules = self._candidates.get(names)
         if rules is None:
             found = (rule for name in sorted(names) for rule in rules_map[name])
             rules = self._candidates[names] = [*dict.fromkeys(found)]
         path = node.css_path_nodes
         selectors = (each.selectors for rule in rules for each in rule.selector_set)
+        # The public `match` only says whether any selector matches, but each has its specificity.
         return rules, [_check_selectors(each, path) for each in selectors]

@@ -14,5 +14,6 @@ class UsesLatestSize:
     """
 
     def _screen_resized(self, size: Size) -> None:
+        """Ignore the event's size. A public handler could only run beside Textual's own."""
         assert isinstance(self, Screen)
-        Screen._screen_resized(self, self.app.size)  # noqa: SLF001 - the overridden method
+        Screen._screen_resized(self, self.app.size)
