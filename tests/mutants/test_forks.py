@@ -31,6 +31,6 @@ def test_a_failure_and_an_endless_loop_count_and_a_test_with_a_thread_does_not(
     tmp_path: Path,
 ) -> None:
     (tmp_path / "test_sample.py").write_text(TESTS)
-    command = [sys.executable, "-c", RUN, tmp_path]
+    command = [sys.executable, "-c", RUN, str(tmp_path)]
     output = subprocess.check_output(command, cwd=Path(__file__).parents[2], text=True)
     assert output.split() == ["None", "test_fails", "test_never_ends"]
