@@ -101,6 +101,7 @@ def _memory_table(scale: Scale, progress: Progress) -> Table:
     early, late = 9 * scale.commands, 18 * scale.commands
     table = Table(MEMORY, notes=[f"early: after {early:,} commands; late: after {late:,}"])
     table.notes.append("our one process and PySyncObj's leader also hold the benchmark itself")
+    table.notes.append("a total counts shared pages once for each process")
     for name, deploy in _systems(OUTSTANDING).items():
         if name != BATCHING:
             progress(f"memory of {name}")

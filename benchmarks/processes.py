@@ -14,6 +14,8 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
+import psutil  # type: ignore[import-untyped]
+
 from benchmarks import ours
 from benchmarks.deployed import Deployed, takeover_figures
 from paxos_engine import relax_collector
@@ -35,7 +37,8 @@ def deploy(options: Options) -> Iterator[Deployed]:
         kinds = {"leader": spec.leaders, "acceptor": spec.acceptors, "client": spec.clients}
         pids = {kind: [by_name[name] for name in names] for kind, names in kinds.items()}
         submit = ours.submitter(connection, ours.value_of(16))
-        yield Deployed(submit, {**pids, "supervisor": [supervisor]})
+        servers = [child.pid for child in psutil.Process(supervisor).children()]
+        yield Deployed(submit, {**pids, "supervisor": [supervisor], "fork server": servers})
 
 
 def takeover() -> dict[str, float]:

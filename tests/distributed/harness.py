@@ -33,6 +33,8 @@ def wait_for(condition: Callable[[], T]) -> T:
 class LocalCluster:
     """Runs `paxos-tui up`. The options are for `plan_cluster`, unless the cluster exists."""
 
+    program = (sys.executable, "-m", "paxos_tui")
+
     def __init__(self, directory: Path, **options: Any) -> None:
         self.directory = directory
         if not (directory / CLUSTER_FILE).exists():
@@ -58,7 +60,7 @@ class LocalCluster:
         new = [] if (self.directory / "data").exists() else ["--new"]
         with self.log_file.open("a") as log:
             self.process = subprocess.Popen(
-                [sys.executable, "-m", "paxos_tui", "up", self.directory, *names, *new],
+                [*self.program, "up", self.directory, *names, *new],
                 stdout=subprocess.PIPE,
                 stderr=log,
                 text=True,

@@ -73,7 +73,7 @@ class Site:
     def power_off(self, host: Host) -> None:
         """Kill a host's supervisor, and wait until its nodes have died with it."""
         supervisor = self.supervisors[host]
-        nodes = psutil.Process(supervisor.pid).children()
+        nodes = psutil.Process(supervisor.pid).children(recursive=True)
         supervisor.kill()
         supervisor.wait()
         wait_for(lambda: all(map(has_ended, nodes)))

@@ -38,6 +38,7 @@ from paxos_engine.distributed.transport import MAX_MESSAGE_BYTES
 from paxos_engine.roles.sessions import SESSION_TTL
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+from tests.distributed.inspection import has_ended
 
 MACHINE = """
 class Notebook:
@@ -75,7 +76,7 @@ def test_a_cluster_from_its_first_start_to_sigterm(
         check_status_notices_silence_at_once(cluster)
         nodes = psutil.Process(cluster.process.pid).children(recursive=True)
         assert cluster.stop() == 0
-        assert not any(map(is_alive, nodes))
+        assert all(map(has_ended, nodes))
         assert "Traceback" not in cluster.log_file.read_text()
 
 
@@ -98,10 +99,10 @@ def test_an_own_machine_survives_a_killed_supervisor(tmp_path: Path) -> None:
             program.submit(page).result(TIMEOUT)
         check_a_large_snapshot_reaches_a_subscriber(cluster, pages)
         nodes = psutil.Process(cluster.process.pid).children(recursive=True)
-        nodes[0].suspend()  # even a node that cannot react must end
+        nodes[-1].suspend()  # even a node that cannot react must end
         cluster.process.kill()
         cluster.stop()
-        wait_for(lambda: not any(map(is_alive, nodes)))
+        wait_for(lambda: all(map(has_ended, nodes)))
 
         cluster.start()
         assert program.submit("!").result(TIMEOUT).result == "480001 !"
@@ -143,13 +144,6 @@ def test_an_idle_client_node_outlasts_its_session(tmp_path: Path) -> None:
         assert results == [str(SESSION_TTL + 3)]
 
 
-def is_alive(process: psutil.Process) -> bool:
-    try:
-        return process.status() != psutil.STATUS_ZOMBIE
-    except psutil.NoSuchProcess:
-        return False
-
-
 def check_submit_and_status(cluster: LocalCluster) -> None:
     assert run("submit", cluster.directory, "SET", "colour", "blue").output == "ok\n"
     reply = json.loads(run("submit", cluster.directory, "get colour", "--json").output)
@@ -158,7 +152,8 @@ def check_submit_and_status(cluster: LocalCluster) -> None:
     status = run("status", cluster.directory, "--json", "--timeout", TIMEOUT)
     assert status.exit_code == 0
     pids = {node["pid"] for node in json.loads(status.output)["nodes"]}
-    assert pids == {child.pid for child in psutil.Process(cluster.process.pid).children()}
+    (fork_server,) = psutil.Process(cluster.process.pid).children()
+    assert pids == {child.pid for child in fork_server.children()}
     assert len(pids) == len(cluster.spec.nodes)
 
 
@@ -189,7 +184,7 @@ def check_every_socket_needs_the_key_and_bounds_messages(cluster: LocalCluster) 
     supervisor, spec = psutil.Process(cluster.process.pid), cluster.spec
     listening = [
         Address(*connection.laddr)
-        for process in (supervisor, *supervisor.children())
+        for process in (supervisor, *supervisor.children(recursive=True))
         for connection in process.net_connections()
         if not connection.raddr and connection.status in (psutil.CONN_LISTEN, psutil.CONN_NONE)
     ]

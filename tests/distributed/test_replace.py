@@ -26,6 +26,7 @@ from paxos_engine.distributed.spec import ClusterSpec, Options, load_spec
 from paxos_engine.distributed.status import StatusPoller, assess, new_disk_note, node_note
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import Child
+from paxos_engine.distributed.supervisor.launcher import Launcher
 from paxos_engine.distributed.supervisor.replace import replace_disks
 from paxos_engine.roles.effects import CompactedRecord, Record
 from paxos_engine.roles.messages import Heartbeat
@@ -375,7 +376,7 @@ def test_status_names_a_successor_where_no_disk_can_be_admitted(
     spec: ClusterSpec, other: str, is_dead_end: bool
 ) -> None:
     remove("state")(spec)
-    child = Child(spec, load_key(spec.directory), NodeStore(spec, "A1"), False)
+    child = Child(spec, load_key(spec.directory), NodeStore(spec, "A1"), False, Launcher())
     child.start()
     nodes = {name: NodeStatus(name, "up", joining=name == other) for name in spec.nodes}
     nodes["A1"] = child.status_with_disks()
@@ -391,7 +392,7 @@ def test_a_broken_node_starts_again_once_its_disk_is_back(
     monkeypatch.setattr("paxos_engine.distributed.supervisor.child.DISK_CHECK_SECONDS", 0.0)
     with NodeStore(spec, "A1") as store:
         monkeypatch.setattr(Child, "_spawn", lambda self: store.open_disk())
-        child = Child(spec, load_key(spec.directory), store, False)
+        child = Child(spec, load_key(spec.directory), store, False, Launcher())
         away = spec.data_dir("A1").rename(tmp_path / "away")
         child.start()
         assert child.status.reason.endswith(f"): put it back, or run {store.replace_command}")

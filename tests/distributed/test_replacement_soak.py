@@ -169,7 +169,7 @@ class Operator:
         self.counts["kills of the primary"] += status.leading
 
     def _power_off(self, machine: Machine) -> None:
-        nodes = psutil.Process(machine.process.pid).children()
+        nodes = psutil.Process(machine.process.pid).children(recursive=True)
         machine.process.kill()
         machine.stop()
         wait_for(lambda: all(map(has_ended, nodes)))

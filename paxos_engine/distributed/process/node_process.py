@@ -1,9 +1,8 @@
-"""The program of a node process. Only a supervisor starts it, and it ends with that supervisor."""
+"""The program of a node process. Only a supervisor starts it, through its fork server."""
 
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import logging
 import math
 import os
@@ -70,7 +69,6 @@ REPORT_SECONDS: Final = 0.1
 
 _ID_BITS: Final = 48
 _ID_BITS_PER_INCARNATION: Final = 36
-_PR_SET_PDEATHSIG: Final = 1
 
 
 class Launch(msgspec.Struct):
@@ -313,9 +311,6 @@ def _describe(error: BaseException) -> str:
 
 def main(name: str, descriptor: int) -> int:
     """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
-    if sys.platform == "linux":
-        # A node that is stuck in the user's code would never notice that its channel has closed.
-        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     os.set_inheritable(descriptor, False)
     log_to_stderr()
     relax_collector()

@@ -7,8 +7,6 @@ import logging
 import math
 import os
 import signal
-import subprocess
-import sys
 import time
 from multiprocessing.connection import Connection, Pipe
 from pathlib import Path
@@ -31,6 +29,7 @@ from paxos_engine.distributed.node_store import MISSING_DISK, NodeStore
 from paxos_engine.distributed.process import node_process
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.storage.disk import StorageError
 
@@ -55,13 +54,19 @@ class Child:
     """
 
     def __init__(
-        self, spec: ClusterSpec, key: ClusterKey, store: NodeStore, accept_damaged_tail: bool
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        store: NodeStore,
+        accept_damaged_tail: bool,
+        launcher: Launcher,
     ) -> None:
         self.name = store.name
         self.channel: Connection | None = None
         self._spec, self._key, self._store = spec, key, store
         self._accept_damaged_tail = accept_damaged_tail
-        self._process: subprocess.Popen[bytes] | None = None
+        self._launcher = launcher
+        self._process: LaunchedProcess | None = None
         self._report = NodeStatus(self.name, "starting")
         self._directory = bytes(spec.directory.resolve())
         self._incarnation = 0
@@ -196,16 +201,13 @@ class Child:
     def terminate(self) -> None:
         """Ask the process to seal its disk and exit."""
         if self._process is not None:
-            self._process.terminate()
+            self._process.send_signal(signal.SIGTERM)
             self._process.send_signal(signal.SIGCONT)
 
     def wait(self, timeout: float) -> None:
         """Wait for the process to end, kill it after `timeout` seconds, and leave it down."""
         if self._process is not None:
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                self._process.wait(timeout)
-            self._process.kill()
-            self._process.wait()
+            self._process.end(timeout)
             self._check_exit()
         self._restart_at = math.inf
 
@@ -233,12 +235,7 @@ class Child:
     def _spawn(self) -> None:
         self.channel, theirs = Pipe()
         with theirs:
-            self._process = subprocess.Popen(
-                [sys.executable, "-Pm", node_process.__name__, self.name, str(theirs.fileno())],
-                stdin=subprocess.DEVNULL,
-                pass_fds=[theirs.fileno()],
-                process_group=0,  # Ctrl-C is for the supervisor alone
-            )
+            self._process = self._launcher.launch(self.name, theirs.fileno())
         launch = node_process.Launch(
             os.fsencode(self._spec.directory),
             self._spec.to_toml(),

@@ -29,6 +29,7 @@ from paxos_engine.distributed.rpc import Caller, RpcServer
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import Child
+from paxos_engine.distributed.supervisor.launcher import Launcher
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.runtime.openfiles import allow_open_files
 from paxos_engine.storage.disk import InUse
@@ -102,10 +103,11 @@ class Supervisor:
             preflight.check_not_replaced(stores, peers)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
+            launcher = resources.enter_context(contextlib.closing(Launcher()))
             resources.callback(self._stop_children)
             for store in stores:
                 server = RpcServer(listeners, spec, store.name, "control", ControlRequest)
-                self._children[Child(spec, key, store, accept_damaged_tail)] = server
+                self._children[Child(spec, key, store, accept_damaged_tail, launcher)] = server
             if self._start_children():
                 on_ready()
                 self._watch_children()
