@@ -155,6 +155,10 @@ class ApplyOrderCheck(InvariantCheck):
                 return self._check_snapshot(entry, applied, state)
         return None
 
+    def applied_up_to(self, leader: str) -> int:
+        """Return the last instance that `leader` has applied since its latest start."""
+        return self._last_applied.get(leader, 0)
+
     def _check_order(self, entry: Entry, event: Applied) -> Violation | None:
         before = self._last_applied.get(entry.node, 0)
         if not event.more:

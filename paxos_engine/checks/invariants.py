@@ -12,7 +12,7 @@ from paxos_engine.checks.compaction import CompactionCheck
 from paxos_engine.checks.deliveries import DeliveryCheck
 from paxos_engine.checks.durability import WriteAheadCheck
 from paxos_engine.checks.history import ApplyOrderCheck, LearnerCheck, ReplyOnceCheck
-from paxos_engine.checks.new_disks import AdmissionCheck, ReplacedDiskCheck
+from paxos_engine.checks.new_disks import AdmissionCheck, AdmittedHistoryCheck, ReplacedDiskCheck
 from paxos_engine.checks.numbers import ProposalNumberCheck, UniqueProposalCheck
 from paxos_engine.checks.promises import PromiseCheck
 from paxos_engine.checks.proposals import ProposalValueCheck
@@ -42,6 +42,7 @@ INVARIANTS: Final[tuple[Invariant, ...]] = (
     *ReplyResultCheck.rules,
     *CompactionCheck.rules,
     *AdmissionCheck.rules,
+    *AdmittedHistoryCheck.rules,
     *ReplacedDiskCheck.rules,
 )
 """Every invariant that `SafetyChecker` checks."""
@@ -54,7 +55,7 @@ def all_checks(quorums: Quorums, agreement: AgreementChecker) -> tuple[Invariant
         quorums: the acceptors and both quorum sizes.
         agreement: the agreement checker, which other checks query.
     """
-    acceptors = AcceptorTracker()
+    acceptors, applied = AcceptorTracker(), ApplyOrderCheck()
     return (
         RestartCheck(acceptors),  # needs the state from before a restart
         acceptors,
@@ -69,11 +70,12 @@ def all_checks(quorums: Quorums, agreement: AgreementChecker) -> tuple[Invariant
         QuorumIntersectionCheck(),
         LearnerCheck(quorums, agreement, acceptors),
         ValidityCheck(agreement, acceptors),
-        ApplyOrderCheck(),
+        applied,
         ReplyOnceCheck(agreement),
         ReplyResultCheck(),
         CompactionCheck(),
         AdmissionCheck(quorums),
+        AdmittedHistoryCheck(applied),
         ReplacedDiskCheck(),
     )
 

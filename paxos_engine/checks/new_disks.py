@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Final, NamedTuple
 
 from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.history import ApplyOrderCheck
 from paxos_engine.roles.events import (
     AcceptedValue,
     Admitted,
@@ -29,6 +30,7 @@ from paxos_engine.trace.wording import counted
 
 SILENT: Final = "a new disk is silent until it is admitted"
 FRESH: Final = "an admission rests on fresh promises"
+WITH_HISTORY: Final = "a leader is admitted with the history"
 NOT_REPLACED: Final = "no proposal rests on a replaced disk"
 
 MESSAGES_KEPT: Final = 10_000
@@ -143,6 +145,35 @@ class AdmissionCheck(InvariantCheck):
         else:
             return None
         return Violation(FRESH, (disk.seq, *(each.seq for each in fresh), entry.seq), text)
+
+
+class AdmittedHistoryCheck(InvariantCheck):
+    """Checks that a leader's new disk has every instance up to the floor when it is admitted.
+
+    Args:
+        applied: knows how far each leader has got; must observe each entry before this check.
+    """
+
+    watches: ClassVar[WatchedTypes] = (Admitted,)
+    rules: ClassVar[tuple[Invariant, ...]] = (
+        Invariant(
+            WITH_HISTORY,
+            _SOURCE,
+            "A leader's new disk is admitted only once it holds every instance up to the floor,"
+            " so that another leader's disk may be replaced next.",
+        ),
+    )
+
+    def __init__(self, applied: ApplyOrderCheck) -> None:
+        self._applied = applied
+
+    def observe(self, entry: Entry) -> Violation | None:
+        """Check one trace entry, and return the violation that it reveals, if any."""
+        event, held = entry.event, self._applied.applied_up_to(entry.node)
+        if type(event) is not Admitted or not event.has_history or held >= event.floor:
+            return None
+        text = f"{entry.node} joins without #{held + 1}, but its floor is {event.floor}"
+        return Violation(WITH_HISTORY, (entry.seq,), text)
 
 
 class ReplacedDiskCheck(InvariantCheck):

@@ -10,6 +10,7 @@ import msgspec
 from paxos_engine.journal.codec import JournalError, version_error
 from paxos_engine.node.cycle import Publish, Transport
 from paxos_engine.roles.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.revision import CURRENT_REVISION, FIRST_REVISION
 from paxos_engine.trace.store.packed import Shared
 from paxos_engine.wire.codec import COALESCE_BYTES, Codec
 from paxos_engine.wire.sender import Sender
@@ -63,6 +64,8 @@ class RunConfig(Shared):
             1 <= n <= MAX_NODES for n in (protocol.leaders, protocol.acceptors, protocol.clients)
         ):
             raise JournalError(f"a cluster has 1 to {MAX_NODES} nodes of each kind")
+        if not FIRST_REVISION <= protocol.revision <= CURRENT_REVISION:
+            raise version_error(f"revision {protocol.revision} of the protocol")
         if parsed.wrong_rules != wrong_rules(rules):
             used = ", ".join(parsed.wrong_rules) or "the right rules"
             raise JournalError(f"it was played under {used}: give the rules that were played")
@@ -93,11 +96,13 @@ MAX_NODES: Final = 99
 
 _REQUIRED: Final = ("leaders", "acceptors", "clients")
 
+_OLDEST: Final = ProtocolConfig(revision=FIRST_REVISION)
+
 # A field that an older recording lacks gets its default, which must keep the old behaviour.
 _ProtocolForm: Final = msgspec.defstruct(
     "_ProtocolForm",
     [
-        (name, hint) if name in _REQUIRED else (name, hint, getattr(ProtocolConfig(), name))
+        (name, hint) if name in _REQUIRED else (name, hint, getattr(_OLDEST, name))
         for name, hint in get_type_hints(ProtocolConfig).items()
         if name != "rules"
     ],

@@ -57,6 +57,8 @@ class FaultRows:
         header = self._table.header
         if event.floor and header is not None and entry.node in header.acceptors:
             why += f", compacted up to #{event.floor}"
+        elif event.floor and event.has_history:
+            why += f", has the history up to #{event.floor}"
         self._table.add_event_row(entry, "is admitted", why=why)
 
     def on_promise_dropped(self, entry: ev.Entry, event: ev.PromiseDropped) -> None:

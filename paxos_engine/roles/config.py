@@ -24,6 +24,7 @@ from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.roles.recovery import RecoveryCheck
+from paxos_engine.roles.revision import CURRENT_REVISION
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +72,7 @@ class ProtocolConfig:
         phase2: the phase 2 quorum size; 0 for a majority.
         rules: the classes that implement the protocol.
         run: a suffix that makes client ids unique across runs on the same log; may be empty.
+        revision: the revision of the protocol; an earlier one only replays old recordings.
     """
 
     leaders: int = 2
@@ -91,6 +93,7 @@ class ProtocolConfig:
     phase2: int = 0
     rules: Rules = RIGHT
     run: str = ""
+    revision: int = CURRENT_REVISION
 
     @property
     def leader_names(self) -> tuple[str, ...]:
@@ -164,6 +167,7 @@ class ProtocolConfig:
             retain=self.retain,
             log=rules.log,
             phase_one=rules.phase_one,
+            revision=self.revision,
         )
         leader.snapshot_tracker.write_off(written_off)
         return leader

@@ -509,13 +509,18 @@ class NewDisk(Event, frozen=True):
 
 
 class Admitted(Event, frozen=True):
-    """A new disk counts from `number` on, after instance `floor`, once a `synced` covers `mark`."""
+    """A new disk counts from `number` on, after instance `floor`, once a `synced` covers `mark`.
+
+    `has_history` says that a leader has waited for the instances up to `floor`; in version 0.3.0
+    it did not.
+    """
 
     name: ClassVar[str] = "admitted"
     disk: int
     number: ProposalNumber
     floor: int
     mark: int
+    has_history: bool = False
 
 
 class PromiseDropped(Event, frozen=True):

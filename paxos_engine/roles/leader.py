@@ -56,9 +56,11 @@ from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.pre_vote import PreVotePoll
 from paxos_engine.roles.proposer import Proposals, send_proposal
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.quorum_probe import PhaseOneRequest, QuorumProbe
 from paxos_engine.roles.rejoin import Admissions
 from paxos_engine.roles.requests import RequestHandler
 from paxos_engine.roles.retransmit import retransmit_timers
+from paxos_engine.roles.revision import CURRENT_REVISION, HISTORY_FIRST
 from paxos_engine.roles.validation import refusal_reason
 from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber
 
@@ -89,6 +91,7 @@ class PaxosLeader(Role):
         retain: the number of uncompacted instances above which new commands are refused.
         log: the replicated log class; a wrong rule is a subclass of it.
         phase_one: the class that collects promises; a wrong rule is a subclass of it.
+        revision: the revision of the protocol; an earlier one only replays old recordings.
     """
 
     def __init__(
@@ -111,16 +114,15 @@ class PaxosLeader(Role):
         retain: int = 1_000_000,
         log: type[ReplicatedLog] = ReplicatedLog,
         phase_one: type[PhaseOne] = PhaseOne,
+        revision: int = CURRENT_REVISION,
     ) -> None:
         everyone = tuple(leaders)
         self.name = name
         self.peers = tuple(leader for leader in everyone if leader != name)
         self.quorums = quorums
         self.timing = timing
-        self._classic = classic
-        self._thrifty = thrifty
-        self._pipeline = pipeline
-        self._phase_one_class = phase_one
+        self._classic, self._thrifty, self._pipeline = classic, thrifty, pipeline
+        self._phase_one_class, self._revision = phase_one, revision
         self._rng = rng
 
         # Who leads. `number` only grows. It is ours while preparing or primary, and stale after.
@@ -150,6 +152,7 @@ class PaxosLeader(Role):
         # meanwhile. Otherwise a primary proposes on `_promises`, the completed one of its `number`.
         self._phase_one: PhaseOne | None = None
         self._promises = PhaseOne(ZERO, 1, quorums, "")
+        self._probe = QuorumProbe(quorums)
 
         # Phase 2. The instances that phase 1 left open are proposed again, then new commands.
         self._recover_next = 1
@@ -180,6 +183,16 @@ class PaxosLeader(Role):
         return 0 if self._phase_one is None else self._phase_one.compacted
 
     @property
+    def phase_one_quorum(self) -> int:
+        """The number of promises that the running phase 1 needs; 0 if none runs."""
+        return 0 if self._phase_one is None else self._phase_one.needed
+
+    @property
+    def promised_by(self) -> tuple[str, ...]:
+        """The acceptors whose promises of the latest phase 1 have arrived."""
+        return (self._phase_one or self._promises).promised_by
+
+    @property
     def timers(self) -> dict[str, float | None]:
         """The expiry time of each timer; None if it is not set."""
         leads, follows = self.state is PRIMARY, self._may_claim
@@ -204,6 +217,7 @@ class PaxosLeader(Role):
         """Start or recover: reset the timers, and drop stale liveness data and requests."""
         self.election.start(now)
         self._heartbeats.restart(now)
+        self._probe.clear()
         self._request_handler.restart()
         return self._effects()
 
@@ -249,7 +263,7 @@ class PaxosLeader(Role):
         if self.state is not PRIMARY:
             self.learner.catch_up_now(now)
         elif self._phase_one is None and (self.log.has_holes or self._proposals.in_flight):
-            self._prepare("on demand", now, effects)
+            self._request_phase_one("on demand", now, effects)
         return self._finish(effects, now)
 
     def take_snapshot(self, now: float) -> Effects:
@@ -300,6 +314,8 @@ class PaxosLeader(Role):
             self.snapshot_tracker.on_reply(sender, message)
             self._proposals.on_response(envelope, now)
             self._outbid(sender, message, now, effects)
+            if message.number == self.number and (request := self._probe.on_reply(sender)):
+                self._prepare(request.reason, now, effects, request.admits)
         elif type(message) is Heartbeat:
             self._on_heartbeat(sender, message, now, effects)
         else:
@@ -355,6 +371,15 @@ class PaxosLeader(Role):
 
     # --- phase 1 -------------------------------------------------------------------------
 
+    def _request_phase_one(
+        self, reason: str, now: float, effects: Effects, admits: DiskTable = ()
+    ) -> None:
+        """Run another phase 1 as the primary, without stopping a cluster that works."""
+        if self.quorums.phase1 > self.quorums.phase2 and self._revision >= HISTORY_FIRST:
+            self._probe.request(PhaseOneRequest(reason, admits))
+        else:
+            self._prepare(reason, now, effects, admits)
+
     def _prepare(self, reason: str, now: float, effects: Effects, admits: DiskTable = ()) -> None:
         """Begin phase 1 under a new number, for every instance not known as chosen (2.2, 3)."""
         number = self.election.next_number()
@@ -367,6 +392,7 @@ class PaxosLeader(Role):
         self._round_mark = effects.record(RoundRecord(self.number.round))
         first = self.log.chosen_up_to + 1
         self._proposals.pause()
+        self._probe.clear()
         self._phase_one = self._phase_one_class(self.number, first, self.quorums, reason, admits)
         effects.emit(Prepared(self.number, first, None, reason, self._round_mark))
         if self.state is not PRIMARY:
@@ -541,6 +567,7 @@ class PaxosLeader(Role):
         leads = self.may_say_that_it_leads(now)
         heartbeat = Heartbeat(self.number, self.log.chosen_up_to, compacted, leads)
         effects.send_all(self.quorums.acceptors, heartbeat)
+        self._probe.on_heartbeat_sent()
         if leads:
             effects.send_all(self.peers, heartbeat)
         self._heartbeats.report_quorum_change(self.number, now, effects)
@@ -570,6 +597,7 @@ class PaxosLeader(Role):
         self._proposals.abandon()
         self._filling.clear()
         self._admissions.clear()
+        self._probe.clear()
         self._heartbeats.stop()
         self.election.back_off(now)
         effects.emit(Yielded(number, reason))
@@ -579,7 +607,7 @@ class PaxosLeader(Role):
         """Fill a gap that has outlived `gap_fill_after`, by phase 1 under a new number."""
         busy = self._phase_one is not None
         if self._gaps.due(self.log.chosen_up_to + 1, self.log.highest_chosen, busy, now):
-            self._prepare("gap", now, effects)
+            self._request_phase_one("gap", now, effects)
 
     # --- new disks -----------------------------------------------------------------------
 
@@ -601,21 +629,25 @@ class PaxosLeader(Role):
         """
         answering = self._heartbeats.active_acceptors(now) - {node}
         if self._phase_one is None and len(answering) >= self.quorums.admission:
-            self._prepare("rejoin", now, effects, ((node, disk),))
+            self._request_phase_one("rejoin", now, effects, ((node, disk),))
 
     def _on_admit(self, admit: Admit, now: float, effects: Effects) -> None:
-        """Take an admission for this disk (rule 7), and never use its round (rule 9).
+        """Take an admission for this disk (rule 7) once the log reaches its floor (rule 9).
 
-        Its number is above every number under which the old disk can have proposed.
+        Its number is above every number under which the old disk can have proposed. Its records
+        follow those of the history, so the sync that makes it durable covers them too.
         """
         disk = disk_of(self.disks, self.name)
         if not self.is_joining or disk_of(admit.disks, self.name) != disk:
             return
+        needs_history = self._revision >= HISTORY_FIRST
+        if needs_history and self.log.chosen_up_to < admit.floor:
+            return  # the primary repeats `admit` for every `rejoin`
         self._round_used = admit.number.round
         self._disk = DisksRecord(self.disks, is_joining=False)
         effects.record(RoundRecord(self._round_used))
         mark = effects.record(self._disk)
-        effects.emit(Admitted(disk, admit.number, admit.floor, mark))
+        effects.emit(Admitted(disk, admit.number, admit.floor, mark, needs_history))
         self.election.start(now)
 
     # --- clients -------------------------------------------------------------------------

@@ -61,7 +61,7 @@ class PhaseOne:
         self.attempts = 0
         self.retransmit_at = 0.0
         self._quorums = quorums
-        self._needed = quorums.admission if admits else quorums.phase1
+        self.needed = quorums.admission if admits else quorums.phase1
         self._cursor = dict.fromkeys(quorums.acceptors, first)
         self._pages: dict[str, list[_ReceivedPage]] = {name: [] for name in quorums.acceptors}
         self._reports: dict[str, dict[int, AcceptedReport]] = {n: {} for n in quorums.acceptors}
@@ -72,7 +72,7 @@ class PhaseOne:
     @property
     def is_complete(self) -> bool:
         """Whether all pages of the promises of a quorum have arrived."""
-        return len(self._quorums.distinct(self._complete)) >= self._needed
+        return len(self._quorums.distinct(self._complete)) >= self.needed
 
     @property
     def promised_by(self) -> tuple[str, ...]:

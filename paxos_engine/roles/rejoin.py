@@ -79,7 +79,7 @@ class Admissions:
         """Send the admission of `node`, or ask for the snapshots that it waits for.
 
         An acceptor will call the instances up to the floor compacted, so a later primary must find
-        them in a snapshot (rule 6). A leader needs only the number (rule 9).
+        them in a snapshot (rule 6). A leader itself waits until it has them (rule 9).
         """
         admit = self._by_node[node]
         if node not in self._peers:

@@ -55,6 +55,8 @@ def admission_reasons(node: NodeView) -> Iterator[Reason]:
         return
     yield because("admitted", [entry], node=node.name, t=entry.t, number=event.number)
     if node.role == "leader":
+        if event.has_history and event.floor:
+            yield because("has the history", [entry], node=node.name, last=event.floor)
         yield because("fresh rounds", node=node.name)
     elif event.floor:
         yield because("floor", [entry], node=node.name, last=event.floor)

@@ -47,7 +47,8 @@ def admission_cause(view: ClusterView, node: NodeView) -> Cause:
     phase = admitting_phase(view, node, primary)
     floor = None if phase is None else _least_floor(view, phase)
     if phase is not None and floor is not None:
-        cause = _missing_snapshots(view, node, phase, floor)
+        find = _missing_history if node.role == "leader" else _missing_snapshots
+        cause = find(view, node, phase, floor)
     elif phase is None or not _has_promises(view, phase):
         cause = _few_acceptors(view, node, primary)
     else:
@@ -138,6 +139,16 @@ def _few_acceptors(view: ClusterView, node: NodeView, primary: NodeView | None) 
     return Cause(reason, remedy or (), (*details,))
 
 
+def _missing_history(
+    view: ClusterView, node: NodeView, phase: Takeover, floor: int
+) -> Cause | None:
+    """Return a cause if a joining leader has not fetched the history up to the floor (rule 9)."""
+    if view.skipped or node.applied_up_to >= floor:
+        return None
+    reason = because("admit: history", [phase.prepared], node=node.name, last=floor)
+    return Cause(reason, (), (because("history rule"),))
+
+
 def _missing_snapshots(
     view: ClusterView, node: NodeView, phase: Takeover, floor: int
 ) -> Cause | None:
@@ -147,7 +158,7 @@ def _missing_snapshots(
     # A snapshot from before the phase 1 may be among missing events.
     lacking = [n for n in counted if n.snapshot < floor and not _may_hide_snapshot(view, n, floor)]
     wanted = majority(len(counted)) - (len(counted) - len(lacking))
-    if node.role == "leader" or wanted <= 0:
+    if wanted <= 0:
         return None
     names = tuple(leader.name for leader in lacking)
     fields = {"leaders": names, "has": "has" if len(names) == 1 else "have", "last": floor}

@@ -4,16 +4,27 @@ from __future__ import annotations
 
 import pytest
 
+from paxos_engine.checks.history import ApplyOrderCheck
 from paxos_engine.checks.new_disks import (
     FRESH,
     NOT_REPLACED,
     SILENT,
+    WITH_HISTORY,
     AdmissionCheck,
+    AdmittedHistoryCheck,
     ReplacedDiskCheck,
 )
 from paxos_engine.checks.numbers import ONE_USE, ProposalNumberCheck
 from paxos_engine.checks.promises import PromiseCheck
-from paxos_engine.roles.events import Admitted, Crashed, NewDisk, Promised, Restarted, Synced
+from paxos_engine.roles.events import (
+    Admitted,
+    Crashed,
+    NewDisk,
+    Promised,
+    Restarted,
+    SnapshotMade,
+    Synced,
+)
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.evidence import Evidence
@@ -101,3 +112,18 @@ def test_a_disk_that_waits_at_the_start_of_the_trace_is_checked() -> None:
     assert broken(waiting().vote("A1", n(1), 1, X)) == {SILENT}
     assert broken(admit(waiting().prepare("L1", n(2)).promise("A2", n(2)))) == {FRESH}
     assert broken(admit(waiting())) == set()  # its promises may be older than the trace
+
+
+@pytest.mark.parametrize(
+    ("fetched", "has_history", "expected"),
+    [(4, True, set()), (3, True, {WITH_HISTORY}), (3, False, set())],
+)
+def test_a_leader_needs_the_history_up_to_the_floor_unless_0_3_0_admitted_it(
+    fetched: int, has_history: bool, expected: set[str]
+) -> None:
+    history = History().emit("L2", Restarted(None, 0, 9, 1)).emit("L1", Restarted(None, 0, 9, 1))
+    history.emit("L1", NewDisk(2)).emit("L1", Restarted(None, 0, 0, 1))
+    history.emit("L1", SnapshotMade("installed", fetched, "", 0, 2))
+    history.emit("L1", Admitted(2, n(2), 4, 4, has_history))
+    applied = ApplyOrderCheck()
+    assert rules([applied, AdmittedHistoryCheck(applied)], history) == expected

@@ -17,6 +17,7 @@ from paxos_engine.roles.messages import (
     Accepted,
     AcceptedReport,
     Admit,
+    CatchUpReply,
     Compacted,
     Envelope,
     Heartbeat,
@@ -162,6 +163,9 @@ def test_no_phase_one_begins_while_too_few_acceptors_answer() -> None:
 def test_rule_4_an_admission_needs_the_larger_quorum(phase1: int, phase2: int) -> None:
     leader = primary(ProtocolConfig(acceptors=4, phase1=phase1, phase2=phase2))
     give(leader, "A1", Rejoin(2))
+    if phase1 > phase2:
+        beat(leader)
+        answer(leader, OTHERS[:3])
     assert not sent(complete(leader, NEW_A1), Admit)
     assert sent(give(leader, "A4", promise(TWO, NEW_A1)), Admit) == {"A1": Admit(TWO, 0, NEW_A1)}
 
@@ -300,12 +304,18 @@ def test_heartbeats_make_the_numbers_of_an_old_cluster_plausible_to_a_new_disk()
     assert leader.learner.admit_instance(floor)
 
 
-def test_rule_9_a_leader_is_admitted_without_snapshots_and_claims_above_that_number() -> None:
+def test_rule_9_a_leader_is_admitted_with_the_history_and_claims_above_that_number() -> None:
     leader = primary()
     give(leader, "L2", Rejoin(2))
-    admit = sent(complete(leader, NEW_L2, voted=1), Admit)["L2"]
-    admitted = joining("L2")
+    admit = sent(complete(leader, NEW_L2, voted=2), Admit)["L2"]
+    admitted, written = joining("L2"), []
+    for instance in (2, 1):  # a log with a hole is not enough
+        assert give(admitted, "L1", admit).records == []
+        assert sent(give(admitted, "L1", Heartbeat(TWO, 2)), Rejoin)
+        written += give(admitted, "L1", CatchUpReply(instance, ((TWO, NOOP),), 2)).records
     effects = give(admitted, "L1", admit)
+    assert effects.required_mark == effects.mark, "one sync covers the history too"
+    assert restored("L2", written + effects.records).log.applied_up_to == 2
     for role in (admitted, restored("L2", effects.records), restored("L2", admitted.checkpoint())):
         role.election.suspect_at = 0.0
         assert sent(role.tick(0.0), Prepare)["A1"].number == ProposalNumber(3, 2)
@@ -321,3 +331,86 @@ def test_rule_6_a_new_primary_forgets_a_replaced_snapshot_before_its_first_heart
     leader.snapshot_tracker.update("L2", 1)
     give(leader, "A2", promise(ONE, NEW_L2))
     assert sent(give(leader, "A3", promise(ONE, NEW_L2)), Heartbeat)["A1"].compacted == 0
+
+
+def test_rule_9_a_log_that_ends_just_below_the_floor_is_not_enough() -> None:
+    leader = joining("L2")
+    give(leader, "L1", CatchUpReply(1, ((ONE, NOOP),), 1))
+    give(leader, "L1", Admit(TWO, 2, NEW_L2))
+    assert leader.is_joining
+
+
+LARGE_PHASE_ONE = ProtocolConfig(acceptors=5, phase1=4, phase2=2)
+OTHERS = ("A2", "A3", "A4", "A5")
+
+
+def beat(leader: Any) -> None:
+    assert sent(leader.tick(leader.timers["heartbeat"]), Heartbeat)
+
+
+def answer(leader: Any, senders: tuple[str, ...], number: ProposalNumber = ONE) -> list[Prepare]:
+    """Let the senders answer a heartbeat; return the prepares that A2 gets."""
+    replies = [give(leader, sender, HeartbeatReply(number, number)) for sender in senders]
+    return [prepares["A2"] for effects in replies if (prepares := sent(effects, Prepare))]
+
+
+def test_a_larger_phase_one_begins_on_answers_to_a_heartbeat_sent_after_the_rejoin() -> None:
+    leader = primary(LARGE_PHASE_ONE)
+    assert give(leader, "A1", Rejoin(2)).messages == []
+    assert answer(leader, OTHERS) == []
+    beat(leader)
+    give(leader, "A1", Rejoin(2))
+    assert answer(leader, ("A2", "A3", "A4", "A4", "L2")) == []
+    assert answer(leader, ("A5",), ProposalNumber(0, 1)) == []
+    assert answer(leader, OTHERS[::-1]) == [Prepare(TWO, 1, None, 1, NEW_A1)]
+    for acceptor in OTHERS:
+        give(leader, acceptor, promise(TWO, NEW_A1))
+    beat(leader)
+    assert answer(leader, OTHERS, TWO) == [], "one phase 1 serves both requests"
+
+
+def test_answers_to_different_heartbeats_do_not_add_up() -> None:
+    leader = primary(LARGE_PHASE_ONE)
+    for senders in (OTHERS[:3], OTHERS[1:]):
+        give(leader, "A1", Rejoin(2))
+        beat(leader)
+        assert answer(leader, senders) == []
+    assert leader.phase_one_quorum == 0
+
+
+def with_a_gap() -> Any:
+    leader = primary(LARGE_PHASE_ONE)
+    give(leader, "L2", CatchUpReply(2, ((ONE, NOOP),), 0))
+    assert leader.log.has_holes
+    return leader
+
+
+@pytest.mark.parametrize("reason", ["gap", "on demand"])
+def test_a_gap_does_not_stop_a_primary_that_too_few_answer_for_phase_one(reason: str) -> None:
+    leader = with_a_gap()
+    for senders in (OTHERS[:3], OTHERS):
+        due = leader.timers["gap"]
+        effects = leader.tick(due) if reason == "gap" else leader.fill_gaps(0.0)
+        assert not sent(effects, Prepare)
+        beat(leader)
+        assert len(answer(leader, senders)) == (senders == OTHERS)
+    assert leader.phase_one_quorum == 4
+
+
+def test_a_gap_does_not_displace_an_admission() -> None:
+    leader = with_a_gap()
+    leader.fill_gaps(0.0)
+    give(leader, "A1", Rejoin(2))
+    leader.fill_gaps(0.0)
+    beat(leader)
+    assert answer(leader, OTHERS)[0].disks == NEW_A1
+
+
+def test_a_primary_that_steps_down_or_recovers_begins_no_deferred_phase_one() -> None:
+    rival = Heartbeat(ProposalNumber(5, 2), 0)
+    for interrupt in (lambda it: give(it, "L2", rival), lambda it: it.start(0.0)):
+        leader = primary(LARGE_PHASE_ONE)
+        give(leader, "A1", Rejoin(2))
+        beat(leader)
+        interrupt(leader)
+        assert answer(leader, OTHERS) == []

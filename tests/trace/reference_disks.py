@@ -25,6 +25,8 @@ class DiskStranger(Stranger):
         name, n = e["node"], e.get("number")
         if e["event"] in ("prepared", "promised", "accepted") and name in self.made:
             yield name in self.admitted, "a new disk is silent until it is admitted"
+        if e.get("has_history"):
+            yield self.nodes[name].applied >= e["floor"], "a leader is admitted with the history"
         match e["event"]:
             case "new_disk":
                 self.made[name] = e["seq"]

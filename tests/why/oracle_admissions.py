@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TypeVar
 
 from paxos_engine.roles import events as ev
@@ -88,6 +89,14 @@ def _snapshots(moment: TracePrefix, given: SentenceFields) -> bool:
     node, last = given["node"], given["last"]
     is_lacking = all(snapshot_of(moment, leader) < last for leader in given["leaders"])
     return node in moment.header.acceptors and moment.is_joining(node) and is_lacking
+
+
+@confirms("admit: history")
+def _fetches(moment: TracePrefix, given: SentenceFields) -> bool:
+    node, last = given["node"], given["last"]
+    later = [it for e, it in moment.end.all(ev.Admitted) if e.node == node and e.seq > moment.last]
+    is_needed = all(admitted.floor >= last for admitted in later[:1])
+    return moment.is_joining(node) and is_needed and history_of(moment, node) < last
 
 
 @confirms("admit: no acceptors")
@@ -185,6 +194,12 @@ def _floor(moment: TracePrefix, given: SentenceFields) -> bool:
     return entry is not None and getattr(entry.event, "floor", 0) == given["last"]
 
 
+@confirms("has the history")
+def _has_the_history(moment: TracePrefix, given: SentenceFields) -> bool:
+    entry = last_of(moment, given["node"], ev.Admitted)
+    return entry is not None and history_of(moment, entry.node, entry.seq) >= given["last"]
+
+
 @confirms("below the floor")
 def _below_the_floor(moment: TracePrefix, given: SentenceFields) -> bool:
     entry = last_of(moment, given["node"], ev.Admitted)
@@ -231,6 +246,15 @@ def has_lost_disk(moment: TracePrefix, node: str) -> bool:
 def is_never_admitted(moment: TracePrefix, node: str) -> bool:
     """Return whether the rest of the run has no admission of `node`."""
     return all(e.node != node or e.seq <= moment.last for e, _ in moment.end.all(ev.Admitted))
+
+
+def history_of(moment: TracePrefix, leader: str, before: float = math.inf) -> int:
+    """Return the last instance that `leader` had applied or installed before that entry."""
+    reached = [(e, it.instance) for e, it in moment.all(ev.Applied)]
+    reached += [(e, it.applied) for e, it in moment.all(ev.Restarted)]
+    reached += [(e, it.applied) for e, it in moment.all(ev.SnapshotMade) if it.kind == "installed"]
+    own = [(e.seq, last) for e, last in reached if e.node == leader and e.seq < before]
+    return max(own, default=(0, 0))[1]
 
 
 def snapshot_of(moment: TracePrefix, leader: str) -> int:

@@ -9,7 +9,9 @@ from paxos_engine.ladder.labels import row_label
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.log import ReplicatedLog
+from paxos_engine.roles.messages import Admit
 from paxos_engine.trace.view.matrix import CellState
+from paxos_engine.why.admission_causes import why_joining
 from paxos_tui.activity.faults import FAULT_EVENTS, FaultTracker
 from paxos_tui.picture.status import status_sentences
 from paxos_tui.picture.wipe_warnings import wipe_outlook
@@ -110,14 +112,21 @@ def test_a_disk_that_too_few_nodes_are_left_for_is_never_admitted(node: str, oth
         assert f"{name} can never be admitted" in text_of(explained(cluster, name))
 
 
-def test_the_wipe_dialog_warns_until_another_leader_holds_the_history() -> None:
+def test_a_leader_that_fetches_the_history_says_so_until_it_is_admitted() -> None:
     cluster = replaced("A1")
+    assert wipe_outlook(cluster.view, "L1") == "D then gives it a new disk."
     cluster.inject("wipe", "L1")
     cluster.inject("new disk", "L1")
-    cluster.world.run(cluster.world.now + 2.0, lambda: cluster.view.nodes["L1"].takes_part)
-    cluster.view.nodes["L1"].applied_up_to = 0  # as with a long history
-    assert "No other leader holds the history up to #2 yet" in wipe_outlook(cluster.view, "L2")
-    assert wipe_outlook(replaced("A1").view, "L2") == "D then gives it a new disk."
+    since = len(cluster.entries)
+
+    def has_admit() -> bool:
+        return any(type(getattr(e.event, "body", None)) is Admit for e in cluster.entries[since:])
+
+    cluster.world.run(cluster.world.now + 2.0, has_admit)
+    assert "L1 must first fetch the history, up to #2" in text_of(explained(cluster, "L1"))
+    assert why_joining(cluster.view, cluster.view.nodes["L1"]) == "it fetches the history"
+    cluster.run(1.0)
+    assert "It had fetched the history up to #2" in text_of(explained(cluster, "L1"))
 
 
 def test_after_missing_events_only_a_rejoin_shows_that_a_node_still_waits() -> None:

@@ -33,7 +33,7 @@ from paxos_engine.roles.requests import DeferredRequests, RequestHandler
 from paxos_engine.roles.values import ZERO
 
 TIMER_FIELDS: Final[dict[type, set[str]]] = {
-    PaxosLeader: {"_gaps", "_heartbeats", "_pre_vote"},
+    PaxosLeader: {"_gaps", "_heartbeats", "_pre_vote", "_probe"},
     Election: {"suspect_at", "_failed_claims", "_failure_detector", "_heard_at"},
     Learner: {"ask_at", "_last_chunk_at", "_turn"},
     Proposals: {"retransmit_timers", "_first_sent", "_next_check_at"},
@@ -49,7 +49,7 @@ CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
     Election: {"timing", "_rng"},
     Learner: {"_quorums", "_timing"},
     InstanceRecord: {"_quorums"},
-    PhaseOne: {"admits", "disks", "_needed", "_quorums"},
+    PhaseOne: {"admits", "disks", "needed", "_quorums"},
 }
 """Constants (the search replaces no disk), and random generators that only affect timing."""
 

@@ -13,7 +13,14 @@ from typing import Any, ClassVar, Final, Protocol, runtime_checkable
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.attributes import copy_attributes
-from paxos_engine.roles.messages import Heartbeat, Prepare, Rejoin, SnapshotChunk, TakeSnapshot
+from paxos_engine.roles.messages import (
+    Admit,
+    Heartbeat,
+    Prepare,
+    Rejoin,
+    SnapshotChunk,
+    TakeSnapshot,
+)
 from paxos_engine.roles.values import commands_of
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
@@ -41,7 +48,7 @@ COUNT_ONLY_EVENTS: Final = (
 )
 """Events that a view only counts, per node."""
 
-_ADMISSION_MESSAGES: Final = frozenset({Prepare, Rejoin, TakeSnapshot})
+_ADMISSION_MESSAGES: Final = frozenset({Admit, Prepare, Rejoin, TakeSnapshot})
 
 
 @dataclass(slots=True)

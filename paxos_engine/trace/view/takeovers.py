@@ -8,7 +8,7 @@ from typing import Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.disks import DiskTable
-from paxos_engine.roles.messages import Message, Prepare, TakeSnapshot
+from paxos_engine.roles.messages import Admit, Message, Prepare, TakeSnapshot
 from paxos_engine.roles.values import ProposalNumber
 
 MAX_TAKEOVERS: Final = 64
@@ -33,7 +33,7 @@ class Takeover:
             because promises for one attempt count for the other.
         dropped: the leader's `PromiseDropped` entries; those promises are not in `promises`.
         admits: the new disk that the prepare names, if the trace shows it.
-        least_floor: the highest instance for which the leader has asked for snapshots since.
+        least_floor: the highest floor that its `admit` or a later `take-snapshot` has named.
     """
 
     number: ProposalNumber
@@ -104,6 +104,8 @@ class Takeovers:
         match body:
             case Prepare(number, disks=disks) if disks and number in self.by_number:
                 self.by_number[number].admits = disks
+            case Admit(number, floor) if number in self.by_number:
+                self.by_number[number].least_floor = floor
             case TakeSnapshot(up_to):
                 self._note_floor(sender, up_to)
 

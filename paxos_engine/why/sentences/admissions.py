@@ -24,6 +24,7 @@ SENTENCES: Final = {
     "admit: snapshots": (
         "{node} waits for a snapshot up to #{last} or later, which {leaders} {has} not taken."
     ),
+    "admit: history": "{node} must first fetch the history, up to #{last} or further.",
     "admit: no acceptors": (
         "{node} can never be admitted: that takes {needed} acceptors, and all but {count} have lost"
         " their disks."
@@ -35,6 +36,9 @@ SENTENCES: Final = {
     "snapshot rule": (
         "A new acceptor calls old instances compacted, so a majority of the leaders must first have"
         " them in a snapshot."
+    ),
+    "history rule": (
+        "A leader needs the history on its disk, because another leader's disk may be lost next."
     ),
     "needs both": (
         "With two leaders that means both, unless one that is down is written off (F in the"
@@ -64,6 +68,7 @@ SENTENCES: Final = {
         " instances compacted, and never says that it accepted nothing."
     ),
     "below the floor": "{node} calls #{instance} compacted, and does not vote there.",
+    "has the history": "It had fetched the history up to #{last} by then.",
     "fresh rounds": "It uses only higher rounds, so it cannot repeat a proposal of the old disk.",
 }
 
@@ -72,6 +77,7 @@ IN_SHORT: Final = {
     "admit: cut off": "it is cut off from {leader}",
     "admit: few acceptors": "{count} acceptors answer, {needed} needed",
     "admit: snapshots": "it waits for a snapshot of {leaders}",
+    "admit: history": "it fetches the history",
     "admit: no acceptors": "it can never be admitted",
     "admit: no leaders": "it can never be admitted",
 }
