@@ -271,28 +271,31 @@ class Cluster:
         self._node(node).crash(kind)
         if kind != "wipe" or is_down:
             return
-        if self.config.allow_empty_disk:
-            self._failures.node_admitted(node)  # it may vote at once, even if it was joining
-        else:
-            self._failures.node_wiped(node)
         if node in self.leaders and self._write_offs.remaining_without(node):
             self._write_offs.add(node, f"{node} was wiped")
-        self._new_disks.on_lost(node, "its new disk was wiped")
+        self._new_disks.on_wipe(node, may_vote=self.config.allow_empty_disk)
+
+    def may_wipe(self, node: str) -> None:
+        """Raise ValueError if `node` has the last copy of the history; `crash` does not ask."""
+        self._node(node)
+        self._new_disks.check_wipe(node)
 
     def new_disk(self, node: str) -> Future[None]:
         """Start a leader or an acceptor that has lost its disk with a new, empty one.
 
         The node must be wiped, or broken because of its disk; a damaged log is moved aside. Its
         `status` is "joining" until the primary has admitted it, and only then does it vote or lead.
+        A leader first fetches the history, so once it is "up" the next disk may be replaced.
 
         Returns:
             A future that is done once the node is admitted. It raises `ClusterFailed` if the
-            cluster fails, and RuntimeError if it stops, or if this node or too many others are
-            lost. Its callbacks may do the same as those of `submit`.
+            cluster fails, and RuntimeError if it stops, if this node or too many others are lost,
+            or if the history cannot be loaded. Its callbacks may do the same as those of `submit`.
 
         Raises:
             KeyError: there is no such node.
-            ValueError: the node needs no new disk, or too few nodes are left to admit one.
+            ValueError: the node needs no new disk, too few nodes are left to admit one, or no
+                other leader has the history.
             RuntimeError: the cluster is not running.
             StorageError: the data directory cannot be written.
         """

@@ -5,12 +5,14 @@ from __future__ import annotations
 import logging
 import threading
 from collections.abc import Callable, Iterable
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.node.node import Node
 from paxos_engine.roles.config import ProtocolConfig
+from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.machine import error_text
+from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.storage.disk import StorageError
 
 _log = logging.getLogger(__name__)
@@ -23,7 +25,7 @@ class OutcomeUnknown(Exception):
 
 
 class ClusterFailed(OutcomeUnknown):
-    """Too many nodes are broken for the cluster to answer again. `__cause__` is what broke one."""
+    """Too many nodes are lost for the cluster to answer again. `__cause__` is what broke one."""
 
 
 def _cluster_failed(cause: BaseException | None, message: str) -> ClusterFailed:
@@ -31,6 +33,14 @@ def _cluster_failed(cause: BaseException | None, message: str) -> ClusterFailed:
     error = ClusterFailed(message)
     error.__cause__ = cause
     return error
+
+
+class _Claim(NamedTuple):
+    """A leader's latest phase 1: its number, its promises, and its quorum while it runs."""
+
+    number: ProposalNumber
+    promised_by: tuple[str, ...]
+    needed: int
 
 
 class Failures:
@@ -52,6 +62,7 @@ class Failures:
         self._causes: dict[str, tuple[str, BaseException | None]] = {}  # the latest comes last
         self._fetched: dict[str, int] = {}  # leader with a new disk -> the end of its history
         self._refusals: dict[str, BaseException] = {}  # leader -> why it refused a snapshot
+        self._claims: dict[str, _Claim | None] = {}  # None for a follower
         self._lock = threading.Lock()
 
     def report(self, summary: str, error: BaseException) -> None:
@@ -77,7 +88,7 @@ class Failures:
         self._check_fatal()
 
     def node_wiped(self, name: str) -> None:
-        """Note that a node has lost its disk and may not vote. That alone is no failure."""
+        """Note that a node has lost its disk and may not vote. It is no failure by itself."""
         with self._lock:
             if name not in self._causes:
                 self._lost[name] = "wiped"
@@ -87,7 +98,7 @@ class Failures:
         """Note that a node has a new disk. It counts as lost until `node_admitted`."""
         with self._lock:
             self._lost[name] = _JOINING
-            for stale in (self._causes, self._history_needed, self._refusals):
+            for stale in (self._causes, self._history_needed, self._refusals, self._claims):
                 stale.pop(name, None)
             if name in self._config.leader_names:
                 self._fetched[name] = 0
@@ -111,7 +122,7 @@ class Failures:
         return ""
 
     def check_leader(self, leader: PaxosLeader) -> None:
-        """Report a failed snapshot, and note whether `leader` depends on a peer's history.
+        """Report a failed snapshot, and note what `leader` needs in order to lead.
 
         Call it on the leader's thread, after each turn.
         """
@@ -124,6 +135,7 @@ class Failures:
             self.report(f"{name} cannot take a snapshot", log.size_error)
         if name in self._fetched:
             self._fetched[name] = log.chosen_up_to
+        self._note_claim(leader)
         known = self._history_needed.get(name, 0)
         needed = max(known, leader.history_needed)
         if needed > log.chosen_up_to:
@@ -153,14 +165,22 @@ class Failures:
 
         return guarded
 
+    def _note_claim(self, leader: PaxosLeader) -> None:
+        claim = None
+        if leader.state is not LeaderState.FOLLOWING:
+            claim = _Claim(leader.number, leader.promised_by, leader.phase_one_quorum)
+        if claim != self._claims.get(leader.name):
+            with self._lock:
+                self._claims[leader.name] = claim
+            if self._lost:
+                self._check_fatal()
+
     def _check_fatal(self) -> None:
         """Fail all pending commands and subscriptions if a failure has left too few nodes."""
         with self._lock:
             cause = next(reversed(self._causes.values()), None)
-            leaders = self._config.leader_names
-            is_stuck = all(name in self._lost or name in self._history_needed for name in leaders)
-            if cause is None and self._fetched and self._history_needed and is_stuck:
-                cause = ("the history was lost before a new disk had fetched it", None)
+            if cause is None and self._lost:
+                cause = (f"lost disks: {', '.join(sorted(self._lost))}", None)
             for name in self._history_needed:
                 if (refusal := self._refusals.get(name)) is not None:
                     cause = (f"{name}: {error_text(refusal)}", refusal)
@@ -186,6 +206,23 @@ class Failures:
 
         if all(name in lost for name in config.leader_names):
             return f"every leader is {states(config.leader_names)}"
-        if sum(name not in lost for name in config.acceptor_names) < config.quorums.phase2:
+        left = {name for name in config.acceptor_names if name not in lost}
+        if len(left) < config.quorums.phase2:
             return f"too many acceptors are {states(config.acceptor_names)}"
+        if len(left) < config.quorums.phase1 and not self._may_go_on(left):
+            return (
+                f"a phase 1 can never complete: it needs {config.quorums.phase1} acceptors,"
+                f" and all but {len(left)} are {states(config.acceptor_names)}"
+            )
         return "the client is broken" if all(name in lost for name in config.client_names) else ""
+
+    def _may_go_on(self, left: set[str]) -> bool:
+        """Return whether a leader's present number can still choose values with `left`."""
+        claims = [claim for name, claim in self._claims.items() if claim and name not in self._lost]
+        for claim in claims:
+            higher = (rival.promised_by for rival in claims if rival.number > claim.number)
+            willing = left.difference(*higher)
+            is_prepared = len(willing.union(claim.promised_by)) >= claim.needed
+            if is_prepared and len(willing) >= self._config.quorums.phase2:
+                return True
+        return False

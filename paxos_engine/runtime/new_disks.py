@@ -11,8 +11,10 @@ from paxos_engine.node.node import Node
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.machine import error_text
 from paxos_engine.runtime.disks import Disks
 from paxos_engine.runtime.failures import Failures
+from paxos_engine.runtime.history_copies import HistoryCopies
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.storage.disk import DamagedLog
@@ -41,6 +43,7 @@ class NewDisks:
         self._disks = disks
         self._failures = failures
         self._write_offs = write_offs
+        self._copies = HistoryCopies()
         self._joining: dict[str, int] = {}  # node -> the number of its disk
         self._awaited: dict[str, Future[None]] = {}
         self._restored: DiskTable = ()  # from the logs at the start: the manifest may be a backup
@@ -60,7 +63,10 @@ class NewDisks:
                         f" the newest log in its place, or give {name} a new disk"
                     )
                 )
-            if running.node.is_joining and running.status != "broken" and not running.is_wiped:
+            if running.status == "broken" or running.is_wiped:
+                continue
+            self._copies.observe(running.node)
+            if running.node.is_joining:
                 self._joining[name] = running.node.disk_number
                 self._failures.node_joining(name)
         self._is_running = True
@@ -68,6 +74,11 @@ class NewDisks:
     def is_joining(self, name: str) -> bool:
         """Return whether the node has a new disk without a durable admission."""
         return name in self._joining
+
+    def check_wipe(self, name: str) -> None:
+        """Raise ValueError if the compacted history would be lost with the disk of a node."""
+        if last := self._copies.last_copy_on(name):
+            raise ValueError(f"{name} has the only copy of the history up to #{last}")
 
     def give(self, name: str) -> Future[None]:
         """Start a node with a new disk; see `Cluster.new_disk`."""
@@ -86,10 +97,15 @@ class NewDisks:
         return admitted
 
     def after_turn(self, name: str) -> None:
-        """Note an admission once it is durable. Call it on the node's thread."""
+        """Note what a node holds, and an admission once it is durable. Call it on its thread."""
+        running = self._nodes[name]
+        node = running.node
+        if not running.is_wiped:  # a turn may still run after `crash` has returned
+            self._copies.observe(node)
         if name not in self._joining:
             return
-        node = self._nodes[name].node
+        if isinstance(node.role, PaxosLeader) and (error := node.role.log.restore_error):
+            self._end_wait(name, f"it cannot load the history: {error_text(error)}")
         with self._lock:
             if self._joining.get(name) != node.disk_number or node.is_joining:
                 return
@@ -105,16 +121,27 @@ class NewDisks:
             if self._nodes[node.name].awaits_disk:
                 return  # another thread has seen its status first, and has replaced the disk
             self._failures.node_broke(node)
-            self.on_lost(node.name, node.defect)
+            self._end_hopeless_waits(node.name, node.defect)
 
-    def on_lost(self, name: str, reason: str) -> None:
+    def on_wipe(self, name: str, *, may_vote: bool) -> None:
+        """Count a node as wiped, unless it `may_vote` with an empty disk."""
+        if may_vote:
+            self._failures.node_admitted(name)  # even if it was joining
+            self._end_hopeless_waits(name, "its new disk was wiped")
+        else:
+            # First, so that the waits end with their own reason if the cluster fails too.
+            self._end_hopeless_waits(name, "its new disk was wiped", without=name)
+            self._failures.node_wiped(name)
+
+    def _end_hopeless_waits(self, name: str, reason: str, without: str = "") -> None:
         """End the waits that the loss of a node has made hopeless."""
         with self._lock:
             self._joining.pop(name, None)
+            self._copies.forget(name)
             others = [*self._joining]
         self._end_wait(name, reason)
         for other in others:
-            if obstacle := self._failures.why_no_admission():
+            if obstacle := self._failures.why_no_admission(without):
                 _log.warning("%s is not admitted: %s", other, obstacle)
                 self._end_wait(other, obstacle)
             elif obstacle := self._why_no_snapshots(other):
@@ -136,9 +163,8 @@ class NewDisks:
 
     def _check_give(self, name: str) -> None:
         running = self._nodes[name]
-        if self._failures.fatal is not None:
-            raise ValueError(f"a new disk cannot help any more: {self._failures.fatal()}")
-        if not self._is_running:
+        fatal = self._failures.fatal
+        if not self._is_running and fatal is None:
             raise RuntimeError(f"the cluster is not running, so {name} cannot get a new disk")
         if self.is_joining(name):
             raise ValueError(f"{name} has a new disk already, which waits to be admitted")
@@ -146,9 +172,14 @@ class NewDisks:
             raise ValueError(f"a new disk does not help {name}: {running.node.defect}")
         if running.status != "broken" and not running.is_wiped:
             raise ValueError(f"{name} is not wiped, so it needs no new disk")
+        if isinstance(running.role, PaxosLeader) and (last := self._copies.missing_without(name)):
+            advice = "" if running.is_wiped else f", so repair or restore the disk of {name}"
+            raise ValueError(f"no other leader has the history up to #{last}{advice}")
         obstacle = self._failures.why_no_admission(without=name) or self._why_no_snapshots(name)
         if obstacle:
             raise ValueError(f"a new disk of {name} could not be admitted: {obstacle}")
+        if fatal is not None:
+            raise ValueError(f"a new disk cannot help any more: {fatal()}")
 
     def _why_no_snapshots(self, name: str) -> str:
         """Return why an acceptor's admission will lack its snapshots, or "" (rule 6)."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from paxos_engine import Cluster, ClusterConfig
-from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, until
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
 
 
 def small(**options: Any) -> Cluster:
@@ -18,12 +18,9 @@ def incr(cluster: Cluster) -> int:
 
 
 def replace(cluster: Cluster, node: str) -> None:
-    """Replace the disk of `node`, and wait until a leader has the history again."""
-    known = max(cluster.applied(leader)[0] for leader in cluster.leaders)
+    """Replace the disk of `node`, and wait until it is up."""
     cluster.crash(node, "wipe")
     cluster.new_disk(node).result(WAIT_TIMEOUT)
-    if node in cluster.leaders:
-        until(lambda: cluster.applied(node)[0] >= known)
 
 
 def assert_sound(cluster: Cluster) -> None:

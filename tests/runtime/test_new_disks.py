@@ -9,12 +9,13 @@ from typing import Any
 import pytest
 
 from paxos_engine import ChosenCommand, Cluster, ClusterConfig, ClusterFailed, judge_trace
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import NewDisk
+from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.runtime.failures import Failures, _Claim
 from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.replacing import assert_sound, incr, replace, small
 from tests.storage.devices import FullDevice
-
-pytestmark = pytest.mark.real_time
 
 soak = pytest.mark.soak
 
@@ -40,11 +41,11 @@ class Counter:
     "options",
     [
         {"machine": Counter},
-        pytest.param({"threads": "each"}, marks=soak),
-        pytest.param({"mode": "classic"}, marks=soak),
-        pytest.param({"thrifty": True}, marks=soak),
-        pytest.param({"distinguished": True}, marks=soak),
-        pytest.param({"acceptors": 4, "phase1": 3, "phase2": 2, "leaders": 3}, marks=soak),
+        {"threads": "each"},
+        {"mode": "classic"},
+        {"thrifty": True},
+        {"distinguished": True},
+        {"acceptors": 4, "phase1": 3, "phase2": 2, "leaders": 3},
     ],
     ids=str,
 )
@@ -110,19 +111,154 @@ def test_a_loss_that_prevents_the_admission_ends_the_wait(lost, reason) -> None:
             admitted.result(0)
 
 
+def compact(cluster: Cluster) -> None:
+    """Replace an acceptor's disk, which makes the acceptors drop the history."""
+    replace(cluster, "A1")
+    until(lambda: all(cluster._running[name].role.compacted for name in cluster.acceptors))
+
+
+def test_the_next_leaders_disk_may_go_as_soon_as_the_last_is_up() -> None:
+    with small() as cluster:
+        incr(cluster)
+        compact(cluster)
+        for leader in cluster.leaders:
+            cluster.may_wipe(leader)
+            replace(cluster, leader)
+            cluster.crash(leader, "power cut")
+            cluster.recover(leader)
+        assert incr(cluster) == 2
+    assert_sound(cluster)
+
+
 def test_a_history_that_is_lost_before_a_new_leader_has_it_fails_the_cluster() -> None:
     with small() as cluster:
         incr(cluster)
-        replace(cluster, "A1")  # the acceptors now drop the history
-        until(lambda: all(cluster._running[name].role.compacted for name in cluster.acceptors))
+        compact(cluster)
         cluster._running["L1"].role.learner.receive = lambda *_: []  # L1 serves no history
         cluster.crash("L2", "wipe")
-        cluster.new_disk("L2").result(WAIT_TIMEOUT)
+        admitted = cluster.new_disk("L2")
+        until(lambda: cluster._running["L1"].role._admissions.covers("L2", 2))
+        assert incr(cluster) == 2
+        assert cluster.status("L2") == "joining"
+        with pytest.raises(ValueError, match="L1 has the only copy of the history up to #2"):
+            cluster.may_wipe("L1")
+        for spare in ("L2", "A2"):
+            cluster.may_wipe(spare)
         cluster.crash("L1", "wipe")
-        with pytest.raises(ClusterFailed, match="history was lost"):
+        with pytest.raises(RuntimeError, match="no leader is left to admit it"):
+            admitted.result(0)
+        with pytest.raises(ClusterFailed, match="every leader is joining or wiped"):
             incr(cluster)
-        with pytest.raises(ValueError, match="cannot help any more"):
+        with pytest.raises(ValueError, match="no other leader has the history up to #2"):
             cluster.new_disk("L1")
+
+
+def test_a_broken_leader_keeps_the_last_copy_when_one_that_was_written_off_is_back(
+    tmp_path: Path,
+) -> None:
+    with small(data_dir=tmp_path) as cluster:
+        cluster.crash("L1")
+        cluster.write_off("L1")
+        incr(cluster)
+        compact(cluster)
+        cluster.faults.cut("L2", "L1")
+        cluster._running["L2"].disk._device = FullDevice(0)
+        cluster.submit("incr n")
+        until(lambda: cluster.status("L2") == "broken")
+        cluster.recover("L1")
+        files = sorted(tmp_path.rglob("*L2*")) + sorted((tmp_path / "L2").iterdir())
+        with pytest.raises(ValueError, match="up to #2, so repair or restore the disk of L2"):
+            cluster.new_disk("L2")
+        assert files == sorted(tmp_path.rglob("*L2*")) + sorted((tmp_path / "L2").iterdir())
+
+
+def test_a_crashed_leader_still_has_its_copy_of_the_history() -> None:
+    with small() as cluster:
+        incr(cluster)
+        compact(cluster)
+        cluster.crash("L1", "power cut")
+        until(lambda: cluster.applied("L1")[0] == 0)
+        cluster.may_wipe("L2")
+        cluster.crash("L2", "wipe")
+        admitted = cluster.new_disk("L2")
+        cluster.recover("L1")
+        admitted.result(WAIT_TIMEOUT)
+        assert incr(cluster) == 2
+
+
+def test_a_leader_that_cannot_load_the_history_ends_the_wait() -> None:
+    class Unloadable(Counter):
+        def restore(self, snapshot: bytes) -> None:
+            raise OSError("no room")
+
+    with small(machine=Unloadable) as cluster:
+        incr(cluster)
+        compact(cluster)
+        until(lambda: not any(map(cluster.kept, cluster.leaders)))
+        with pytest.raises(RuntimeError, match=r"cannot load the history: .*no room"):
+            replace(cluster, "L1")
+        assert cluster.status("L1") == "joining"
+
+
+LARGE_PHASE_ONE = {"acceptors": 5, "phase1": 4, "phase2": 2}
+
+
+def primary_of(cluster: Cluster):
+    roles = (cluster._running[name].role for name in cluster.leaders)
+    return max(roles, key=lambda role: role.number)
+
+
+def test_commands_go_on_if_an_acceptor_is_lost_as_an_admission_begins() -> None:
+    with small(**LARGE_PHASE_ONE, leaders=1, election_timeout=30) as cluster:
+        incr(cluster)
+        cluster.crash("A1", "wipe")
+        cluster.fail("A2")
+        until(lambda: cluster._running["A2"].node.status == "failed")
+        incr(cluster)  # the last answers of A2 have arrived by now
+        cluster.new_disk("A1")
+        cluster.crash("A2", "wipe")
+        sent = cluster.counters["A1"]["sent"]
+        until(lambda: cluster.counters["A1"]["sent"] > sent + 3)
+        assert incr(cluster) == 3
+    assert_sound(cluster)
+
+
+def test_an_admission_whose_phase_one_can_never_complete_fails_the_cluster() -> None:
+    with small(**LARGE_PHASE_ONE, leaders=1) as cluster:
+        incr(cluster)
+        cluster.faults.set_disk_delay(60, ["A2"])  # it answers heartbeats until it promises
+        cluster.crash("A1", "wipe")
+        cluster.new_disk("A1")
+        until(lambda: len((it := primary_of(cluster)).promised_by) == 3 and it.phase_one_quorum)
+        waiting = cluster.submit("incr n")
+        assert cluster.failures == ()
+        cluster.crash("A2", "wipe")
+        with pytest.raises(ClusterFailed, match="a phase 1 can never complete: it needs 4"):
+            waiting.result(WAIT_TIMEOUT)
+
+
+@pytest.mark.parametrize("crash", ["crash", "wipe"])
+def test_a_primary_goes_on_below_the_phase_one_quorum_but_cannot_be_replaced(crash: str) -> None:
+    with small(**LARGE_PHASE_ONE) as cluster:
+        incr(cluster)
+        for name in ("A1", "A2"):
+            cluster.crash(name, "wipe")
+        assert incr(cluster) == 2
+        cluster.crash(primary := primary_of(cluster).name, crash)
+        if crash == "crash":
+            cluster.recover(primary)
+        with pytest.raises(ClusterFailed, match="a phase 1 can never complete"):
+            incr(cluster)
+
+
+@pytest.mark.parametrize(("promised", "fails"), [(("A3",), False), (("A3", "A4"), True)])
+def test_a_rivals_promises_fail_the_cluster_once_they_stop_the_primary(promised, fails) -> None:
+    failures = Failures(ProtocolConfig(**LARGE_PHASE_ONE), lambda: None)
+    failures._claims["L1"] = _Claim(ProposalNumber(1, 1), ("A1", "A2", "A3", "A4"), 0)
+    failures._claims["L2"] = _Claim(ProposalNumber(1, 2), promised, 4)
+    for name in ("A1", "A2"):
+        failures.node_wiped(name)
+    assert (failures.fatal is not None) == fails
 
 
 def test_disks_lost_between_runs_are_replaced_and_a_restart_goes_on_joining(tmp_path: Path) -> None:
