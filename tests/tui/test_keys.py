@@ -105,6 +105,25 @@ async def test_keys_break_nodes_and_bring_them_back() -> None:
         await console.wait_for_node("L2", "up")
 
 
+async def test_the_last_copy_of_the_history_is_not_wiped() -> None:
+    async with open_console() as console:
+        cluster = console.cluster
+        console.app.main.select_node("L2")
+        await console.press("D")
+        await console.wait_for_question("Type yes to wipe L2.")
+        cluster.crash("L1")
+        cluster.write_off("L1")
+        answer = cluster.submit("x")
+        await console.until(answer.done)
+        cluster.crash("A1", "wipe")
+        await console.until(cluster.new_disk("A1").done)
+        await console.type("yes")
+        await console.wait_for_status("Not wiped: L2 has the only copy of the history up to #2.")
+        await console.press("D")
+        assert console.app.screen is console.app.main, "it does not even ask"
+        assert cluster.status("L2") == "up"
+
+
 async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
     async with open_console() as console:
         for node, did in (("A3", "voted"), ("L1", "prepared")):

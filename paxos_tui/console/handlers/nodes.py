@@ -134,6 +134,8 @@ class NodeHandler(ClusterHandler):
     def _ask_to_wipe(self, cluster: Cluster, node: str) -> None:
         from paxos_tui.picture.wipe_warnings import wipe_outlook  # noqa: PLC0415 - seldom needed
 
+        if self._refuses_wipe(cluster, node):
+            return
         done = "prepared" if node in cluster.leaders else "voted"
 
         def answered(text: str) -> None:
@@ -141,6 +143,8 @@ class NodeHandler(ClusterHandler):
                 self.dialogs.show_status(
                     f"{node} was not wiped, because you did not type yes.", warning=True
                 )
+                return
+            if self._refuses_wipe(cluster, node):  # the cluster ran on behind the dialog
                 return
             cluster.crash(node, "wipe")
             self.dialogs.show_status(
@@ -152,6 +156,14 @@ class NodeHandler(ClusterHandler):
             f" {done}, so it stays down. {wipe_outlook(self.view, node)}",
             answered,
         )
+
+    def _refuses_wipe(self, cluster: Cluster, node: str) -> bool:
+        try:
+            cluster.may_wipe(node)
+        except ValueError as error:
+            self.dialogs.show_status(f"Not wiped: {error}.", warning=True)
+            return True
+        return False
 
     def write_off(self) -> None:
         """Stop compaction from waiting for the selected leader, after a confirmation."""
