@@ -12,6 +12,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 
 from paxos_engine import relax_collector
+from tests.real_time import FOLDERS_OF_PROCESSES, refusing_real_time
 from tests.virtual_time import VirtualTime, current_runner, on_virtual_time
 from tests.work_budget import bounded_work
 
@@ -75,16 +76,18 @@ def _no_test_takes_long(request: pytest.FixtureRequest) -> Iterator[None]:
         yield
 
 
-def is_real_time(item: pytest.Item) -> bool:
-    return item.get_closest_marker("real_time") is not None
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Mark the folders whose tests are about processes."""
+    if item.path.parent.name in FOLDERS_OF_PROCESSES:
+        item.add_marker(pytest.mark.real_time)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
     """Give a test a virtual clock unless it is marked. A fixture would miss those of its module."""
-    if is_real_time(item):
+    if item.get_closest_marker("real_time"):
         return (yield)
-    with on_virtual_time():
+    with on_virtual_time(), refusing_real_time(item.path.parent.name):
         return (yield)
 
 
@@ -101,10 +104,6 @@ def _new_event_loop() -> asyncio.AbstractEventLoop:
     return runner.new_event_loop() if isinstance(runner, VirtualTime) else asyncio.new_event_loop()
 
 
-def pytest_asyncio_loop_factories(
-    item: pytest.Item,
-) -> dict[str, Callable[[], asyncio.AbstractEventLoop]]:
+def pytest_asyncio_loop_factories() -> dict[str, Callable[[], asyncio.AbstractEventLoop]]:
     """Run each coroutine test on its own clock."""
-    return {
-        "loop": _new_event_loop if item.path.parent.name == "runtime" else asyncio.new_event_loop
-    }
+    return {"loop": _new_event_loop}

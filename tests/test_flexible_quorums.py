@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, ClusterView, StorageError
+from paxos_engine import ClusterConfig, ClusterView, StorageError
 from paxos_engine.roles.events import FaultsChanged
 from paxos_engine.why.event import explain_event
 from paxos_engine.why.evidence import Evidence
@@ -17,6 +17,7 @@ from paxos_tui.console.handlers.network import isolated_acceptors
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.parts import text_of
+from tests.runtime.driving import new_cluster
 from tests.tui.command import call
 from tests.work_budget import one_in
 
@@ -26,7 +27,7 @@ FLEXIBLE = ("--acceptors", "4", "--phase1", "3", "--phase2", "2")
 def test_a_primary_needs_only_the_phase_2_quorum() -> None:
     config = ClusterConfig(leaders=1, phase1=4, phase2=2)
     assert config.explain().endswith("1 may fail (3 without a takeover)")
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         cluster.submit("incr n").result()
         for name in ("A1", "A2", "A3"):
             cluster.fail(name)
@@ -35,7 +36,7 @@ def test_a_primary_needs_only_the_phase_2_quorum() -> None:
 
 
 def test_the_screen_and_the_explanations_tell_the_phases_apart() -> None:
-    cluster = Cluster(ClusterConfig(leaders=1, phase1=4, phase2=2))
+    cluster = new_cluster(ClusterConfig(leaders=1, phase1=4, phase2=2))
     reader = cluster.trace.reader()
     with cluster:
         instance = cluster.submit("x").result().instance
@@ -74,7 +75,7 @@ def test_a_data_directory_keeps_its_sizes(
 ) -> None:
     def increment(phase1: int, phase2: int) -> object:
         config = ClusterConfig(1, 3, data_dir=tmp_path, phase1=phase1, phase2=phase2)
-        with Cluster(config) as cluster:
+        with new_cluster(config) as cluster:
             return cluster.submit("incr n").result().result
 
     increment(*first)

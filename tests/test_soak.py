@@ -10,10 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.simulation import local_players, play_campaign, processors
 from tests.roles.random_schedules import ACTIONS, prefixes_are_identical, run_actions
 from tests.roles.stage import Stage
+from tests.runtime.driving import new_cluster
 
 pytestmark = pytest.mark.soak
 
@@ -63,7 +64,7 @@ def test_a_thousand_stories_keep_agreement_and_end_in_answers(part: int, classic
 @pytest.mark.parametrize("profile", ["calm", "jittery", "lossy", "hostile"])
 def test_five_thousand_commands_with_nodes_that_come_and_go(profile: str) -> None:
     rng = random.Random(profile)
-    with Cluster(ClusterConfig(profile=profile)) as cluster:
+    with new_cluster(ClusterConfig(profile=profile)) as cluster:
         futures = []
         for number in range(50):
             futures += [cluster.submit(f"{number}.{n}") for n in range(100)]

@@ -8,6 +8,7 @@ from paxos_engine import Cluster
 from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
+from tests.runtime.driving import new_cluster
 from tests.work_budget import COMMANDS, TURNS, WORK_LIMITS, bounded_work
 
 
@@ -27,7 +28,7 @@ def test_turns_and_commands_are_counted_in_every_test_and_by_nobody_else() -> No
     of_this_test = SimulatedNodes.turn, Cluster.submit, Cluster.submit_then
     with bounded_work() as spent:
         steps = run_plan(generate_plan(0)).steps
-        with Cluster() as cluster:
+        with new_cluster() as cluster:
             cluster.submit("x").result(60)
             cluster.submit_then("y", lambda outcome: None)
     assert spent == {TURNS: spent[TURNS], COMMANDS: 2}

@@ -50,10 +50,8 @@ class VirtualTime(Runner):
         """Call `function` now, or from the event loop if `call_seconds` exceeds the timeout."""
         if self.call_seconds > timeout:
             asyncio.get_running_loop().call_later(self.call_seconds, function)
-            return
-        if self._workers:
-            self.sleep(timeout)  # it may wait for the journal, which cannot be written meanwhile
-        function()
+        else:
+            function()
 
     def wait(self, event: threading.Event, timeout: float) -> None:
         """Return at once: there is no other thread to wait for."""

@@ -9,7 +9,6 @@ from functools import partial
 import msgspec
 
 from paxos_engine import (
-    Cluster,
     ClusterConfig,
     Entry,
 )
@@ -21,6 +20,7 @@ from paxos_engine.roles.events import TurnsTaken
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import World
 from paxos_engine.trace.recording.json_codec import to_line
+from tests.runtime.driving import new_cluster
 
 JOURNAL_BYTES = 1 << 28
 """A journal size that is large enough for any test run."""
@@ -55,7 +55,7 @@ def write_journal(world: World, entries: list[Entry], inputs: list[tuple[str, In
 def run(config: ClusterConfig, commands: int) -> tuple[list[Entry], Past]:
     """Inject node faults into a real cluster under load; return the trace and the journal."""
     rng = random.Random(config.seed)
-    cluster = Cluster(config)
+    cluster = new_cluster(config)
     reader = cluster.trace.reader()
     with cluster:
         futures = []

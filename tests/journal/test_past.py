@@ -21,6 +21,8 @@ from paxos_engine.simulation.exhaustive.rolestate import frozen
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.trace.recording.json_codec import to_line
 from tests.journal.journaled_runs import JOURNAL_BYTES, run, simulate, without_turns
+from tests.runtime.driving import new_cluster, submit_all
+from tests.virtual_time import VirtualTime
 
 
 @pytest.fixture(scope="module")
@@ -97,15 +99,20 @@ def test_roles_go_on_from_a_moment_without_touching_the_past() -> None:
 
 
 def test_a_full_journal_drops_its_oldest_part_and_reports_its_new_start(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
 ) -> None:
-    monkeypatch.setattr(journal_writer, "POLL_SECONDS", 0.005)
     for part in (journal_writer, module):
         monkeypatch.setattr(part, "CHECKPOINT_SPACING", 256)
         monkeypatch.setattr(
             part, "CHECKPOINT_TIME_RATIO", 0
         )  # copies are left, however busy the machine is
-    entries, past = run(ClusterConfig(past_bytes=100_000, seed=2), 1_000)
+    cluster = new_cluster(ClusterConfig(past_bytes=20_000, seed=2))
+    reader, past = cluster.trace.reader(), cluster.past
+    with cluster:
+        while not past._blocks.first:
+            submit_all(cluster, ["value"] * 10)
+            virtual_time.sleep(0.1)
+    entries = reader.drain()
     assert 0 < past.oldest < entries[-1].seq
     kept = [*past.entries(past.oldest, entries[-1].seq)]
     assert lines(kept) == lines([entry for entry in entries if entry.seq >= past.oldest])

@@ -30,6 +30,7 @@ def test_thousands_of_simulated_runs_come_out_the_same(part: int) -> None:
 
 
 @pytest.mark.parametrize(("threads", "profile", "durable"), REAL)
+@pytest.mark.real_time
 def test_a_real_run_comes_out_the_same_from_its_start_and_from_later(
     tmp_path, threads: str, profile: str, durable: bool
 ) -> None:
@@ -47,6 +48,7 @@ def test_a_real_run_comes_out_the_same_from_its_start_and_from_later(
 @pytest.mark.parametrize("threads", ["one", "each"])
 @pytest.mark.parametrize("profile", ["calm", "jittery", "lossy", "hostile"])
 @pytest.mark.parametrize("durable", [False, True])
+@pytest.mark.real_time
 def test_dozens_of_real_runs_come_out_the_same(
     tmp_path, threads: str, profile: str, durable: bool
 ) -> None:

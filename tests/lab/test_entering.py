@@ -10,7 +10,7 @@ from collections import deque
 import pytest
 from click.testing import CliRunner
 
-from paxos_engine import Cluster, ClusterConfig, TraceLevel
+from paxos_engine import ClusterConfig, TraceLevel
 from paxos_engine.journal.input_queue import InputQueue
 from paxos_engine.journal.past import MAX_RUN_STATES, Past
 from paxos_engine.lab import Lab, LabError
@@ -21,12 +21,13 @@ from paxos_engine.trace.recording.recorder import write_trace
 from paxos_tui.cli import cli
 from tests.journal.journaled_runs import JOURNAL_BYTES
 from tests.lab.playing import assert_saves_and_repeats, press
+from tests.runtime.driving import new_cluster
 
 pytestmark = pytest.mark.usefixtures("many_checkpoints")
 
 
 def live(**options):
-    return Cluster(ClusterConfig(**{"acceptors": 3, "past_bytes": JOURNAL_BYTES, **options}))
+    return new_cluster(ClusterConfig(**{"acceptors": 3, "past_bytes": JOURNAL_BYTES, **options}))
 
 
 def record(tmp_path, name, wrong=False):
@@ -234,6 +235,7 @@ def test_a_copy_of_the_checker_shares_nothing_mutable(name):
     assert not mutable_parts(checker).keys() & mutable_parts(checker.copy()).keys()
 
 
+@pytest.mark.real_time
 def test_entering_waits_for_inputs_that_reach_the_journal_after_their_events(monkeypatch):
     write, held, lock = InputQueue._write, None, threading.Lock()
 
@@ -256,7 +258,7 @@ def test_entering_waits_for_inputs_that_reach_the_journal_after_their_events(mon
 
     monkeypatch.setattr(InputQueue, "_write", write_late)
     monkeypatch.setattr("paxos_engine.simulation.past_cut.MAX_WRITER_LAG", 60)
-    with Cluster(ClusterConfig(past_bytes=JOURNAL_BYTES)) as cluster:
+    with new_cluster(ClusterConfig(past_bytes=JOURNAL_BYTES)) as cluster:
         cluster.submit("early").result(30)
         held = []
         cluster.submit("late").result(30)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.search import SAFETY_RULES, break_it
 from paxos_engine.roles.events import SnapshotMade
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
+from tests.runtime.driving import new_cluster
 from tests.work_budget import one_in
 
 QUICK = ("forget-votes", "highest-sequence", "admit-at-once")
@@ -83,7 +84,7 @@ def test_a_search_continues_from_faults_and_from_a_first_violation():
 
 @pytest.mark.parametrize("mode", ["multi", pytest.param("classic", marks=pytest.mark.soak)])
 def test_a_search_begins_in_a_live_cluster(mode):
-    with Cluster(ClusterConfig(mode=mode, past_bytes=1 << 24)) as cluster:
+    with new_cluster(ClusterConfig(mode=mode, past_bytes=1 << 24)) as cluster:
         cluster.submit("set k 5").result(30)
         lab = Lab.from_cluster(cluster)
     play(lab, first_finding(lab, "accept-below"))

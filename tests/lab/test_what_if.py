@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.lab import Lab, LabError, later_actions
 from paxos_engine.lab.what_if import what_if
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepted, Heartbeat, Reply
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
+from tests.runtime.driving import new_cluster
 
 STORY = """
 id = "story"
@@ -119,7 +120,7 @@ def test_a_message_that_cannot_be_lost_is_refused(story):
 
 def test_a_live_run_and_its_recording_give_the_same_answer(tmp_path):
     path = tmp_path / "run.jsonl"
-    with Cluster(ClusterConfig(record=path, past_bytes=1 << 24)) as cluster:
+    with new_cluster(ClusterConfig(record=path, past_bytes=1 << 24)) as cluster:
         reader = cluster.trace.reader()
         for value in ("X", "it's at L1", b"bytes"):
             cluster.submit(value).result(30)

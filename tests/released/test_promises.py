@@ -13,7 +13,6 @@ import pytest
 
 from paxos_engine import (
     RIGHT,
-    Cluster,
     ClusterConfig,
     Judgement,
     NodeView,
@@ -30,6 +29,7 @@ from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
 from tests.distributed.harness import LocalCluster
 from tests.released.surface import lacking, moved, positions, surface
 from tests.released.write import KEYS, PADDING, RENEWED, ROUNDS, SHAPE, WRONG_RULE
+from tests.runtime.driving import new_cluster
 from tests.tui.command import call
 
 RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/surface.json"))
@@ -77,7 +77,7 @@ def extract(path: Path, directory: Path) -> None:
 
 def read(directory: Path) -> list[int]:
     """Start a cluster on a directory, and return what its keys hold."""
-    with Cluster(ClusterConfig(**SHAPE, data_dir=directory)) as cluster:
+    with new_cluster(ClusterConfig(**SHAPE, data_dir=directory)) as cluster:
         answers = [cluster.submit(f"get k{key}") for key in range(KEYS)]
         return [int(answer.result(60).result) for answer in answers]
 
@@ -179,7 +179,7 @@ def test_cluster_directories_start_with_all_that_was_answered(
 @each_release_with_new_disks
 def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_path: Path) -> None:
     extract(release / "renewed.tar.xz", tmp_path)
-    with Cluster(ClusterConfig(**SHAPE, data_dir=tmp_path / "renewed")) as cluster:
+    with new_cluster(ClusterConfig(**SHAPE, data_dir=tmp_path / "renewed")) as cluster:
         for node in ("L2", "A2"):  # the rest can choose only with both new disks
             cluster.fail(node)
         assert [cluster.status(node) for node in RENEWED] == ["up", "up"]

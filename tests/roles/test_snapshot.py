@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.roles.effects import RoundRecord, SnapshotRecord
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.sessions import Sessions
@@ -19,7 +19,8 @@ from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot, SnapshotBody
 from paxos_engine.storage.record_codec import pack, pack_lazily
 from paxos_engine.storage.wal import DurableDisk
 from paxos_engine.storage.wal_format import pack_batch, stream_batch
-from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.harness import TIMEOUT
+from tests.runtime.driving import new_cluster, until
 
 
 def snapshot_of(machine: bytes) -> Snapshot:
@@ -89,14 +90,15 @@ def test_state_too_large_to_snapshot_is_reported_and_catch_up_uses_the_log(
 ) -> None:
     monkeypatch.setattr("paxos_engine.roles.log.MAX_SNAPSHOT_BYTES", 4000)
     monkeypatch.setattr("paxos_engine.roles.validation.MAX_SNAPSHOT_BYTES", 4000)
-    with Cluster(ClusterConfig(leaders=3, acceptors=3, snapshot_every=5)) as cluster:
+    with new_cluster(ClusterConfig(leaders=3, acceptors=3, snapshot_every=5)) as cluster:
         cluster.fail("L1")
         for command in ["set big " + "x" * 5000, *["incr n"] * 12]:
             last = cluster.submit(command).result(TIMEOUT).instance
-        assert "cannot take a snapshot: the state has 5,0" in wait_for(lambda: cluster.failures)[0]
+        until(lambda: cluster.failures)
+        assert "cannot take a snapshot: the state has 5,0" in cluster.failures[0]
         cluster.recover("L1")
-        wait_for(lambda: cluster.applied("L1")[0] >= last)
+        until(lambda: cluster.applied("L1")[0] >= last)
         assert cluster.kept("L1") >= last
         for command in ["del big", *["incr n"] * 6]:
             cluster.submit(command).result(TIMEOUT)
-        wait_for(lambda: cluster.kept("L1") < last)
+        until(lambda: cluster.kept("L1") < last)

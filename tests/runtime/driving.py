@@ -8,6 +8,7 @@ from concurrent.futures import Future
 from typing import Any
 
 from paxos_engine import Cluster, ClusterConfig
+from paxos_engine.journal.past import MAX_WRITER_LAG
 from paxos_engine.roles.leader import LeaderState, PaxosLeader
 from tests.virtual_time import VirtualTime, current_runner
 
@@ -17,12 +18,18 @@ WAIT_TIMEOUT = 60.0
 def new_cluster(config: ClusterConfig | None = None) -> Cluster:
     """Return a cluster on the test's clock. It has not started yet."""
     runner = current_runner()
-    kind = _VirtualCluster if isinstance(runner, VirtualTime) else Cluster
-    return kind(config, runner=runner)
+    return _VirtualCluster(config, runner) if isinstance(runner, VirtualTime) else Cluster(config)
 
 
 class _VirtualCluster(Cluster):
-    """A cluster that runs while the test waits for one of its futures."""
+    """A cluster that runs while its caller waits for a future or for the journal."""
+
+    def __init__(self, config: ClusterConfig | None, runner: VirtualTime) -> None:
+        super().__init__(config, runner=runner)
+        if (past := self.past) is not None:
+            past.wait_for = lambda seq: runner.run_until(
+                lambda: past.header is not None and past.newest >= seq, MAX_WRITER_LAG
+            )
 
     def submit(self, value: str | bytes) -> Any:
         return _VirtualFuture(super().submit(value), self._runner)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import socket
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.events import (
     Delivered,
@@ -21,6 +21,7 @@ from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
 from paxos_engine.wire.codec import Codec
 from paxos_engine.wire.pump import MessagePump
+from tests.runtime.driving import new_cluster
 
 
 def trace_of(plan: SimulationPlan, seconds: float) -> list:
@@ -58,7 +59,7 @@ def test_a_primary_that_hears_no_quorum_says_that_it_falls_silent_and_when_that_
 
 
 def test_the_slow_disk_of_one_node_is_told_and_is_that_nodes_alone() -> None:
-    with Cluster(ClusterConfig(leaders=1, acceptors=3)) as cluster:
+    with new_cluster(ClusterConfig(leaders=1, acceptors=3)) as cluster:
         reader = cluster.trace.reader()
         cluster.faults.set_disk_delay(0.3, ["A2"])
         assert cluster.submit("x").result(60).result == "ok"
@@ -70,7 +71,7 @@ def test_the_slow_disk_of_one_node_is_told_and_is_that_nodes_alone() -> None:
 
 
 def test_commands_that_the_client_has_not_taken_up_are_told_until_it_has() -> None:
-    cluster = Cluster(ClusterConfig(leaders=1, acceptors=1))
+    cluster = new_cluster(ClusterConfig(leaders=1, acceptors=1))
     reader = cluster.trace.reader()
     futures = [cluster.submit(str(number)) for number in range(MAX_PER_TURN + 10)]
     with cluster:

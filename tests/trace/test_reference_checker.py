@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, SafetyChecker
+from paxos_engine import ClusterConfig, SafetyChecker
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.events import Header
@@ -28,6 +28,7 @@ from paxos_engine.scenarios.wrong_rules.value_choice import LastReplyOnly, OnlyM
 from paxos_engine.trace.recording.json_codec import to_line
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
+from tests.runtime.driving import new_cluster
 from tests.trace.staged import TracedStage, run_randomly
 from tests.trace.verdicts import agreed_verdict, simulated
 from tests.work_budget import one_in
@@ -73,7 +74,7 @@ def test_both_call_a_recording_of_the_real_cluster_safe(tmp_path: Path) -> None:
     config = ClusterConfig(
         leaders=3, record=path, snapshot_every=20, election_timeout=0.5, heartbeat_every=0.05
     )
-    with Cluster(config) as cluster:
+    with new_cluster(config) as cluster:
         for node in ("A1", "L1", "A2"):
             before = [cluster.submit(f"set {node} {number}") for number in range(20)]
             cluster.crash(node, "power cut")

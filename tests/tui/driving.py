@@ -1,9 +1,11 @@
-"""A test driver that presses keys in a running console and reads its screen."""
+"""A test driver that presses keys in a running console and reads its screen.
+
+It never repaints the console. What a test sees, a key or the frame timer has decided to paint.
+"""
 
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -21,14 +23,17 @@ from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.screens.prompt import PromptScreen
 from paxos_tui.console.widgets.drawn import Drawn
 from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.timeline.sources import MemorySource, Source
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline, ScenarioTimeline, Timeline
+from tests.runtime.driving import new_cluster
+from tests.virtual_time import current_runner
 
 TIMEOUT = 60.0
 
 FAST_FAILOVER: dict[str, Any] = {"election_timeout": 1.0, "heartbeat_every": 0.1}
-"""Timing for a quick failover that a busy machine does not trigger by accident."""
+"""Timing for a failover after ten missed heartbeats."""
 
 TRACES = Path(__file__).parent / "traces"
 
@@ -49,11 +54,11 @@ class ConsoleDriver:
     # --- what one does -------------------------------------------------------------------
 
     async def press(self, *keys: str) -> None:
-        """Press keys, waiting after each for the cursor and the screen to settle."""
+        """Press keys, waiting after each for the cursor, and after the last one for a frame."""
         for key in keys:
             await self.pilot.press(key)
             await self.until(lambda: self.app.timeline.cursor.target is None)
-            self.app.frame()
+        await self.next_frame()
 
     def press_at_once(self, text: str) -> None:
         """Press keys without leaving any time between them."""
@@ -105,18 +110,23 @@ class ConsoleDriver:
 
     async def until(self, holds: Callable[[], object]) -> None:
         """Wait until `holds()` is true; on timeout, fail with the screen's content."""
-        end, pause = time.monotonic() + TIMEOUT, 0.01
+        clock = asyncio.get_running_loop().time
+        end, pause = clock() + TIMEOUT, 0.01
         while not holds():
-            assert time.monotonic() < end, self.screen()
+            assert clock() < end, self.screen()
             await asyncio.sleep(pause)  # to look costs as much as what is waited for
             pause = min(0.1, 1.2 * pause)
+
+    async def next_frame(self) -> None:
+        """Wait until the frame timer has run, and what it has changed is painted."""
+        await asyncio.sleep(1 / self.app._fps if self.app._fps else 0)
+        await self.pilot.pause()
 
     async def settle(self) -> None:
         """Wait until the cursor has reached its target and the recording is fully indexed."""
         playback = self.app.timeline.cursor
         await self.until(lambda: playback.is_indexed and playback.target is None)
-        self.app.frame()
-        await self.pilot.pause()
+        await self.next_frame()
 
     async def wait_for_status(self, text: str) -> None:
         """Wait until the status line contains `text`."""
@@ -128,7 +138,7 @@ class ConsoleDriver:
 
     async def wait_for_text(self, text: str) -> None:
         """Wait until `text` appears anywhere on the main screen."""
-        await self.until(lambda: self.app.frame() or text in self.screen())
+        await self.until(lambda: text in self.screen())
 
     async def wait_until_hidden(self, widget: Widget) -> None:
         """Wait until the layout hides `widget`."""
@@ -227,13 +237,18 @@ class ConsoleDriver:
         return [value for _, value in self.cluster.history(leader) if value is not None]
 
 
+def new_console(cluster: LiveCluster | None = None, **options: Any) -> PaxosApp:
+    """Return a console on the test's clock."""
+    return PaxosApp(cluster, runner=current_runner(), **options)
+
+
 @asynccontextmanager
 async def open_console(
     size: tuple[int, int] = (120, 36), config: ClusterConfig | None = None
 ) -> AsyncIterator[ConsoleDriver]:
-    """Open the console over a real cluster; `conftest.py` lists the tests that may."""
-    cluster = Cluster(config or ClusterConfig(**FAST_FAILOVER, past_bytes=1 << 24))
-    app = PaxosApp(cluster)
+    """Open the console over a running cluster."""
+    cluster = new_cluster(config or ClusterConfig(**FAST_FAILOVER, past_bytes=1 << 24))
+    app = new_console(cluster)
     async with app.run_test(size=size) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted and is_settled(console.view))
@@ -261,7 +276,7 @@ async def open_run(
     **options: Any,
 ) -> AsyncIterator[ConsoleDriver]:
     """Open the console on a finished run; read-only tests need no cluster."""
-    app = PaxosApp(timeline=timeline_of(run), fps=20, **options)
+    app = new_console(timeline=timeline_of(run), **options)
     async with app.run_test(size=size) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted and not app.timeline.is_opening)
@@ -281,7 +296,7 @@ async def open_trace(
 
 
 def is_settled(view: ClusterView) -> bool:
-    """Return whether all leaders agree on one primary; on a busy machine two may compete."""
+    """Return whether all leaders agree on one primary."""
     heard = {node.heartbeat_from for node in view.leaders}
     return len(view.primaries) == 1 and heard == set(view.primaries)
 

@@ -7,11 +7,10 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 from paxos_engine.lab import Lab
-from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.work import WorkScreen
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
-from tests.tui.driving import ConsoleDriver, lines_of
+from tests.tui.driving import ConsoleDriver, lines_of, new_console
 
 
 class LabDriver(ConsoleDriver):
@@ -22,7 +21,7 @@ class LabDriver(ConsoleDriver):
         for key in keys.split():
             await self.pilot.press(key)
             await self.wait_for_work()
-        self.app.frame()
+        await self.next_frame()
 
     async def moves(self, keys: str) -> None:
         """Press keys in one go, and wait until each has made one move."""
@@ -73,7 +72,7 @@ async def open_lab(
 ) -> AsyncIterator[LabDriver]:
     """Open the console on a lab, by default a new one, or on a timeline to enter it from."""
     timeline = lab if isinstance(lab, Timeline) else LabTimeline(lab or Lab())
-    app = PaxosApp(timeline=timeline, **options)
+    app = new_console(timeline=timeline, **options)
     async with app.run_test(size=size) as pilot:
         console = LabDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted and not timeline.is_opening)

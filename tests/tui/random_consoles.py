@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.catalog import read_course
@@ -22,7 +22,8 @@ from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.story import NarratedScenario
 from tests.distributed.harness import LocalCluster
-from tests.tui.driving import TRACES, ConsoleDriver, timeline_of
+from tests.runtime.driving import new_cluster
+from tests.tui.driving import TRACES, ConsoleDriver, new_console, timeline_of
 from tests.tui.random_user import RandomUser
 
 MakeApp = Callable[[str, int], PaxosApp]
@@ -42,22 +43,22 @@ def make_app(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[MakeAp
 
     def make(mode: str, seed: int) -> PaxosApp:
         if mode == "live":
-            return PaxosApp(Cluster(ClusterConfig(past_bytes=1 << 24)))
+            return new_console(new_cluster(ClusterConfig(past_bytes=1 << 24)))
         if mode == "attached":
             nodes = LocalCluster(tmp_path / "c", leaders=1 + seed % 2, acceptors=1, clients=1)
             cluster = AttachedCluster(stack.enter_context(nodes).directory)
-            return PaxosApp(cluster, timeline=AttachedTimeline(cluster))
+            return new_console(cluster, timeline=AttachedTimeline(cluster))
         if mode == "recording":
             traces = sorted(TRACES.glob("*.jsonl"))
-            return PaxosApp(timeline=timeline_of(traces[seed % len(traces)].stem))
+            return new_console(timeline=timeline_of(traces[seed % len(traces)].stem))
         if mode == "scenario":
             story = NarratedScenario(perform(shipped_scenario(f"S{1 + seed % 12:02}")))
-            return PaxosApp(timeline=timeline_of(story))
+            return new_console(timeline=timeline_of(story))
         if mode == "lab":
-            return PaxosApp(timeline=LabTimeline(Lab.single() if seed % 3 == 2 else Lab()))
+            return new_console(timeline=LabTimeline(Lab.single() if seed % 3 == 2 else Lab()))
         course = read_course()
         lesson = course.lessons[seed % len(course.lessons)]
-        return PaxosApp(timeline=LessonSession(course, lesson, CourseProgress(course)).timeline)
+        return new_console(timeline=LessonSession(course, lesson, CourseProgress(course)).timeline)
 
     with ExitStack() as stack:
         yield make

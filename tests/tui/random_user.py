@@ -73,9 +73,8 @@ class RandomUser:
             self._get_unstuck()
 
     async def settle(self) -> None:
-        """Let the console handle what was sent, and paint a frame."""
-        self._app.call_later(self._app.frame)
-        paused = asyncio.ensure_future(self._console.pilot.pause())
+        """Let the console handle what was sent, and run a frame."""
+        paused = asyncio.ensure_future(self._console.next_frame())
         failed = asyncio.ensure_future(self._app._exception_event.wait())
         await asyncio.wait([paused, failed], return_when=asyncio.FIRST_COMPLETED)
         for task in (paused, failed):

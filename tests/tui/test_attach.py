@@ -13,20 +13,19 @@ import pytest
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_tui.commands.reports.check import check_file
 from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS
-from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.handlers.processes import left_down_text
 from paxos_tui.console.restrictions import CHANGING_HANDLERS, READ_ONLY
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.timeline import sources
 from paxos_tui.timeline.attached import AttachedTimeline
 from tests.distributed.harness import LocalCluster
-from tests.tui.driving import ConsoleDriver
+from tests.tui.driving import ConsoleDriver, new_console
 
 
 @contextlib.asynccontextmanager
 async def attach(nodes: LocalCluster, **options: Any) -> AsyncIterator[ConsoleDriver]:
     cluster = AttachedCluster(nodes.directory, **options)
-    app = PaxosApp(cluster, timeline=AttachedTimeline(cluster))
+    app = new_console(cluster, timeline=AttachedTimeline(cluster))
     async with app.run_test(size=(120, 36)) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted and console.view.primaries)
@@ -89,6 +88,7 @@ async def try_every_change(console: ConsoleDriver) -> None:
         app.cluster.crash("A1")
 
 
+@pytest.mark.real_time
 async def test_one_console_kills_the_primary_and_a_read_only_one_cannot_restart_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

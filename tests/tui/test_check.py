@@ -10,7 +10,6 @@ import pytest
 
 from paxos_engine import (
     LINEARIZABLE,
-    Cluster,
     ClusterConfig,
     SafetyChecker,
     judge_trace,
@@ -26,6 +25,7 @@ from paxos_engine.trace.recording.recorder import TraceWriter
 from paxos_tui.commands.reports.check import lines
 from tests.bundled_scenarios import played
 from tests.checks.histories import History, cmd, n
+from tests.runtime.driving import new_cluster
 from tests.tui.command import call
 
 HEADER = Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {}, "another-paxos --fast")
@@ -214,7 +214,7 @@ class Shouting:
 
 def test_of_a_state_machine_of_ones_own_linearizability_is_not_asked(tmp_path: Path) -> None:
     path = tmp_path / "t.jsonl"
-    with Cluster(ClusterConfig(machine=Shouting, record=path)) as cluster:
+    with new_cluster(ClusterConfig(machine=Shouting, record=path)) as cluster:
         cluster.submit("get k").result(60)
     done = call("check", str(path))
     assert done.returncode == 0
@@ -257,6 +257,7 @@ def test_a_file_that_is_not_a_trace_gives_a_one_line_error(
     assert len(done.stderr.strip().splitlines()) == 1
 
 
+@pytest.mark.real_time
 def test_a_recording_of_the_demo_is_safe(tmp_path: Path) -> None:
     path = tmp_path / "t.jsonl.zst"
     assert call("run", "--commands", "100", "--record", str(path)).returncode == 0

@@ -11,12 +11,14 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig, read_trace
+from paxos_engine import ClusterConfig, read_trace
 from paxos_tui.console.actions import ACTIONS
+from tests.runtime.driving import new_cluster
 from tests.tui.command import PROGRAM, call
 from tests.work_budget import one_in
 
 
+@pytest.mark.real_time
 def test_the_seeds_demo_chooses_all_thousand_commands_with_two_acceptors_failed() -> None:
     done = call("run", "--commands", "1000", "--fail", "A1,A2", "--json")
     assert done.returncode == 0, done.stderr
@@ -39,6 +41,7 @@ in_soak = pytest.mark.soak
         *(pytest.param(p, 1000, marks=in_soak) for p in ("jittery", "lossy", "hostile")),
     ],
 )
+@pytest.mark.real_time
 def test_the_demo_finishes_under_every_fault_profile(profile: str, commands: int) -> None:
     count = str(commands)
     done = call("run", "--commands", count, "--fail", "A1,A2", "--faults", profile, "--json")
@@ -55,6 +58,7 @@ def test_the_demo_finishes_under_every_fault_profile(profile: str, commands: int
         *(pytest.param(p, 120, marks=in_soak) for p in ("calm", "jittery", "lossy", "hostile")),
     ],
 )
+@pytest.mark.real_time
 def test_classic_mode_leaves_one_history_under_every_fault_profile(
     profile: str, commands: int
 ) -> None:
@@ -64,6 +68,7 @@ def test_classic_mode_leaves_one_history_under_every_fault_profile(
     assert json.loads(done.stdout)["good"]
 
 
+@pytest.mark.real_time
 def test_the_report_for_a_person_names_what_counts() -> None:
     done = call("run", "--commands", "5")
     assert done.returncode == 0
@@ -71,6 +76,7 @@ def test_the_report_for_a_person_names_what_counts() -> None:
         assert words in done.stdout
 
 
+@pytest.mark.real_time
 def test_an_even_number_of_acceptors_gets_a_warning() -> None:
     done = call("run", "--commands", "3", "--acceptors", "4")
     assert done.returncode == 0
@@ -78,6 +84,7 @@ def test_an_even_number_of_acceptors_gets_a_warning() -> None:
     assert "make a quorum" not in call("run", "--commands", "3").stderr
 
 
+@pytest.mark.real_time
 def test_missing_commands_make_the_exit_code_one() -> None:
     done = call("run", "--commands", "3", "--fail", "A1,A2,A3", "--timeout", "0.3")
     assert done.returncode == 1
@@ -85,6 +92,7 @@ def test_missing_commands_make_the_exit_code_one() -> None:
     assert "missing           command-1" in done.stdout
 
 
+@pytest.mark.real_time
 def test_a_recording_begins_with_its_header(tmp_path: Path) -> None:
     trace = tmp_path / "trace.jsonl"
     assert call("run", "--commands", "3", "--record", str(trace)).returncode == 0
@@ -95,6 +103,7 @@ def test_a_recording_begins_with_its_header(tmp_path: Path) -> None:
     }
 
 
+@pytest.mark.real_time
 def test_a_recording_replaces_one_of_before_as_the_help_says(tmp_path: Path) -> None:
     trace = tmp_path / "trace.jsonl"
     trace.write_text("of before\n")
@@ -109,7 +118,7 @@ def test_a_recording_replaces_one_of_before_as_the_help_says(tmp_path: Path) -> 
 def test_a_cluster_that_cannot_start_leaves_a_recording_of_before(tmp_path: Path) -> None:
     trace, data = tmp_path / "trace.jsonl", tmp_path / "data"
     trace.write_text("of before\n")
-    with Cluster(ClusterConfig(data_dir=data)):
+    with new_cluster(ClusterConfig(data_dir=data)):
         for cannot in (
             ("--data-dir", str(data)),
             ("--write-off", "L1"),
@@ -121,6 +130,7 @@ def test_a_cluster_that_cannot_start_leaves_a_recording_of_before(tmp_path: Path
 
 
 @pytest.mark.parametrize("ending", ["", ".gz", ".zst"])
+@pytest.mark.real_time
 def test_a_recording_says_by_which_command_it_was_made(tmp_path: Path, ending: str) -> None:
     trace = tmp_path / f"a trace.jsonl{ending}"
     assert call("run", "--commands", "3", "--record", str(trace)).returncode == 0
@@ -179,6 +189,7 @@ def test_a_file_in_place_of_a_command_is_answered_with_what_opens_it(
     assert done.stderr == text
 
 
+@pytest.mark.real_time
 def test_a_process_of_its_own_leaves_with_the_same_words_and_codes() -> None:
     for arguments, code in ((("run", "--commands", "3"), 0), (("run", "--bogus"), 2)):
         done = subprocess.run([*PROGRAM, *arguments], capture_output=True, text=True, check=False)
@@ -200,6 +211,7 @@ def test_a_port_in_use_is_named() -> None:
     assert str(port) in done.stderr
 
 
+@pytest.mark.real_time
 def test_help_and_version_read_well_and_load_no_textual() -> None:
     assert "Open a console" in call("--help").stdout
     assert "histories agree" in call("run", "--help").stdout
@@ -231,6 +243,7 @@ def test_the_keys_that_help_names_do_what_it_says(
         assert does[key] == name
 
 
+@pytest.mark.real_time
 def test_ctrl_c_while_the_program_is_still_loading_is_one_line() -> None:
     program = (
         "import sys\n"
@@ -249,6 +262,7 @@ def test_ctrl_c_while_the_program_is_still_loading_is_one_line() -> None:
 
 
 @pytest.mark.parametrize("number", one_in(2, [signal.SIGTERM, signal.SIGHUP, signal.SIGINT]))
+@pytest.mark.real_time
 def test_a_signal_ends_a_run_without_a_traceback(number: signal.Signals, tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))
     assert call("run", "--commands", "1", *data).returncode == 0

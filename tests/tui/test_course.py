@@ -11,10 +11,9 @@ from textual.pilot import Pilot
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.catalog import read_course
 from paxos_engine.lessons.comparison import compare_with_right_rules
-from paxos_tui.console.app import PaxosApp
 from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
-from tests.tui.driving import lines_of, painted, timeline_of
+from tests.tui.driving import lines_of, new_console, painted, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, attempt, lesson
 from tests.work_budget import one_in
@@ -43,7 +42,7 @@ async def read_introduction(console: LabDriver) -> None:
 @pytest.mark.parametrize("name", one_in(5, [each.scenario.id for each in COURSE.lessons]))
 async def test_a_lesson_is_solved_by_keys(name: str) -> None:
     keys, instead = SOLUTIONS[name]
-    async with open_lab(lesson(name), fps=0) as console:
+    async with open_lab(lesson(name)) as console:
         await read_introduction(console)
         await console.keys(keys)
         assert "Solved!" in text(console), console.screen()
@@ -57,7 +56,7 @@ async def test_a_lesson_is_solved_by_keys(name: str) -> None:
 
 
 async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
-    async with open_lab(lesson("replace"), fps=0) as console:
+    async with open_lab(lesson("replace")) as console:
         await console.keys(". enter enter 9")
         assert "Answer with a number from 1 to 3" in console.status()
         choices = console.app.handlers.course.session.choices
@@ -88,7 +87,7 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
 
 @pytest.mark.soak
 async def test_the_next_lesson_opens_from_an_explanation() -> None:
-    async with open_lab(lesson("replace"), fps=0) as console:
+    async with open_lab(lesson("replace")) as console:
         await read_introduction(console)
         await console.keys("enter")
         await console.until(lambda: console.app.main.why.has_focus)
@@ -166,7 +165,7 @@ def test_the_obvious_wrong_attempt_is_explained(name: str, moves: str) -> None:
 
 
 async def test_the_single_instance_lab_names_the_four_panes() -> None:
-    async with open_lab(Lab.single(), fps=0) as console:
+    async with open_lab(Lab.single()) as console:
         for pane in ("instance table", "message log", "gap filling", "heartbeats"):
             assert pane in painted(console)
 
@@ -180,14 +179,14 @@ SCREENS = {
 
 
 async def test_one_enter_too_many_points_to_the_first_move() -> None:
-    async with open_lab(lesson("two-phases"), fps=0) as console:
+    async with open_lab(lesson("two-phases")) as console:
         await console.keys("enter 2 enter enter enter enter enter enter")
         await console.wait_for_status("Press the . key to make the first move.")
 
 
 @pytest.mark.parametrize("screen", SCREENS)
 def test_snapshot(snap_compare: Any, screen: str) -> None:
-    app = PaxosApp(timeline=lesson("highest"), fps=0)
+    app = new_console(timeline=lesson("highest"))
 
     async def press(pilot: Pilot[None]) -> None:
         console = LabDriver(app, pilot)

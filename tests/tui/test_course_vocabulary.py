@@ -113,7 +113,7 @@ async def test_nothing_is_shown_before_it_is_introduced(
     monkeypatch.setattr("paxos_tui.console.handlers.lab.moves.MOVE_SECONDS", float("inf"))
     timeline, read = lesson(current.scenario.id), text_before(current)
     session, early = timeline.session, {}
-    async with open_lab(timeline, fps=0) as console:
+    async with open_lab(timeline) as console:
         async for screen in screens(console, session):
             if session.stage in (Stage.INTRODUCTION, Stage.CONCLUSION):
                 read += " ".join(["", *(each.text for each in session.paragraphs())])

@@ -55,6 +55,7 @@ def lab_with_a_move() -> LabTimeline:
     ],
     ids=["a handler, in a lab from a cluster", "the thread that reads keys"],
 )
+@pytest.mark.real_time
 def test_a_bug_ends_the_console_with_one_line_and_saves_the_moves(
     arguments: list[str], ready: str, keys: str, bug: str, error: str
 ) -> None:
@@ -118,6 +119,7 @@ def test_an_unwritable_state_directory_falls_back_to_the_temporary_one_and_then_
     assert "\x1b" not in text
 
 
+@pytest.mark.real_time
 def test_the_console_does_not_switch_on_kittys_keyboard_protocol() -> None:
     with Terminal([sys.executable, "-m", "paxos_tui", "lab"]) as terminal:
         terminal.expect("move 0")

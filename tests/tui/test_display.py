@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -24,7 +25,6 @@ from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.screens.help import HelpScreen
 from paxos_tui.console.screens.main import PANES, SIDE
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
-from tests.tui.clock import Clock
 from tests.tui.driving import lines_of, open_run, open_trace, recorded
 
 
@@ -180,11 +180,10 @@ async def test_a_narrow_top_line_leaves_out_its_hint_before_a_fault(monkeypatch)
         assert " s AGO " in console.top()
 
 
-async def test_one_message_is_shown_at_a_time_and_a_refusal_stays_longer(clock: Clock) -> None:
+async def test_one_message_is_shown_at_a_time_and_a_refusal_stays_longer() -> None:
     async with open_trace("fresh", notice="4 acceptors: 3 make a quorum") as console:
         talk = console.app.dialogs
         assert console.last_message() == "4 acceptors: 3 make a quorum"
-        talk._clock = clock
         for text, how, said in (
             ("done", {}, "done"),
             ("refused", {"warning": True}, "refused"),
@@ -196,11 +195,9 @@ async def test_one_message_is_shown_at_a_time_and_a_refusal_stays_longer(clock: 
             assert console.status().startswith(f" {said}  ")
         for wrong, seconds in ((False, MESSAGE_SECONDS), (True, WARNING_SECONDS)):
             talk.show_status("[/", warning=wrong)
-            clock.now += seconds - 0.1
-            console.app.frame()
+            await asyncio.sleep(seconds - 0.1)
             assert console.status().startswith(" [/  ")
-            clock.now += 0.2
-            console.app.frame()
+            await asyncio.sleep(0.25)
             assert "L2 is primary. No command is waiting." in console.status()
 
 

@@ -195,6 +195,7 @@ def test_the_printed_command_writes_the_saved_failure_again_to_the_byte(tmp_path
     assert f"VIOLATED: {saved['broken']}" in checked.stdout
 
 
+@pytest.mark.real_time
 def test_the_run_of_a_seed_is_recorded_the_same_in_another_process(tmp_path: Path) -> None:
     command = "explore --runs 1 --seed 2013 --record"
     here, there = tmp_path / "here.jsonl.gz", tmp_path / "there.jsonl.gz"
@@ -306,6 +307,7 @@ def wait_for_exit(processes: list[psutil.Process]) -> None:
         pytest.param(signal.SIGTERM, False, 143, marks=pytest.mark.soak),
     ],
 )
+@pytest.mark.real_time
 def test_a_stopped_campaign_reports_its_results_and_leaves_no_process(
     number: signal.Signals, to_all: bool, code: int, tmp_path: Path
 ) -> None:
@@ -321,6 +323,7 @@ def test_a_stopped_campaign_reports_its_results_and_leaves_no_process(
     assert "runs safe, and every command was answered" in output
 
 
+@pytest.mark.real_time
 def test_workers_exit_with_their_parent(tmp_path: Path) -> None:
     with exploring(tmp_path) as (terminal, children):
         terminal.child.kill()

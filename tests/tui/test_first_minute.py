@@ -35,7 +35,7 @@ async def test_help_begins_with_paxos_in_six_lines() -> None:
 
 
 async def test_help_in_a_lesson_begins_with_the_keys_of_its_page() -> None:
-    async with open_lab(lesson("majority"), fps=0) as console:
+    async with open_lab(lesson("majority")) as console:
         await console.press("question_mark")
         await console.until(lambda: "keys in a task" in painted(console))
         assert "keys while you read" in painted(console).partition("keys in a task")[0]

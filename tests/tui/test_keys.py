@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import shutil
 from inspect import signature
 from pathlib import Path
@@ -10,12 +9,12 @@ from pathlib import Path
 import pytest
 from rich.cells import cell_len
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_tui.console.actions import ACTIONS
-from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.handlers import submit as submit_module
 from paxos_tui.console.screens.help import HelpScreen
-from tests.tui.driving import FAST_FAILOVER, open_console
+from tests.runtime.driving import new_cluster
+from tests.tui.driving import FAST_FAILOVER, new_console, open_console
 
 LARGE = "漢" * 19_000
 """A value that nearly fills a datagram."""
@@ -26,8 +25,8 @@ LEFT = {"A": "4 of 5 acceptors are up, 3 needed.", "L": "1 of 2 leaders are up."
 
 
 def test_each_action_has_a_handler_that_accepts_its_arguments() -> None:
-    with Cluster(ClusterConfig()) as cluster:
-        parts = PaxosApp(cluster).handlers.usual
+    with new_cluster(ClusterConfig()) as cluster:
+        parts = new_console(cluster).handlers.usual
     for action in ACTIONS:
         part, _, method = action.name.partition(".")
         signature(getattr(parts[part](), method)).bind(*action.args)
@@ -154,7 +153,7 @@ async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
 
 async def test_a_node_whose_log_is_missing_is_offered_a_new_disk(tmp_path: Path) -> None:
     config = ClusterConfig(**FAST_FAILOVER, data_dir=tmp_path)
-    with Cluster(config):
+    with new_cluster(config):
         pass
     shutil.rmtree(tmp_path / "A2")
     async with open_console(config=config) as console:
@@ -294,7 +293,7 @@ async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still
 
         await console.press("space")
         await console.wait_for_text(" s AGO ")
-        await asyncio.wrap_future(console.cluster.submit("known"))
+        await console.until(console.cluster.submit("known").done)
         assert (console.view.answered, console.app.timeline.is_now) == (2, False)
         await console.press("end")
         await console.wait_for_answers(3)

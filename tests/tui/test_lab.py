@@ -16,6 +16,7 @@ from paxos_tui.console.screens import work
 from paxos_tui.picture.parts import ASCII
 from tests.tui.driving import lines_of
 from tests.tui.lab_driving import open_lab
+from tests.virtual_time import VirtualTime
 
 
 async def test_nine_keys_let_a_takeover_find_the_value() -> None:
@@ -164,10 +165,8 @@ async def test_break_it_plays_what_it_finds(monkeypatch: pytest.MonkeyPatch) -> 
         assert console.lab.wrong_rule == "half-is-enough"
 
 
-async def test_a_search_shows_progress_and_can_be_cancelled(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(work, "QUICK_SECONDS", 0)
+async def test_a_search_shows_progress_and_can_be_cancelled(virtual_time: VirtualTime) -> None:
+    virtual_time.call_seconds = 2
     async with open_lab() as console:
         await console.press("B", "home", "enter")
         await console.until(lambda: isinstance(console.app.screen, work.WorkScreen))
@@ -178,14 +177,11 @@ async def test_a_search_shows_progress_and_can_be_cancelled(
         assert console.lab.moves == ()
 
 
-async def test_keys_wait_for_a_long_move(monkeypatch: pytest.MonkeyPatch) -> None:
-    release, take_over = threading.Event(), Lab.take_over
-    monkeypatch.setattr(work, "QUICK_SECONDS", 0)
-    monkeypatch.setattr(Lab, "take_over", lambda lab: release.wait(60) and take_over(lab))
+async def test_keys_wait_for_a_long_move(virtual_time: VirtualTime) -> None:
+    virtual_time.call_seconds = 1
     async with open_lab() as console:
         console.press_at_once("T>")
         await console.wait_for_question("Running the nodes")
-        release.set()
         await console.until(lambda: len(console.timeline.moves) == 2)
         assert console.lab.moves[1].startswith("deliver prepare")
 
@@ -227,6 +223,7 @@ async def test_a_forgotten_vote_is_not_shown_in_the_middle_of_a_move() -> None:
         assert console.acceptors()[2] == "value X X -"
 
 
+@pytest.mark.real_time
 async def test_a_long_run_shows_how_far_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
     release, report = threading.Event(), work.Job.report
 

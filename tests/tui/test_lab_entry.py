@@ -10,29 +10,27 @@ from paxos_engine import Lab, TraceFile
 from paxos_engine.scenarios import perform, read_scenario
 from paxos_tui.commands.reports.scenarios import run_and_record
 from paxos_tui.console.handlers.lab import entry
-from paxos_tui.console.screens import work
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import TRACES, open_console, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
+from tests.virtual_time import VirtualTime
 from tests.work_budget import one_in
 
 
 @pytest.mark.soak
 async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_gap(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, virtual_time: VirtualTime
 ) -> None:
     async with open_console((80, 24)) as live:
         console = LabDriver(live.app, live.pilot)
         await console.submit("X")
         await console.wait_for_answers(1)
-        # The first accept: a busy machine may have made the primary repeat it.
         await console.go_up_to("accept #2 X")
-        monkeypatch.setattr(work, "QUICK_SECONDS", 0)
-        monkeypatch.setattr(entry, "TYPE_AHEAD_SECONDS", 60)
+        virtual_time.call_seconds = entry.TYPE_AHEAD_SECONDS / 2
         console.press_at_once("O.")  # the second key waits behind the progress dialog
         await console.wait_for_text("move 1")
-        monkeypatch.setattr(work, "QUICK_SECONDS", 60)
+        virtual_time.call_seconds = 0
         for name, first, count, value in (("A", ".", 8, "X"), ("B", "", 7, "no-op")):
             await console.keys("home")
             console.press_at_once(f"{first}LsY\r>>pT S")
@@ -97,7 +95,7 @@ async def test_an_answer_of_the_live_cluster_is_not_shown_in_the_lab() -> None:
         for node in majority:
             console.cluster.recover(node)
         await console.until(answer.done)
-        console.app.frame()
+        await console.next_frame()
         assert "-> ok" not in console.status()
 
 

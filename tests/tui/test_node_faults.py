@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_tui.console.handlers import submit
 from paxos_tui.console.screens.prompt import ConfirmScreen
+from tests.runtime.driving import new_cluster
 from tests.tui.driving import FAST_FAILOVER, TIMEOUT, open_console
 
 
@@ -43,7 +44,7 @@ async def test_breaking_the_nodes_of_a_durable_cluster_under_load_loses_nothing(
         assert sorted(set(history)) == sorted(f"work-{n}" for n in range(1, submitted + 1))
         assert console.cluster.violation is None
         assert console.view.unknown == 0
-    with Cluster(config) as again:  # and what the console has left on disk is all of it
+    with new_cluster(config) as again:  # and what the console has left on disk is all of it
         assert again.applied("L1")[0] >= submitted
         assert again.submit("after").result(TIMEOUT).instance > submitted
 

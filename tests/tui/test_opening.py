@@ -8,9 +8,8 @@ import pytest
 from textual import events
 from textual.widget import Widget
 
-from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.main import MainScreen
-from tests.tui.driving import ConsoleDriver, timeline_of
+from tests.tui.driving import ConsoleDriver, new_console, timeline_of
 
 KEYS = ("n", "slash", "escape", "tab", "z", "f", "enter", "e", "space", "full_stop", "up", "end")
 
@@ -24,7 +23,7 @@ async def test_keys_before_the_first_picture_harm_nothing(monkeypatch: pytest.Mo
         yield from compose(screen)
 
     monkeypatch.setattr(MainScreen, "compose", typed_into)
-    app = PaxosApp(timeline=timeline_of("gap"), fps=20)
+    app = new_console(timeline=timeline_of("gap"))
     async with app.run_test(size=(120, 36)) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.settle()

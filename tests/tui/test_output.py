@@ -41,23 +41,27 @@ def run(
 
 
 @pytest.mark.parametrize(("name", "form"), [("-", gzip.compress), ("/dev/stdin", bytes)])
+@pytest.mark.real_time
 def test_a_recording_may_come_through_a_pipe(name: str, form: Callable[[bytes], bytes]) -> None:
     done = run("check", name, given=form(FRESH.read_bytes()))
     assert (done.returncode, done.stderr) == (0, b"")
     assert b"verdict    safe" in done.stdout
 
 
+@pytest.mark.real_time
 def test_a_recording_through_a_pipe_can_be_told_as_text() -> None:
     done = run("replay", "-", "--mermaid", given=FRESH.read_bytes())
     assert (done.returncode, done.stderr) == (0, b"")
     assert done.stdout.decode() == call("replay", str(FRESH), "--mermaid").stdout
 
 
+@pytest.mark.real_time
 def test_a_scenario_may_come_through_a_pipe(tmp_path: Path) -> None:
     done = run("play", "-", "--headless", given=Path(write_scenario(tmp_path, "X")).read_bytes())
     assert (done.returncode, done.stderr) == (0, b"")
 
 
+@pytest.mark.real_time
 def test_a_trace_can_be_written_to_standard_output_and_the_report_stands_beside_it() -> None:
     done = run("play", "S01", "--headless", "--record", "-")
     assert done.returncode == 0
@@ -67,6 +71,7 @@ def test_a_trace_can_be_written_to_standard_output_and_the_report_stands_beside_
     assert recording.damage is None
 
 
+@pytest.mark.real_time
 def test_signs_that_the_locale_lacks_change_no_exit_code(tmp_path: Path) -> None:
     file = Path(write_scenario(tmp_path, "X"))
     text = file.read_text(encoding="utf-8").replace("It does.", "Ça va \u2013 \u201coui\u201d.")
@@ -78,6 +83,7 @@ def test_signs_that_the_locale_lacks_change_no_exit_code(tmp_path: Path) -> None
 
 @pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
 @pytest.mark.parametrize("arguments", [("scenarios",), ("replay", str(FRESH), "--ladder")])
+@pytest.mark.real_time
 def test_a_report_that_cannot_be_written_is_one_line(arguments: tuple[str, ...]) -> None:
     with FULL.open("wb") as full:
         done = run(*arguments, out=full.fileno())
@@ -86,6 +92,7 @@ def test_a_report_that_cannot_be_written_is_one_line(arguments: tuple[str, ...])
 
 
 @pytest.mark.skipif(not FULL.exists(), reason="needs a device that is always full")
+@pytest.mark.real_time
 def test_the_exit_code_is_the_same_when_stderr_is_unwritable_too() -> None:
     with FULL.open("wb") as full:
         done = run("scenarios", out=full.fileno(), errors=full.fileno())
@@ -103,6 +110,7 @@ def test_the_exit_code_is_the_same_when_stderr_is_unwritable_too() -> None:
         ("play S01 --headless --record - 2>/dev/full", 2),  # the report is lost
     ],
 )
+@pytest.mark.real_time
 def test_full_or_closed_streams_give_the_documented_exit_code(line: str, code: int) -> None:
     done = subprocess.run(
         f"{shlex.join(PROGRAM)} {line}", shell=True, capture_output=True, check=False
@@ -121,6 +129,7 @@ def test_a_non_blocking_pipe_receives_all_output(monkeypatch: pytest.MonkeyPatch
         assert received + rest.read() == b"x" * 300_000
 
 
+@pytest.mark.real_time
 def test_a_broken_pipe_is_not_reported_as_a_violation() -> None:
     out, into = os.pipe()
     os.close(out)
@@ -129,6 +138,7 @@ def test_a_broken_pipe_is_not_reported_as_a_violation() -> None:
     assert (done.returncode, done.stderr) == (141, b"")
 
 
+@pytest.mark.real_time
 def test_a_defect_of_the_program_is_no_broken_rule() -> None:
     program = "from paxos_tui import __main__, cli\ncli.main = lambda: 1 / 0\n__main__.main()\n"
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, check=False)

@@ -46,6 +46,7 @@ def test_a_page_that_is_not_there_is_one_line_that_names_those_that_are() -> Non
     assert ", ".join(PAGES) in line
 
 
+@pytest.mark.real_time
 def test_a_terminal_gets_a_page_laid_out_in_a_pager() -> None:
     command = [sys.executable, "-m", "paxos_tui", "help", "command-line"]
     with Terminal(command, environment={"PAGER": "cat"}) as terminal:

@@ -29,6 +29,7 @@ def recording(tmp_path_factory: pytest.TempPathFactory) -> str:
 @pytest.mark.parametrize(
     "command", one_in(3, ["check", "explain --node A1", "replay --ladder --width 80"])
 )
+@pytest.mark.real_time
 def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Path) -> None:
     arguments, result = [*command.split(), recording], tmp_path / "result"
     with result.open("wb") as output, Terminal([*PROGRAM, *arguments], output=output) as terminal:
@@ -37,6 +38,7 @@ def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Pa
     assert result.read_text(encoding="utf-8") == CliRunner().invoke(cli, arguments).output
 
 
+@pytest.mark.real_time
 def test_progress_ends_before_the_ladder_is_printed_on_the_terminal(recording: str) -> None:
     with Terminal([*PROGRAM, "replay", "--ladder", recording]) as terminal:
         assert terminal.read_until_exit() == 0

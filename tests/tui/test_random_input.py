@@ -14,7 +14,14 @@ from tests.tui.driving import ConsoleDriver
 from tests.tui.random_consoles import MakeApp, use_at_random
 from tests.tui.random_user import TEXTS, RandomUser
 
-MODES = ("live", "recording", "scenario", "lab", "lesson", "attached")
+MODES = (
+    "live",
+    "recording",
+    "scenario",
+    "lab",
+    "lesson",
+    pytest.param("attached", marks=pytest.mark.real_time),
+)
 
 
 @pytest.mark.parametrize("mode", MODES)

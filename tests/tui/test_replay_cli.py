@@ -54,6 +54,7 @@ def saved(path: Path) -> Path:
         ),
     ],
 )
+@pytest.mark.real_time
 def test_a_saved_failure_shows_the_same_events_to_the_byte_in_a_new_process(
     tmp_path: Path, name: str
 ) -> None:
@@ -74,6 +75,7 @@ def test_a_saved_failure_shows_the_same_events_to_the_byte_in_a_new_process(
     assert b"".join(expected) == plain
 
 
+@pytest.mark.real_time
 def test_a_recording_opens_on_a_terminal_at_its_violation_and_q_leaves(tmp_path: Path) -> None:
     with Terminal([*PROGRAM, "replay", str(saved(tmp_path / "f.jsonl.zst"))]) as terminal:
         terminal.expect("VIOLATION")
@@ -82,6 +84,7 @@ def test_a_recording_opens_on_a_terminal_at_its_violation_and_q_leaves(tmp_path:
 
 
 @pytest.mark.soak
+@pytest.mark.real_time
 def test_a_scenario_opens_on_a_terminal_and_is_told() -> None:
     with Terminal([*PROGRAM, "play", "s07", "--wrong", "--theme", "paxos-light"]) as terminal:
         terminal.expect("no-op-at-once")

@@ -9,15 +9,18 @@ import pytest
 
 from paxos_engine import Damage, Entry, Header, Place, Violation
 from paxos_engine.roles.events import Synced
-from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.timeline.timeline import RecordedTimeline
-from tests.tui.driving import ConsoleDriver
+from tests.tui.driving import ConsoleDriver, new_console
+from tests.virtual_time import current_runner
 
 HEADER = Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 0, {})
 
 MAX_EVENTS = 50_000_000
 """The length of the trace: too long to be indexed during a test."""
+
+READ_SECONDS = 0.0001
+"""The virtual time that reading an event takes, so that slices of work come to an end."""
 
 CLAIM = Violation("a rule of theirs", (1,), "something happened")
 
@@ -62,12 +65,13 @@ class LongTraceReader:
         if self.line >= MAX_EVENTS:
             raise StopIteration
         self.line += 1
+        current_runner().now += READ_SECONDS
         return self._trace.entry(self.line)
 
 
 @asynccontextmanager
 async def opening(trace: LongTrace) -> AsyncIterator[ConsoleDriver]:
-    app = PaxosApp(timeline=RecordedTimeline(trace, "paxos-tui replay long.jsonl.zst"), fps=20)
+    app = new_console(timeline=RecordedTimeline(trace, "paxos-tui replay long.jsonl.zst"))
     async with app.run_test(size=(120, 36)) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.until(

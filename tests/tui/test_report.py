@@ -14,6 +14,7 @@ from paxos_engine import Cluster, ClusterConfig
 from paxos_tui.cli import cli
 from paxos_tui.commands.reports import run
 from paxos_tui.commands.reports.run import RunReport
+from tests.runtime.driving import new_cluster
 
 GOOD = RunReport(
     commands=2,
@@ -107,6 +108,7 @@ def test_without_any_answer_no_latency_is_told(capsys: pytest.CaptureFixture[str
     assert "from submission to answer" not in nothing
 
 
+@pytest.mark.real_time
 def test_while_nothing_is_answered_the_reason_is_said_once(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -120,7 +122,7 @@ def test_a_stall_is_reported_again_when_its_reason_changes(monkeypatch: pytest.M
     reasons = iter(["logs are full", "logs are full", "", "no leader is up", "no leader is up"])
     monkeypatch.setattr(run, "why_waiting", lambda cluster: next(reasons))
     said: list[str] = []
-    with Cluster(ClusterConfig()) as cluster:
+    with new_cluster() as cluster:
         reason = run._StallReporter(cluster, said.append)
         for _ in range(5):
             reason.report()
@@ -132,6 +134,7 @@ def test_a_stall_is_reported_again_when_its_reason_changes(monkeypatch: pytest.M
 
 
 @pytest.mark.parametrize("what", ["index", "state"])
+@pytest.mark.real_time
 def test_leaders_that_end_at_different_places_do_not_agree(
     monkeypatch: pytest.MonkeyPatch, what: str
 ) -> None:
@@ -148,6 +151,7 @@ def test_leaders_that_end_at_different_places_do_not_agree(
     assert not report.good
 
 
+@pytest.mark.real_time
 def test_a_run_whose_recording_stops_says_so_and_is_not_good(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)

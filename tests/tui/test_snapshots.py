@@ -12,7 +12,7 @@ from paxos_tui.console.app import PaxosApp
 from paxos_tui.picture.parts import ASCII
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
-from tests.tui.driving import timeline_of
+from tests.tui.driving import ConsoleDriver, new_console, timeline_of
 from tests.work_budget import one_in
 
 SIZES = {"small": (80, 24), "usual": (120, 36), "wide": (200, 50)}
@@ -28,10 +28,10 @@ SITUATIONS = {
 
 
 def console(run: str, **options: Any) -> PaxosApp:
-    """Return the console over a recorded trace, or a scenario: no thread, no clock."""
+    """Return the console over a recorded trace, or a scenario."""
     name, _, wrong = run.partition(" ")
     told = NarratedScenario(played(name, bool(wrong))) if name in BUNDLED_SCENARIOS else name
-    app = PaxosApp(timeline=timeline_of(told), fps=0, **options)
+    app = new_console(timeline=timeline_of(told), **options)
     app.animation_level = "none"
     return app
 
@@ -44,11 +44,9 @@ async def to_the_end(pilot: Pilot[None]) -> None:
         await pilot.press("end")
         await pilot.pause()
     while not app.timeline.cursor.is_indexed:
-        app.frame()
         await pilot.pause(0.01)
-    app.dialogs._expires_at = 0.0
-    app.frame()
-    await pilot.pause()
+    app.dialogs.clear_status()
+    await ConsoleDriver(app, pilot).next_frame()
 
 
 async def look_back(pilot: Pilot[None]) -> None:

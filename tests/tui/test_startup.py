@@ -3,7 +3,11 @@
 import subprocess
 import sys
 
+import pytest
+
 from paxos_tui.cli import LAZY_COMMANDS
+
+pytestmark = pytest.mark.real_time
 
 PROGRAM = """
 import sys

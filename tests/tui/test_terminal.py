@@ -23,6 +23,8 @@ from tests.tui.command import PROGRAM
 from tests.tui.terminals import Terminal
 from tests.work_budget import one_in
 
+pytestmark = pytest.mark.real_time
+
 
 def console(*arguments: str, size: tuple[int, int] = (100, 30), controls: bool = True) -> Terminal:
     """Start the console on a terminal of its own."""

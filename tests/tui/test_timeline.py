@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from concurrent.futures import wait
 from itertools import pairwise
 
 import pytest
 from textual.widgets import Input
 
-from paxos_engine import Cluster, ClusterConfig, ClusterView, Entry, MessageLog
+from paxos_engine import ClusterConfig, ClusterView, Entry, MessageLog
 from paxos_engine.journal import past
 from paxos_engine.runtime import journal_writer
 from paxos_engine.scenarios import shipped_scenarios
@@ -18,6 +17,7 @@ from paxos_tui.console.screens.main import PANES
 from paxos_tui.console.screens.scenarios import ScenarioList
 from paxos_tui.timeline import index, sources
 from paxos_tui.timeline.timeline import LiveTimeline
+from tests.runtime.driving import new_cluster, submit_all
 from tests.trace.contents import contents
 from tests.tui.driving import ConsoleDriver, open_console, open_run
 
@@ -190,13 +190,13 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
 
 def run_until_the_past_is_full() -> tuple[LiveTimeline, list[Entry], int]:
     """Return a live timeline, all its entries, and the oldest event still in its journal."""
-    cluster = Cluster(ClusterConfig(past_bytes=100_000))
+    cluster = new_cluster(ClusterConfig(past_bytes=100_000))
     timeline, reader = LiveTimeline(cluster), cluster.trace.reader()
     assert cluster.past is not None
     cluster.start()
     try:
         while not 0 < cluster.past.oldest < timeline.cursor.position - 4 * CACHE_SIZE:
-            wait([cluster.submit("value") for _ in range(20)])
+            submit_all(cluster, ["value"] * 20)
             timeline.cursor.index.advance(EVERYTHING)
     finally:
         cluster.stop()
@@ -232,7 +232,7 @@ def test_looking_back_shows_what_was_there_then_as_far_as_the_past_reaches(
 
 
 def test_a_moment_is_no_later_than_its_last_event_whenever_one_looked() -> None:
-    with Cluster(ClusterConfig(leaders=1, acceptors=1, past_bytes=1 << 20)) as cluster:
+    with new_cluster(ClusterConfig(leaders=1, acceptors=1, past_bytes=1 << 20)) as cluster:
         pass
     timeline = LiveTimeline(cluster)
     timeline.cursor.index.view.advance(1_000.0)

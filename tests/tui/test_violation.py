@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_tui.console.screens.help import ViolationScreen
 from tests.runtime.fake_violations import FAR, choose_twice
@@ -27,7 +25,7 @@ async def test_two_quorums_that_conflict_stop_the_screen_with_the_votes() -> Non
         await console.close()
 
         stopped_at = console.app.timeline.seq  # the cluster runs on, and the view stands still
-        await asyncio.wrap_future(console.cluster.submit("after"))
+        await console.until(console.cluster.submit("after").done)
         await console.wait_for_text(" s AGO ")
         assert (console.app.timeline.seq, console.view.answered) == (stopped_at, 1)
         await console.press("end")

@@ -9,13 +9,13 @@ from typing import Any, ClassVar
 
 import pytest
 
-from paxos_engine import Cluster
 from paxos_engine.roles.events import Lost, Refused
 from paxos_engine.roles.messages import Reply
 from paxos_engine.wire.codec import MAX_DATAGRAM
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.fragments import FRAGMENT_MARKER, Reassembler, split_datagram
 from paxos_engine.wire.pump import bind_ports
+from tests.runtime.driving import new_cluster
 from tests.wire.network import Net, beat
 
 DEFAULT_SEND_BUFFER = 9_216
@@ -91,7 +91,7 @@ def test_a_cluster_takes_the_largest_values(
     bsd: type[BsdSocket], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(bsd, "most", DEFAULT_SEND_BUFFER)
-    with Cluster() as cluster:
+    with new_cluster() as cluster:
         assert cluster.submit("x" * 59_900).result(60).result == "ok"
 
 
