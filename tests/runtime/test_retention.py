@@ -111,6 +111,7 @@ def test_wiped_leader_rejoins_from_a_snapshot_and_is_no_longer_written_off(
     data_dir = tmp_path / "data" if disk == "disk" else None
     with new_cluster(config(data_dir=data_dir, allow_empty_disk=True)) as cluster:
         until(lambda: primaries(cluster))
+        assert primaries(cluster) == ["L2"], "an empty disk is safe only if L1 has never prepared"
         submit_all(cluster, [f"set k{n} {n}" for n in range(150)])
         cluster.crash("L1", "wipe")
         until(lambda: cluster._running["L1"].node.status == "crashed")
@@ -124,6 +125,26 @@ def test_wiped_leader_rejoins_from_a_snapshot_and_is_no_longer_written_off(
         until(lambda: cluster._log("L2").compacted > dropped + 200)
         assert cluster.written_off == ()
         assert cluster.violation is None
+
+
+@pytest.mark.parametrize("is_unsafe", [True, False], ids=["empty disk", "new disk"])
+def test_a_wiped_leader_that_hears_nobody_repeats_its_number_only_with_an_empty_disk(
+    virtual_time: VirtualTime, is_unsafe: bool
+) -> None:
+    with new_cluster(config(allow_empty_disk=is_unsafe)) as cluster:
+        cluster.pause("L2")
+        submit_all(cluster, ["under 1.L1"])
+        cluster.crash("L1", "wipe")
+        virtual_time.sleep(0.3)
+        if is_unsafe:
+            cluster.recover("L1")
+        else:
+            cluster.new_disk("L1")
+        virtual_time.sleep(2)
+        cluster.recover("L2")
+        submit_all(cluster, ["after"])
+    found = cluster.violation and cluster.violation.text
+    assert found == ("L1 prepares 1.L1 a second time" if is_unsafe else None)
 
 
 def test_wiped_leader_can_be_written_off_by_call_or_by_config(tmp_path: Path) -> None:
