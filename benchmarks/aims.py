@@ -9,6 +9,7 @@ from benchmarks import (
     cluster,
     console,
     console_memory,
+    fetch,
     grade,
     headline,
     large_state,
@@ -93,6 +94,7 @@ STATE_TAKEOVERS: Final = Metric(
 STATE_MEMORY: Final = Metric(
     "memory with a state of 50 MB", "state", large_state.TITLE, "50 MB", large_state.PEAK
 )
+FETCH: Final = Metric("a new disk fetches 50 MB", "fetch", fetch.TITLE, "50 MB", fetch.UNTIL_UP)
 
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 3, console.IDLE),
@@ -115,6 +117,7 @@ AIMS: Final = (
     Aim(_uptime(console_memory.IDLE, console_memory.PAUSE), "at most", 100),
     Aim(STATE_TAKEOVERS, "at most", 0),
     Aim(STATE_MEMORY, "at most", 4),
+    Aim(FETCH, "at most", 10),
     Aim(_grade(grade.USUAL, "s"), "at most", 3),
     Aim(_grade(grade.CORRECT, "s"), "at most", 15),
     Aim(_grade(grade.CORRECT, "MB"), "at most", 500),

@@ -15,7 +15,7 @@ from benchmarks.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
 from paxos_engine import Connection
-from paxos_engine.distributed.spec import Options
+from paxos_engine.distributed.spec import ClusterSpec, Options
 
 TITLE: Final = "snapshots of the key-value store, with nodes as processes"
 PAUSE: Final = "pause ms"
@@ -44,35 +44,46 @@ def measure(scale: Scale, progress: Progress) -> list[Table]:
 
 def snapshots(megabytes: int) -> Sample:
     """Fill the store, and submit small commands until several snapshots have been taken."""
-    keys = megabytes * 10**6 // VALUE_BYTES
     options = Options(snapshot_every=SNAPSHOT_EVERY)
     with processes.running(options) as (spec, connection, _):
-        for first in range(0, keys, GROUP):
-            group = range(keys)[first : first + GROUP]
-            _submit_all(connection, [f"set k{key} {'x' * VALUE_BYTES}" for key in group])
-        log = spec.directory.with_name(processes.LOG_NAME)
-        earlier = len(_primaries(log.read_text(encoding="utf-8")))
+        fill(connection, megabytes)
+        earlier = len(primaries(spec))
         latencies, instance = [], 0
         while instance < (SNAPSHOTS + 0.5) * SNAPSHOT_EVERY:
             start = time.perf_counter()
-            instance = _submit_all(connection, ["incr n"] * GROUP)
+            instance = submit_all(connection, ["incr n"] * GROUP)
             latencies.append(time.perf_counter() - start)
-        primaries = _primaries(log.read_text(encoding="utf-8"))[max(0, earlier - 1) :]
+        takeovers = count_takeovers(spec, earlier)
     unit = 1 if sys.platform == "darwin" else 1024
     peak = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * unit / 1e6
     return {
         PAUSE: max(latencies) * 1e3,
-        TAKEOVERS: sum(old != new for old, new in pairwise(primaries)),
+        TAKEOVERS: takeovers,
         "peak MB": peak,
         PEAK: peak / megabytes,
     }
 
 
-def _submit_all(connection: Connection, commands: list[str]) -> int:
+def fill(connection: Connection, megabytes: int) -> None:
+    """Put that many megabytes of values into the store."""
+    keys = range(megabytes * 10**6 // VALUE_BYTES)
+    for first in keys[::GROUP]:
+        group = keys[first : first + GROUP]
+        submit_all(connection, [f"set k{key} {'x' * VALUE_BYTES}" for key in group])
+
+
+def submit_all(connection: Connection, commands: list[str]) -> int:
     """Submit the commands at once, and return the last instance of their replies."""
     futures = [*map(connection.submit, commands)]
     return max(future.result(ours.TIMEOUT).instance for future in futures)
 
 
-def _primaries(log: str) -> list[str]:
+def primaries(spec: ClusterSpec) -> list[str]:
+    """Return each primary that the log of `up` has named so far."""
+    log = spec.directory.with_name(processes.LOG_NAME).read_text(encoding="utf-8")
     return re.findall(r"(\w+) is the primary", log)
+
+
+def count_takeovers(spec: ClusterSpec, earlier: int) -> int:
+    """Return how often the primary has changed since the log named `earlier` of them."""
+    return sum(old != new for old, new in pairwise(primaries(spec)[max(0, earlier - 1) :]))

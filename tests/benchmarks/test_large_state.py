@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from benchmarks import large_state
+from benchmarks import fetch, large_state
 from benchmarks.scale import QUICK
 
 
@@ -14,3 +14,11 @@ def test_a_quick_run_measures_the_pause_and_the_peak() -> None:
     figures = table.rows[0].figures
     assert figures[large_state.PAUSE].spread.median > 0
     assert figures[large_state.PEAK].spread.median > 1
+
+
+@pytest.mark.soak
+def test_a_quick_run_measures_how_long_a_new_disk_fetches() -> None:
+    (table,) = fetch.measure(QUICK, lambda step: None)
+    figures = table.rows[0].figures
+    assert figures[fetch.UNTIL_UP].spread.median > 0
+    assert figures["rate"].spread.median > 0
