@@ -19,7 +19,7 @@ from paxos_engine.distributed.events.eventlog import (
 )
 from paxos_engine.distributed.events.msgpack_codec import decode_events, encode_events
 from paxos_engine.roles.events import ALL_EVENTS, Crashed, Dropped, Event, Sent, Skipped, Submitted
-from paxos_engine.roles.messages import KINDS
+from paxos_engine.roles.messages import KINDS, SnapshotChunk
 from paxos_engine.roles.values import Command
 from tests.trace.entries import instances_of
 
@@ -154,3 +154,14 @@ def test_a_reader_that_found_no_files_reads_those_of_a_new_disk_whole(tmp_path: 
     expected = live(tmp_path, 70, range(3))
     hole, *events = read(tmp_path, parser)
     assert (type(hole), events) == (Skipped, expected)
+
+
+@pytest.mark.parametrize(("size", "kept"), [(1 << 20, b"data"), ((1 << 20) + 1, b"")])
+def test_the_data_of_a_large_snapshot_is_left_out(tmp_path: Path, size: int, kept: bytes) -> None:
+    def sent(data: bytes) -> Sent:
+        return Sent("L2.1", "L1", SnapshotChunk(9, "0" * 16, size, b"digest", 8, data), 3, "L1.7")
+
+    writer = EventWriter(tmp_path, 1)
+    writer.publish("L2", sent(b"data"))
+    writer.close()
+    assert read(tmp_path) == [sent(kept)]

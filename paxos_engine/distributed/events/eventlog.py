@@ -21,9 +21,11 @@ from pathlib import Path
 from typing import BinaryIO, Final, TypeAlias
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent, decode_events, encode_events
-from paxos_engine.roles.events import Crashed, Event, Skipped
+from paxos_engine.roles.events import Crashed, Event, Sent, Skipped
+from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 DEFAULT_MAX_BYTES: Final = 16 * 1024 * 1024
@@ -36,6 +38,8 @@ MAX_FILES: Final = 256
 """The cap on the number of segments, for a node that restarts again and again."""
 
 MAX_CHUNK_BYTES: Final = 256 * 1024
+
+MAX_TRACED_SNAPSHOT_BYTES: Final = 1 << 20
 
 _HEADER: Final = struct.Struct("<IIQI")  # payload bytes, CRC-32, events before, events in it
 _FILE_NAME: Final = re.compile(r"([0-9]{8,})-([0-9]{8,})\.events")
@@ -106,7 +110,10 @@ class EventWriter:
         """Buffer `events` with the current time."""
         now = time.time()
         for event in events:
-            self._buffer.append((now, node, event))
+            if type(event) is Sent and type(event.body) is SnapshotChunk:
+                self._buffer.append((now, node, _without_bulk(event, event.body)))
+            else:
+                self._buffer.append((now, node, event))
 
     def flush(self) -> None:
         """Write the buffered events. If that fails they are lost, and the node keeps running."""
@@ -285,6 +292,13 @@ class EventParser:
             events.insert(0, (t, "trace", Skipped(1, reason)))
         self._loss_reason = ""
         return events
+
+
+def _without_bulk(event: Sent, chunk: SnapshotChunk) -> Sent:
+    """Leave out the data of a large snapshot, which would push all other events out."""
+    if chunk.size <= MAX_TRACED_SNAPSHOT_BYTES:
+        return event
+    return replace(event, body=replace(chunk, data=b""))
 
 
 def _encode_block(before: int, events: Sequence[TimedEvent]) -> bytes:
