@@ -24,7 +24,9 @@ from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.roles.recovery import RecoveryCheck
-from paxos_engine.roles.revision import CURRENT_REVISION
+from paxos_engine.roles.revision import CURRENT_REVISION, FETCH_WINDOW
+from paxos_engine.roles.transfer import window_for
+from paxos_engine.roles.window import STOP_AND_WAIT
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,6 +118,13 @@ class ProtocolConfig:
         default = majority(self.acceptors)
         return Quorums(self.acceptor_names, self.phase1 or default, self.phase2 or default)
 
+    @property
+    def fetch_window(self) -> int:
+        """How many requests for chunks or pages fit the buffers that `room` was sized for."""
+        if self.revision < FETCH_WINDOW:
+            return STOP_AND_WAIT
+        return window_for(self.room * self.clients)
+
     def with_acceptors(self, count: int) -> ProtocolConfig:
         """Return this configuration with fewer acceptors, and quorums that still intersect."""
         phase1, phase2 = min(self.phase1, count), min(self.phase2, count)
@@ -169,6 +178,7 @@ class ProtocolConfig:
             phase_one=rules.phase_one,
             revision=self.revision,
         )
+        leader.learner.limit_transfers(self.fetch_window, self.retain)
         leader.snapshot_tracker.write_off(written_off)
         return leader
 

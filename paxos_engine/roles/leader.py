@@ -536,7 +536,7 @@ class PaxosLeader(Role):
             effects.send(sender, Rejoin(disk_of(self.disks, self.name)))
             self.learner.trust_instance(heartbeat.chosen_up_to)
         self.learner.on_peer_progress(heartbeat.chosen_up_to, now)
-        self.learner.compact(heartbeat.compacted, effects)
+        self.learner.compact(heartbeat.compacted, now, effects)
         snapshot = self.learner.snapshot_applied
         effects.send(sender, HeartbeatReply(heartbeat.number, heartbeat.number, snapshot))
         if self.state is not FOLLOWING:
@@ -563,7 +563,7 @@ class PaxosLeader(Role):
         """
         self.snapshot_tracker.update(self.name, self.learner.snapshot_applied)
         compacted = min(self.snapshot_tracker.compaction_point, self.log.chosen_up_to)
-        self.learner.compact(compacted, effects)
+        self.learner.compact(compacted, now, effects)
         leads = self.may_say_that_it_leads(now)
         heartbeat = Heartbeat(self.number, self.log.chosen_up_to, compacted, leads)
         effects.send_all(self.quorums.acceptors, heartbeat)

@@ -14,6 +14,7 @@ from itertools import islice
 from typing import Final
 
 from paxos_engine.roles.acceptor import PAGE_BYTES
+from paxos_engine.roles.catch_up import MAX_INSTANCES_AHEAD, entry_size, missing_pages, page_length
 from paxos_engine.roles.coalesce import decisions
 from paxos_engine.roles.effects import (
     ChosenRecord,
@@ -55,16 +56,14 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
-from paxos_engine.roles.transfer import SnapshotTransfer, TransferProgress, make_chunk
-from paxos_engine.roles.values import ProposalNumber, Value, value_size
+from paxos_engine.roles.snapshot import Snapshot
+from paxos_engine.roles.transfer import SnapshotFetch, SnapshotSender, TransferProgress
+from paxos_engine.roles.values import ProposalNumber, Value
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
+from paxos_engine.roles.window import MAX_REQUESTS, STOP_AND_WAIT, RequestWindow
 
 CATCH_UP_SPAN: Final = 4096
 """The maximum number of instances in one catch-up request."""
-
-TRANSFER_STALLS: Final = 4
-"""A snapshot transfer restarts after this many `catch_up_after` periods without a chunk."""
 
 MAX_HOLES_REPORTED: Final = 64
 """The maximum number of holes per catch-up request that get their own trace event."""
@@ -101,8 +100,12 @@ class Learner:
         self._attempted_at = 0  # the instance of the last snapshot that was too large
         # A driver's hook, called before work that takes longer the larger the state is.
         self.before_snapshot_work: Callable[[], None] | None = None
-        self._transfer: SnapshotTransfer | None = None
-        self._served: dict[str, Snapshot] = {}  # the snapshot being sent to each peer
+        self._window, self._max_held = MAX_REQUESTS, MAX_INSTANCE_JUMP
+        self._fetch: SnapshotFetch | None = None
+        # The peer that keeps the log after its snapshot, and until when to ask only that one.
+        self._log_source: tuple[str, float] | None = None
+        self._pages: RequestWindow | None = None  # of a catch-up with large values
+        self._sender = SnapshotSender(keeps_log=True)
         self.records: dict[int, InstanceRecord] = {}
         self.ask_at: float | None = None
         self._quorums = quorums
@@ -113,9 +116,18 @@ class Learner:
         self._target = 0
         self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
         self._asked_from = 0
-        self._source = ""  # the sender of the snapshot being received
         self._last_chunk_at = 0.0
         self._turn = 0
+
+    def limit_transfers(self, window: int, retain: int) -> None:
+        """Set the limits of what is fetched from peers, and kept for them; before any message.
+
+        Args:
+            window: the most requests for chunks or pages in flight, or `STOP_AND_WAIT`.
+            retain: the number of uncompacted instances above which the leader refuses commands.
+        """
+        self._window, self._max_held = window, retain // 2
+        self._sender = SnapshotSender(keeps_log=window != STOP_AND_WAIT)
 
     def record(self, instance: int) -> InstanceRecord:
         """Return the table of proposals of an undecided instance."""
@@ -148,9 +160,10 @@ class Learner:
             case CatchUpReply() as reply:
                 return self._on_catch_up_reply(sender, envelope.id, reply, now, effects)
             case CatchUpRequest() as request:
+                self._sender.on_catch_up_request(sender, request.first, now)
                 self._on_catch_up_request(sender, request, effects)
             case SnapshotRequest() as request:
-                self._send_snapshot(sender, request, effects)
+                self._send_snapshot(sender, request, now, effects)
         return []
 
     def _on_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
@@ -254,9 +267,10 @@ class Learner:
     @property
     def fetching(self) -> TransferProgress | None:
         """The progress of the snapshot that is being fetched, if any."""
-        if self._transfer is None:
+        fetch = self._fetch
+        if fetch is None or fetch.transfer.applied <= self.log.applied_up_to:
             return None
-        return TransferProgress(self._source, self._transfer.received, self._transfer.size)
+        return TransferProgress(fetch.source, fetch.transfer.received, fetch.transfer.size)
 
     def take_snapshot(self, effects: Effects) -> None:
         """Take and store a snapshot, unless the last one covers everything that is applied."""
@@ -277,8 +291,14 @@ class Learner:
         if self.before_snapshot_work is not None:
             self.before_snapshot_work()
 
-    def compact(self, up_to: int, effects: Effects) -> None:
-        """Compact the log up to `up_to`, as far as the local snapshot covers it."""
+    def compact(self, up_to: int, now: float, effects: Effects) -> None:
+        """Compact the log up to `up_to`, as far as the local snapshot covers it.
+
+        That waits while a peer needs the entries after a snapshot, unless the log grows too long.
+        """
+        self._sender.forget_idle_peers(now)
+        if self._sender.needs_any_up_to(up_to) and self.log.kept <= self._max_held:
+            return
         before = self.log.compacted
         if self.log.compact(up_to) > before:
             effects.record(CompactedRecord(self.log.compacted))
@@ -307,23 +327,16 @@ class Learner:
         ]
         return [SnapshotRecord(self.log.snapshot), *kept] if self.log.snapshot else kept
 
-    def _send_snapshot(self, peer: str, request: SnapshotRequest, effects: Effects) -> None:
-        """Send `peer` the requested chunk, or the first chunk of the latest snapshot.
-
-        A transfer in progress continues even if a newer snapshot exists. Otherwise a peer on a slow
-        network would keep restarting and never finish.
-        """
-        served = self._served.get(peer)
-        if served is None or served.applied != request.applied:
+    def _send_snapshot(
+        self, peer: str, request: SnapshotRequest, now: float, effects: Effects
+    ) -> None:
+        """Send `peer` the requested chunk, or the first chunk of the latest snapshot."""
+        served = self._sender.served(peer, request)
+        if served is None:
             served = self.log.snapshot
             self._announce_snapshot_work()  # the first chunk needs the digest
-        if served is None:
-            return
-        chunk = make_chunk(served, request)
-        effects.send(peer, chunk)
-        self._served[peer] = served
-        if chunk.offset + len(chunk.data) == chunk.size > PIECE_BYTES:
-            del self._served[peer]  # too large to keep in case the last chunk is lost
+        if served is not None:
+            effects.send(peer, self._sender.serve(peer, served, request, now))
 
     def on_snapshot_chunk(
         self, peer: str, message: str, incoming: SnapshotChunk, now: float, effects: Effects
@@ -331,23 +344,23 @@ class Learner:
         """Handle a snapshot chunk; return the snapshot once it is complete and installed."""
         if incoming.applied <= self.log.applied_up_to:
             return None
-        transfer = self._transfer
-        if transfer is None:
-            transfer = self._transfer = SnapshotTransfer(incoming)
-            self._source = peer
-        elif peer != self._source:
+        fetch = self._fetch
+        if fetch is None:
+            fetch = self._fetch = SnapshotFetch(peer, incoming, self._window, self._timing)
+        elif peer != fetch.source:
             return None  # one source at a time: different snapshots would displace each other
-        received_before = transfer.received
-        snapshot = transfer.add(incoming)
+        elif incoming.applied > fetch.transfer.applied:
+            fetch.on_other_snapshot()
+        received_before = fetch.transfer.received
+        snapshot = fetch.transfer.add(incoming)
         if snapshot is None:
-            if (
-                transfer.received != received_before
-            ):  # a duplicate chunk must not trigger a second request
-                effects.send(peer, transfer.request)
+            if fetch.transfer.received != received_before:  # a duplicate triggers no request
+                for request in fetch.on_new_chunk(incoming.offset, now):
+                    effects.send(peer, request)
                 self._last_chunk_at = now
-                self.ask_at = now + self._timing.retransmit_after
+                self.ask_at = now + fetch.window.timeout
             return None
-        self._transfer = None
+        self._fetch = None
         if not self.log.install(snapshot):
             reason = f"the snapshot of {snapshot.applied} cannot be read"
             effects.emit(Refused(message, peer, reason))
@@ -358,8 +371,16 @@ class Learner:
         self.ask_at = None
         self._persist_snapshot(snapshot, "installed", effects)
         effects.compact = True
+        if self._window != STOP_AND_WAIT and len(incoming.data) < incoming.size:
+            self._continue_after(fetch, now, effects)
         self.check_lag(now)
         return snapshot
+
+    def _continue_after(self, fetch: SnapshotFetch, now: float, effects: Effects) -> None:
+        """Ask the sender of a snapshot for the log after it, which the others may have dropped."""
+        self._log_source, self._pages = (fetch.source, now + fetch.patience), None
+        if self._is_lagging():
+            self._request_catch_up(fetch.source, effects)
 
     def _persist_snapshot(self, snapshot: Snapshot, kind: str, effects: Effects) -> None:
         mark = effects.record(SnapshotRecord(snapshot))
@@ -390,14 +411,17 @@ class Learner:
         if self.ask_at is None or now < self.ask_at:
             return
         self.ask_at = None
-        if self._transfer is not None:
-            if now <= self._last_chunk_at + TRANSFER_STALLS * self._timing.catch_up_after:
-                effects.send(self._source, self._transfer.request)
-                self.ask_at = now + self._timing.retransmit_after
+        if (fetch := self._fetch) is not None:
+            is_needed = self.fetching is not None or self._window == STOP_AND_WAIT
+            if is_needed and now <= self._last_chunk_at + fetch.patience:
+                for request in fetch.on_timeout():
+                    effects.send(fetch.source, request)
+                self.ask_at = now + fetch.window.timeout
                 return
-            self._transfer = None  # the sender is down, or has a different snapshot by now
+            self._fetch = None  # the sender is down, or has a different snapshot by now
         if self._is_lagging() and self.log.chosen_up_to == self._asked_from:
-            self._request_catch_up(self._next_peer(primary), effects)
+            self._pages = None
+            self._request_catch_up(self._next_peer(primary, now), effects)
         self.check_lag(now)
 
     def _on_catch_up_request(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
@@ -410,7 +434,7 @@ class Learner:
         rows = kept[request.first - base - 1 : max(0, last - base)]
         size, count = 0, 0
         for row in rows:
-            size += value_size(row.value) + 16
+            size += entry_size(row.value)
             if count and size > PAGE_BYTES:
                 break
             count += 1
@@ -425,7 +449,7 @@ class Learner:
         No votes are needed: a peer sends only chosen values, which never change.
         """
         if reply.compacted > self.log.chosen_up_to:
-            if self._transfer is None:
+            if self._fetch is None:
                 effects.send(peer, SnapshotRequest(0, 0))
             return []
         new: list[int] = []
@@ -439,11 +463,28 @@ class Learner:
                 if instance in holes:
                     effects.emit(GapFilled(instance, "missed", "catch-up", value))
         self.on_peer_progress(reply.chosen_up_to, now)
+        if self._pages is not None:
+            self._pages.on_reply(reply.first, now)
         if new and reply.chosen_up_to > self.log.chosen_up_to:
-            self._request_catch_up(peer, effects)
+            self._request_next_pages(peer, reply, now, effects)
             self.ask_at = None
         self.check_lag(now)
         return new
+
+    def _request_next_pages(
+        self, peer: str, reply: CatchUpReply, now: float, effects: Effects
+    ) -> None:
+        """Request the next page, or a window of them if pages like `reply` hold few entries."""
+        length, last = page_length(reply), min(reply.chosen_up_to, self._last_missing)
+        if self._pages is None:
+            is_large = 2 * length <= MAX_INSTANCES_AHEAD and last - self.log.chosen_up_to > length
+            if self._window <= 1 or not is_large:
+                self._request_catch_up(peer, effects)
+                return
+            self._pages = RequestWindow(self._window, self._timing)
+        for page in self._pages.fill(missing_pages(self.log, self._pages, last, length), now):
+            effects.emit(CatchUpAsked(peer, page[0], page[-1]))
+            effects.send(peer, CatchUpRequest(page[0], page[-1]))
 
     def _holes(self) -> list[int]:
         return list(islice(self.log.holes(), MAX_HOLES_REPORTED))
@@ -453,10 +494,16 @@ class Learner:
         self._asked_from = self.log.chosen_up_to
         self.ask_at = now + self._timing.catch_up_after
 
+    @property
+    def _last_missing(self) -> int:
+        return max(self._target, self.log.highest_chosen)
+
     def _is_lagging(self) -> bool:
         return self._target > self.log.chosen_up_to or self.log.has_holes
 
-    def _next_peer(self, primary: str | None) -> str:
+    def _next_peer(self, primary: str | None, now: float) -> str:
+        if self._log_source is not None and now < self._log_source[1]:
+            return self._log_source[0]
         self._turn += 1
         if primary in self.peers and self._turn % 2:
             return primary
@@ -464,8 +511,7 @@ class Learner:
 
     def _request_catch_up(self, peer: str, effects: Effects) -> None:
         first = self.log.chosen_up_to + 1
-        last = max(self._target, self.log.highest_chosen)
-        last = min(last, first + CATCH_UP_SPAN - 1)
+        last = min(self._last_missing, first + CATCH_UP_SPAN - 1)
         assert first <= last, "only a leader that is behind asks"
         for hole in self._holes():
             effects.emit(GapFound(hole, "missed"))

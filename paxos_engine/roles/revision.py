@@ -10,4 +10,7 @@ FIRST_REVISION: Final = 1
 HISTORY_FIRST: Final = 2
 """A leader is admitted only with the history, and a primary probes before a larger phase 1."""
 
-CURRENT_REVISION: Final = HISTORY_FIRST
+FETCH_WINDOW: Final = 3
+"""A leader fetches a snapshot, or a log of large values, with several requests in flight."""
+
+CURRENT_REVISION: Final = FETCH_WINDOW

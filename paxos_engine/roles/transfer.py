@@ -2,12 +2,31 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from paxos_engine.roles.catch_up import MAX_INSTANCES_AHEAD
+from paxos_engine.roles.election import Timing
 from paxos_engine.roles.messages import SnapshotChunk, SnapshotRequest
-from paxos_engine.roles.snapshot import Snapshot
+from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
+from paxos_engine.roles.window import MAX_REQUESTS, STOP_AND_WAIT, RequestWindow
 
 CHUNK_BYTES: Final = 32_000
+
+MAX_CHUNKS_AHEAD: Final = 8 * MAX_REQUESTS
+"""How far a transfer goes on beyond a chunk that is missing."""
+
+TRANSFER_STALLS: Final = 4
+"""A snapshot transfer restarts after this many `catch_up_after` periods without a chunk."""
+
+PAUSE_SECONDS_PER_BYTE: Final = 2e-7
+"""How much longer it waits for a large snapshot: the sender is silent while it takes the next."""
+
+MAX_PAUSE_SECONDS: Final = 10.0
+"""The cap on that longer wait."""
+
+IDLE_SECONDS: Final = 1.5 * MAX_PAUSE_SECONDS
+"""A sender stops keeping anything for a peer that has asked for nothing in this time."""
 
 
 class TransferProgress(NamedTuple):
@@ -16,6 +35,11 @@ class TransferProgress(NamedTuple):
     source: str
     received: int
     size: int
+
+
+def window_for(buffer_bytes: int) -> int:
+    """Return how many requests may be in flight, if their replies may take half of a buffer."""
+    return max(1, min(buffer_bytes // 2 // CHUNK_BYTES, MAX_REQUESTS))
 
 
 def make_chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
@@ -27,8 +51,57 @@ def make_chunk(snapshot: Snapshot, request: SnapshotRequest) -> SnapshotChunk:
     return SnapshotChunk(snapshot.applied, snapshot.state, size, snapshot.digest, offset, data)
 
 
+class SnapshotSender:
+    """Keeps what the peers that fetch a snapshot still need: that snapshot, and the log after it.
+
+    Otherwise newer snapshots would overtake a slow transfer, and the peer would never finish.
+
+    Args:
+        keeps_log: False to compact as version 0.3.0 did.
+    """
+
+    def __init__(self, keeps_log: bool) -> None:
+        self._keeps_log = keeps_log
+        self._served: dict[str, Snapshot] = {}
+        self._needs: dict[str, tuple[int, float]] = {}  # the log after an instance, until a time
+
+    def served(self, peer: str, request: SnapshotRequest) -> Snapshot | None:
+        """Return the snapshot of the transfer that `request` continues, if any."""
+        served = self._served.get(peer)
+        return served if served is not None and served.applied == request.applied else None
+
+    def serve(
+        self, peer: str, snapshot: Snapshot, request: SnapshotRequest, now: float
+    ) -> SnapshotChunk:
+        """Return the requested chunk of `snapshot`."""
+        chunk = make_chunk(snapshot, request)
+        self._served[peer] = snapshot
+        if chunk.offset + len(chunk.data) == chunk.size > PIECE_BYTES:
+            del self._served[peer]  # too large to keep in case the last chunk is lost
+        if self._keeps_log and chunk.size > CHUNK_BYTES:
+            self._needs[peer] = (snapshot.applied, now + IDLE_SECONDS)
+        return chunk
+
+    def on_catch_up_request(self, peer: str, first: int, now: float) -> None:
+        """Follow a peer that has the snapshot, and asks for the entries from `first` on."""
+        if peer in self._needs and first > (held := self._needs[peer][0]):
+            held = max(held, first - MAX_INSTANCES_AHEAD)  # earlier requests may be repeated
+            self._needs[peer] = (held, now + IDLE_SECONDS)
+            self._served.pop(peer, None)
+
+    def forget_idle_peers(self, now: float) -> None:
+        """Keep nothing more for the peers that have stopped asking."""
+        for peer in [peer for peer, (_, until) in self._needs.items() if until <= now]:
+            del self._needs[peer]
+            self._served.pop(peer, None)
+
+    def needs_any_up_to(self, instance: int) -> bool:
+        """Return whether a peer may still ask for a log entry up to `instance`."""
+        return any(held < instance for held, _ in self._needs.values())
+
+
 class SnapshotTransfer:
-    """Assembles a snapshot from chunks in order, and verifies its digest.
+    """Assembles a snapshot from chunks in any order, and verifies its digest.
 
     Args:
         first: any chunk of the snapshot to fetch.
@@ -36,33 +109,99 @@ class SnapshotTransfer:
 
     def __init__(self, first: SnapshotChunk) -> None:
         self.applied, self.size = first.applied, first.size
+        self.received = 0  # in bytes
         self._identity = (first.applied, first.state, first.size, first.digest)
         self._body = bytearray()
+        self._early: dict[int, bytes] = {}  # the chunks after a missing one, by offset
+        self._chunk_bytes = CHUNK_BYTES  # the sender's
 
     def matches(self, incoming: SnapshotChunk) -> bool:
         """Return whether a chunk belongs to the snapshot being fetched."""
         return (incoming.applied, incoming.state, incoming.size, incoming.digest) == self._identity
 
     @property
-    def received(self) -> int:
-        """The number of bytes received."""
-        return len(self._body)
-
-    @property
     def request(self) -> SnapshotRequest:
-        """The request for the next chunk."""
+        """The request for the first missing chunk."""
         return SnapshotRequest(self.applied, len(self._body))
 
-    def add(self, incoming: SnapshotChunk) -> Snapshot | None:
-        """Append a chunk; return the snapshot once it is complete and its digest matches.
+    def missing(self) -> Iterator[range]:
+        """Yield the byte ranges of the chunks that may be requested now.
 
-        Duplicate and out-of-order chunks are ignored. A digest mismatch restarts the transfer.
+        The last chunk waits for all others, because the sender drops the snapshot after it.
         """
-        if not self.matches(incoming) or incoming.offset != len(self._body):
+        first, step = len(self._body), self._chunk_bytes
+        yield range(first, first + step)
+        for offset in self._later_offsets():
+            if offset not in self._early:
+                yield range(offset, offset + step)
+
+    def add(self, incoming: SnapshotChunk) -> Snapshot | None:
+        """Add a chunk; return the snapshot once it is complete and its digest matches.
+
+        Duplicates are ignored. A digest mismatch restarts the transfer.
+        """
+        offset, data = incoming.offset, incoming.data
+        if not self.matches(incoming):
             return None
-        self._body += incoming.data
-        if len(self._body) < incoming.size:
+        if offset != len(self._body):
+            fits = offset in self._later_offsets() and len(data) == self._chunk_bytes
+            if fits and offset not in self._early:
+                self._early[offset] = data
+                self.received += len(data)
             return None
-        body, self._body = self._body, bytearray()
+        if offset == 0 and data:
+            self._chunk_bytes = len(data)
+        self._body += data
+        while len(self._body) in self._early:
+            self._body += self._early.pop(len(self._body))
+        self.received = len(self._body) + len(self._early) * self._chunk_bytes
+        if len(self._body) < self.size:
+            return None
+        body, self._body, self._early, self.received = self._body, bytearray(), {}, 0
         snapshot = Snapshot(self.applied, incoming.state, memoryview(body))
         return snapshot if snapshot.digest == incoming.digest else None
+
+    def _later_offsets(self) -> range:
+        first, step = len(self._body), self._chunk_bytes
+        end = min(first + MAX_CHUNKS_AHEAD * step, self.size - step) if first else 0
+        return range(first + step, end, step)
+
+
+class SnapshotFetch:
+    """Requests the chunks of one snapshot from one peer, and decides when to give up.
+
+    Args:
+        source: the peer.
+        first: any chunk of the snapshot.
+        window: the most requests in flight, or `STOP_AND_WAIT`.
+        timing: the timeouts.
+    """
+
+    def __init__(self, source: str, first: SnapshotChunk, window: int, timing: Timing) -> None:
+        self.source = source
+        self.transfer = SnapshotTransfer(first)
+        self.window = RequestWindow(window, timing)
+        self._stall_seconds = TRANSFER_STALLS * timing.catch_up_after
+        self._pause_seconds = min(first.size * PAUSE_SECONDS_PER_BYTE, MAX_PAUSE_SECONDS)
+        if window == STOP_AND_WAIT:
+            self._pause_seconds = 0.0
+
+    @property
+    def patience(self) -> float:
+        """The seconds without a new chunk after which the source counts as gone."""
+        return self._stall_seconds + self._pause_seconds
+
+    def on_other_snapshot(self) -> None:
+        """Expect no pause any more: the source answers, but has lost this snapshot."""
+        self._pause_seconds = 0.0
+
+    def on_new_chunk(self, offset: int, now: float) -> list[SnapshotRequest]:
+        """Return the requests to send after the chunk at `offset` has been added."""
+        self.window.on_reply(offset, now)
+        added = self.window.fill(self.transfer.missing(), now)
+        return [SnapshotRequest(self.transfer.applied, each.start) for each in added]
+
+    def on_timeout(self) -> list[SnapshotRequest]:
+        """Return the requests to repeat. The first missing chunk is always among them."""
+        offsets = sorted({self.transfer.request.offset, *self.window.on_timeout()})
+        return [SnapshotRequest(self.transfer.applied, offset) for offset in offsets]

@@ -314,7 +314,7 @@ def test_lost_chunks_are_requested_again_without_restarting_the_transfer() -> No
 
     offsets = fetch(stage, lose_every_third)
     assert len(set(offsets)) > 10
-    assert offsets == sorted(offsets)
+    assert [*dict.fromkeys(offsets)] == sorted(set(offsets))
     assert len(offsets) > len(set(offsets))
     assert offsets.count(0) == 1
     stage.run(1.0, step=0.05)

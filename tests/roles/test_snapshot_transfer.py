@@ -114,3 +114,21 @@ def test_a_client_whose_command_a_snapshot_covers_is_asked_to_retry() -> None:
     stage.run(1.0)
     (answered,) = stage.answers()
     assert "sequence=1 instance=1 result=ok outcome=chosen" in answered
+
+
+def test_one_transfer_is_enough_while_commands_and_newer_snapshots_keep_coming(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(transfer, "CHUNK_BYTES", 2)
+    stage.cut_off("L1", *stage.acceptors)  # it sees no votes, so it needs the log as well
+    takeovers = len(stage.happened("primary"))
+    for _ in range(120):
+        stage.submit("incr n")
+        stage.wait(0.03)
+        stage.deliver()
+    stage.run(1.0)
+    installed = [event for event in stage.happened("snapshot", "L1") if event.kind == "installed"]
+    assert len(installed) == 1
+    assert stage.leader("L1").log.state == stage.leader("L3").log.state
+    assert len(stage.answers()) == 12 + 120
+    assert len(stage.happened("primary")) == takeovers

@@ -14,7 +14,7 @@ import pytest
 
 from paxos_engine import Cluster, ClusterConfig
 from paxos_engine.wire import pump
-from tests.runtime.driving import WAIT_TIMEOUT, converged_history, new_cluster
+from tests.runtime.driving import WAIT_TIMEOUT, converged_history, new_cluster, until
 from tests.virtual_time import VirtualTime
 
 DEFAULT_BUFFER_BYTES = 106_496
@@ -59,6 +59,20 @@ def test_commands_in_flight_fit_the_buffers_at_any_size(
             assert {future.result(WAIT_TIMEOUT).result for future in futures} == {"ok"}
         assert dropped(cluster) == 0
         assert cluster.violation is None
+
+
+@pytest.mark.skipif(not sys.platform.startswith("linux"), reason="the kernel's count of drops")
+@pytest.mark.parametrize("snapshot_every", [21, 1000], ids=["snapshot", "log"])
+def test_what_a_leader_fetches_fits_its_buffer(snapshot_every: int) -> None:
+    config = ClusterConfig(leaders=3, acceptors=3, threads="one", snapshot_every=snapshot_every)
+    with new_cluster(config) as cluster:
+        cluster.fail("L1")
+        for key in range(20):
+            last = cluster.submit(f"set k{key} {'v' * 50_000}").result(WAIT_TIMEOUT).instance
+        until(lambda: cluster.kept("L2") == cluster.kept("L3") == last % snapshot_every)
+        cluster.recover("L1")
+        until(lambda: cluster.applied("L1") == cluster.applied("L3"))
+        assert dropped(cluster) == 0
 
 
 @pytest.mark.parametrize("threads", ["one", "each"])

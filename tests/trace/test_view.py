@@ -167,6 +167,10 @@ def test_a_leader_that_is_far_behind_is_seen_to_catch_up(story: ViewFeeder) -> N
     chunk = SnapshotChunk(4_000, "0" * 16, 100, b"", 0, b"x" * 25)
     story.emit("L2", ev.Sent("L2.9", "L1", chunk, 0))
     assert leader.fetched == 0.25
+    for offset, fetched in ((50, 0.75), (25, 0.75), (0, 0.25)):  # a repeat, then a new transfer
+        later = SnapshotChunk(4_000, "0" * 16, 100, b"", offset, b"x" * 25)
+        story.emit("L2", ev.Sent(f"L2.{10 + offset}", "L1", later, 0))
+        assert leader.fetched == fetched
     story.emit("L1", ev.SnapshotMade("installed", 4_000, "0" * 16, 100))
     assert leader.fetched is None
     story.emit("L1", applied(5_000))

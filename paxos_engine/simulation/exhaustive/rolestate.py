@@ -35,7 +35,7 @@ from paxos_engine.roles.values import ZERO
 TIMER_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"_gaps", "_heartbeats", "_pre_vote", "_probe"},
     Election: {"suspect_at", "_failed_claims", "_failure_detector", "_heard_at"},
-    Learner: {"ask_at", "_last_chunk_at", "_turn"},
+    Learner: {"ask_at", "_last_chunk_at", "_log_source", "_turn"},
     Proposals: {"retransmit_timers", "_first_sent", "_next_check_at"},
     PhaseOne: {"attempts", "retransmit_at"},
 }
@@ -47,7 +47,7 @@ CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
     PaxosClient: {"leaders", "_rng"},
     PaxosLeaderProtocol: {"quorums"},
     Election: {"timing", "_rng"},
-    Learner: {"_quorums", "_timing"},
+    Learner: {"_max_held", "_quorums", "_timing", "_window"},
     InstanceRecord: {"_quorums"},
     PhaseOne: {"admits", "disks", "needed", "_quorums"},
 }

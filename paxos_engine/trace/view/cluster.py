@@ -260,7 +260,9 @@ class ClusterView(HistoryView):
             receiver.counters["addressed"] += 1
             if type(event.body) is SnapshotChunk:
                 chunk = event.body
-                receiver.fetched = (chunk.offset + len(chunk.data)) / max(1, chunk.size)
+                sent = (chunk.offset + len(chunk.data)) / max(1, chunk.size)
+                # A lost chunk is sent again after later ones.
+                receiver.fetched = max(sent, receiver.fetched or 0.0) if chunk.offset else sent
         if sender is not None:
             sender.counters["sent"] += 1
             if type(event.body) is Heartbeat and self._is_first_acceptor(event.to):
