@@ -7,6 +7,7 @@ from typing import Annotated, Any, Literal, TypeAlias
 from msgspec import Meta, Struct
 
 from paxos_engine.distributed.events.eventlog import EventChunk, Position
+from paxos_engine.distributed.extent import Extent
 from paxos_engine.node.node import Status
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable
 from paxos_engine.roles.transfer import TransferProgress
@@ -39,10 +40,12 @@ class NodeStatus(Struct, frozen=True):
         size_error: set while a leader's state is too large for a snapshot.
         disks: the numbers of the disks in `seen`. Both are durable.
         joining: whether its new disk waits to be admitted. Its status is "up" meanwhile.
-        lagging: whether a leader with a new disk has yet to fetch the history.
+        lagging: whether a leader of version 0.3.0, with a new disk, has yet to fetch the history.
         directory: the absolute path of the cluster directory, on its machine.
-        disk_lost: whether it has no process, and its disk is missing or was refused.
+        disk_lost: whether its disk is missing or was refused. If it still runs, only its state is.
         fetching: the progress of the snapshot that a leader is fetching.
+        extent: how much of the history its disk holds, if that is known.
+        promises_needed: how many promises a leader needs before it can propose; 0 for none.
     """
 
     name: str
@@ -66,11 +69,23 @@ class NodeStatus(Struct, frozen=True):
     directory: bytes = b""
     disk_lost: bool = False
     fetching: TransferProgress | None = None
+    extent: Extent | None = None
+    promises_needed: int = 0
 
     @property
     def takes_part(self) -> bool:
         """Whether the node is up, and counts towards a quorum or may lead."""
         return self.status == "up" and not self.joining
+
+    @property
+    def is_running(self) -> bool:
+        """Whether it has a process that has opened its disk, and is not about to exit."""
+        return self.pid is not None and self.status not in ("starting", "broken")
+
+    @property
+    def is_out(self) -> bool:
+        """Whether it stays down until somebody repairs it."""
+        return self.status == "broken" or (self.disk_lost and not self.is_running)
 
 
 class GetStatus(Struct, tag=True):

@@ -10,11 +10,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 import msgspec
 
 from paxos_engine.distributed.disk_ids import DISK_ID_BYTES, KnownDisk, known_disk
+from paxos_engine.distributed.extent import Extent, extent_of
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, describe_difference
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import DisksRecord, Record
@@ -83,11 +84,29 @@ class StoredDisk:
         number: the highest disk number that they show for the node.
         sound: the disk, if the node could start from it.
         is_joining: whether that disk waits to be admitted.
+        extent: how much of the history the log holds, if it can be read.
     """
 
     number: int
     sound: KnownDisk | None = None
     is_joining: bool = False
+    extent: Extent | None = None
+
+
+class _Wal(NamedTuple):
+    """A summary of a WAL: what it says of its disk, its mark, and its part of the history."""
+
+    record: DisksRecord
+    mark: int
+    extent: Extent
+
+
+class LostDisk(DamagedLog):
+    """The nodes `names` cannot start from their disks. What helps depends on the other nodes."""
+
+    def __init__(self, message: str, *names: str) -> None:
+        super().__init__(message)
+        self.names = names
 
 
 @contextlib.contextmanager
@@ -132,8 +151,8 @@ class NodeStore:
             lock = lock_directory(self._state_dir, self.name)
         except InUse as error:
             raise InUse(
-                f"{self.name} of {self._spec.directory} is already running: stop that"
-                " paxos-tui up first"
+                f"{self.name} of {self._spec.directory} is already running: wait if that"
+                " paxos-tui up is starting or stopping, or else stop it first"
             ) from error
         self._resources.callback(unlock_directory, lock)
         return self
@@ -165,9 +184,11 @@ class NodeStore:
         return True
 
     @property
-    def replace_command(self) -> str:
-        """The command that gives the node a new disk."""
-        return f"paxos-tui replace {self._spec.directory} {self.name}"
+    def has_files(self) -> bool:
+        """Whether the node has its WAL or its state in this directory."""
+        with contextlib.suppress(StorageError, OSError):
+            return self.has_wal or self._state_file.exists()
+        return False
 
     def read_state(self) -> NodeState | None:
         """Return the node's state, or None if it has none; refuse that of another cluster."""
@@ -177,9 +198,7 @@ class NodeStore:
             except FileNotFoundError:
                 return None
             except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-                raise DamagedLog(
-                    f"{self._state_file} is damaged: restore it, or run {self.replace_command}"
-                ) from error
+                raise LostDisk(f"{self._state_file} is damaged", self.name) from error
         if "id" in state.identity:
             state.identity["id"] = state.identity["id"].removesuffix(_NUMBERED)
         if difference := describe_difference(self._spec.identity, state.identity):
@@ -248,10 +267,10 @@ class NodeStore:
         if not self.has_wal:
             raise self.missing_disk()
         state = self.require_state()
-        with self._naming_remedy(), storage_errors(self._data_dir):
+        with storage_errors(self._data_dir):
             if state.superseded_by or disk_of(state.disks, self.name) > FIRST_DISK:
                 # Only read at first: opening an old copy would remove a newer log beside it.
-                self.check_number(state, self._read_wal(accept_damaged_tail)[0].disks)
+                self.check_number(state, self._read_wal(accept_damaged_tail).record.disks)
             marks = HighWaterMarks(self._state_dir, [self.name])
             self._resources.callback(marks.close)
             expected = marks.get(self.name) or 0
@@ -275,11 +294,11 @@ class NodeStore:
         """Raise DamagedLog unless the WAL with this `table` is from the node's present disk."""
         found, expected = disk_of(table, self.name), disk_of(state.disks, self.name)
         if state.superseded_by:
-            raise DamagedLog(self.superseded_text("the cluster", state.superseded_by))
+            raise self.superseded_disk("the cluster", state.superseded_by)
         if found != expected:
             raise DamagedLog(
                 f"{self._data_dir} is from disk {found} of {self.name}, and {self._state_dir} from"
-                f" disk {expected}: put the newest in place, or run {self.replace_command}"
+                f" disk {expected}"
             )
 
     def inspect(self) -> StoredDisk:
@@ -312,20 +331,19 @@ class NodeStore:
         return versions
 
     def _inspect(self, *, accept_damaged_tail: bool) -> StoredDisk:
-        state, record, mark = self._readable_state(), None, 0
+        state, wal = self._readable_state(), None
         # Before the log, which is written first: a later mark could be ahead of what was read.
         expected = self._high_water_mark()
         with storage_errors(self._data_dir), _suppress_damage():
-            record, mark = self._read_wal(accept_damaged_tail) if self.has_wal else (None, 0)
-        table = merge_tables(state.disks if state else (), record.disks if record else ())
+            wal = self._read_wal(accept_damaged_tail) if self.has_wal else None
+        table = merge_tables(state.disks if state else (), wal.record.disks if wal else ())
         number = max(disk_of(table, self.name), state.superseded_by if state else 0)
-        if state is not None and record is not None and mark >= expected:
+        if state is not None and wal is not None and wal.mark >= expected:
             with contextlib.suppress(DamagedLog):
-                self.check_number(state, record.disks)
-                return StoredDisk(
-                    number, known_disk(self.name, state.seen, table), record.is_joining
-                )
-        return StoredDisk(number)
+                self.check_number(state, wal.record.disks)
+                own = known_disk(self.name, state.seen, table)
+                return StoredDisk(number, own, wal.record.is_joining, wal.extent)
+        return StoredDisk(number, extent=wal.extent if wal else None)
 
     def replace_disk(self, number: int) -> None:
         """Set the present log aside, and create disk `number`, which waits to be admitted.
@@ -352,21 +370,18 @@ class NodeStore:
             resources.callback(disk.close)
             disk.renew([first_record(self.name, number)])
 
-    def missing_disk(self) -> StorageError:
+    def missing_disk(self) -> LostDisk:
         """Return the error for a node that once had a disk and has none now."""
-        return StorageError(f"{self.missing_text()}: put it back, or run {self.replace_command}")
-
-    def missing_text(self) -> str:
-        """Say which part of the node's disk is missing."""
         missing = self._state_file if self.has_wal else self._data_dir
-        return f"{MISSING_DISK.format(self.name)} ({missing})"
+        return LostDisk(f"{MISSING_DISK.format(self.name)} ({missing})", self.name)
 
-    def superseded_text(self, witness: str, number: int) -> str:
-        """Say that `witness` knows the node with another disk, which has this `number`."""
+    def superseded_disk(self, witness: str, number: int) -> LostDisk:
+        """Return the error that `witness` knows the node with another disk, of this `number`."""
         which = f" (disk {number})" if number > FIRST_DISK else ""
-        return (
-            f"{witness} knows {self.name} with another disk{which}, whose promises this one lacks:"
-            f" use that disk, or if it is gone, run {self.replace_command}"
+        return LostDisk(
+            f"{witness} knows {self.name} with another disk{which}, whose promises this one lacks;"
+            " use that disk unless it is gone",
+            self.name,
         )
 
     def _reserve_number(self, number: int) -> None:
@@ -394,8 +409,7 @@ class NodeStore:
             return self.read_state()
         return None
 
-    def _read_wal(self, accept_damaged_tail: bool = False) -> tuple[DisksRecord, int]:
-        """Return what the WAL says of its disk, and its mark."""
+    def _read_wal(self, accept_damaged_tail: bool = False) -> _Wal:
         path = log_files(self._data_dir)[-1]
         log = read_log(path.read_bytes(), str(path), accept_damaged_tail=accept_damaged_tail)
         header = log.header
@@ -404,7 +418,8 @@ class NodeStore:
                 f"{path} belongs to {header.node} of cluster {header.cluster}: move it away"
             )
         records = unpack_records(log.bodies, path)
-        return disk_record(records), header.mark + len(records) - header.checkpoint
+        mark = header.mark + len(records) - header.checkpoint
+        return _Wal(disk_record(records), mark, extent_of(records))
 
     def _high_water_mark(self) -> int:
         with storage_errors(self._state_dir):
@@ -412,16 +427,6 @@ class NodeStore:
                 return 0
             with contextlib.closing(HighWaterMarks(self._state_dir, [self.name])) as marks:
                 return marks.get(self.name) or 0
-
-    @contextlib.contextmanager
-    def _naming_remedy(self) -> Iterator[None]:
-        """Add the command to the errors of the storage layer, which also serves one process."""
-        try:
-            yield
-        except DamagedLog as error:
-            if self.replace_command in str(error):
-                raise
-            raise DamagedLog(f"{error}; for a new disk, run {self.replace_command}") from error
 
     def _update_state(self, **changes: object) -> None:
         self._write_state(msgspec.structs.replace(self.require_state(), **changes))

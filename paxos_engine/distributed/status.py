@@ -9,15 +9,18 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 import msgspec
 import zmq
 
 from paxos_engine.distributed.address import unresolved_names
+from paxos_engine.distributed.advice import Advice, compaction_point, lacks_history
 from paxos_engine.distributed.control import GetSettings, GetStatus, NodeStatus
+from paxos_engine.distributed.dead_ends import stuck_phase_one
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.local_disks import find_advice
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.roles.disks import FIRST_DISK, disk_of
@@ -41,12 +44,14 @@ class ClusterStatus:
         primary: the leader that a quorum answers, if any.
         reason: why the cluster cannot choose; empty if it can.
         warning: a difference between the cluster files, if any.
+        advice: what helps.
     """
 
     nodes: Sequence[NodeStatus]
     primary: str | None
     reason: str
     warning: str = ""
+    advice: Advice = field(default_factory=lambda: Advice("none"))
 
     @property
     def can_choose(self) -> bool:
@@ -125,6 +130,7 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
                 status = replace(status, reason=reason)
                 out_of_time = out_of_time and began > confirm_by
             if status.can_choose or out_of_time or all(n.status == "refused" for n in nodes):
+                status = replace(status, advice=find_advice(spec, nodes))
                 return _with_unresolved_names(spec, status)
             time.sleep(RETRY_SECONDS)
 
@@ -156,45 +162,29 @@ def _missing_contact(
     return ""
 
 
-def admission_obstacle(
-    spec: ClusterSpec, nodes: Iterable[NodeStatus], replaced: Iterable[str] = ()
-) -> str:
-    """Say why no new disk can ever be admitted; empty if one may be. Silent nodes may return."""
-    void = {*replaced} | {node.name for node in nodes if node.joining or node.disk_lost}
-    needed, left = spec.protocol.quorums.admission, len({*spec.acceptors} - void)
-    if left < needed:
-        return f"a new disk must be admitted by {needed} other acceptors, and this leaves {left}"
-    if void >= {*spec.leaders}:
-        return "a new disk must be admitted by another leader, and this leaves none"
-    return ""
-
-
-def successor_command(spec: ClusterSpec) -> str:
-    """Return the command that makes a successor of the cluster."""
-    return f"paxos-tui init NEW --from {spec.directory}"
-
-
 def node_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
-    """Say why a node does not take part, and what helps; empty if there is nothing to say."""
-    if (node.disk_lost or node.joining) and admission_obstacle(spec, status.nodes):
-        successor = f"make a successor with {successor_command(spec)}"
-        if node.joining:
-            return f"too few nodes are left to admit it: {successor}"
-        return f"its disk is lost: put it back, or {successor}"
-    return node.reason or new_disk_note(spec, status, node)
-
-
-def new_disk_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
-    """Say what a node with a new disk still waits for; empty if nothing."""
-    if node.status != "up":
-        return ""
+    """Say why a node does not take part, or what it still lacks; empty if there is nothing."""
+    if node.reason or node.status != "up":
+        is_lost = any(each.name == node.name for each in status.advice.lost)
+        return node.reason or "its disk is lost" * is_lost
+    if is_fetching(status, node):
+        total = max(compaction_point(status.nodes), *(each.applied or 0 for each in status.nodes))
+        note = f"still fetches the history (at {node.applied or 0:,} of {total:,})"
+        return f"{note}; it refused {node.refusal}" if node.refusal else note
     if node.joining:
         return f"waits for {_awaited(spec, status, node)}"
-    if node.lagging:
-        return "still fetches the history: leave the other leaders' disks alone"
     if node.name in spec.options.written_off and disk_of(node.disks, node.name) > FIRST_DISK:
         return "has a new disk: remove it from written_off"
     return ""
+
+
+def is_fetching(status: ClusterStatus, node: NodeStatus) -> bool:
+    """Return whether a leader lacks history that the acceptors or its admission need."""
+    if node.status != "up" or node.leading or node.applied is None:
+        return False
+    target = next((each.applied or 0 for each in status.nodes if each.leading), 0)
+    is_behind = node.joining and node.applied < target
+    return is_behind or lacks_history(node, compaction_point(status.nodes))
 
 
 def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
@@ -215,8 +205,7 @@ def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     able = counted & {each.name for each in reached if not each.size_error}
     if len(able) >= majority(len(counted)):
         return f"a phase 1 of {primary.name}, and the leaders' snapshots"
-    absent = " or ".join(name for name in spec.leaders if name in counted - able)
-    return f"a snapshot of {absent}: bring it back, or add it to written_off"
+    return f"a snapshot of {' or '.join(name for name in spec.leaders if name in counted - able)}"
 
 
 def _connected(one: NodeStatus, other: NodeStatus) -> bool:
@@ -225,6 +214,22 @@ def _connected(one: NodeStatus, other: NodeStatus) -> bool:
 
 def _reaches(sender: NodeStatus, to: NodeStatus) -> bool:
     return to.name not in sender.unreachable + sender.blocked
+
+
+def _why_no_primary(spec: ClusterSpec, nodes: Sequence[NodeStatus]) -> str:
+    leaders = [node for node in nodes if node.name in spec.leaders and node.status == "up"]
+    behind = [node.name for node in leaders if lacks_history(node, compaction_point(nodes))]
+    admitted = [node.name for node in leaders if not node.joining]
+    if not leaders:
+        return "no leader is up"
+    if len(behind) == len(leaders):
+        others = " or ".join(name for name in spec.leaders if name not in behind)
+        return f"no leader that is up has the history{f'; it needs {others}' * bool(others)}"
+    if not admitted:
+        return "every leader that is up waits to be admitted"
+    if late := [name for name in admitted if name in behind]:
+        return f"{' and '.join(late)} must fetch the history before leading"
+    return "no leader is answered by a quorum of acceptors"
 
 
 def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") -> ClusterStatus:
@@ -244,14 +249,12 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
         reason = "no node answers; is paxos-tui up running, with the same key?"
     elif all(node.status == "refused" for node in answered):
         reason, warning = answered[0].reason, ""
+    elif stuck := stuck_phase_one(spec, nodes):
+        reason = stuck
     elif acceptors < needed:
         reason = f"it needs {needed} of {len(spec.acceptors)} acceptors, and has {acceptors}"
-    elif not up.keys() & spec.leaders:
-        reason = "no leader is up"
-    elif not admitted & {*spec.leaders}:
-        reason = "every leader that is up waits to be admitted"
     elif primary is None:
-        reason = "no leader is answered by a quorum of acceptors"
+        reason = _why_no_primary(spec, nodes)
     elif primary.log_full:
         reason = f"the log of {primary.name} is full; start the other leaders, or set written_off"
     elif not clients:

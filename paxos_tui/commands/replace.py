@@ -25,7 +25,8 @@ def replace(directory: Path, names: tuple[str, ...]) -> None:
     and holds them as broken or killed, it starts them at once. status shows "joining" until they
     count again.
 
-    It refuses a node that runs or has a sound disk. It deletes nothing, and can be repeated.
+    It refuses a node that runs or whose disk looks intact; move a disk from a backup away first.
+    It also refuses while no other leader has the history. It deletes nothing, and can be repeated.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import printable

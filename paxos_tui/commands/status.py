@@ -6,6 +6,8 @@ import json
 import math
 import shutil
 import sys
+import textwrap
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
@@ -19,6 +21,7 @@ from paxos_tui.commands.shared.cluster_dir import (
 )
 
 if TYPE_CHECKING:
+    from paxos_engine.distributed.advice_text import Step
     from paxos_engine.distributed.control import NodeStatus
     from paxos_engine.distributed.spec import ClusterSpec
     from paxos_engine.distributed.status import ClusterStatus
@@ -37,7 +40,9 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
     The exit code is 0 if the cluster can choose: a quorum of acceptors answers a primary, and a
     client node is connected to it. It is 1 if it cannot, and 2 if a file in DIR has a mistake.
     """
+    from paxos_engine.distributed.advice_text import advice_steps, one_line
     from paxos_engine.distributed.keys import load_key
+    from paxos_engine.distributed.log_format import printable
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.status import cluster_status
 
@@ -45,12 +50,22 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
         spec = load_spec(directory)
         found = cluster_status(spec, load_key(spec.directory), timeout)
     nodes = [_node_fields(spec, found, node) for node in found.nodes]
+    # The notes of the nodes say what they wait for.
+    only_waits = found.advice.kind == "wait" and not found.advice.lost
+    steps = [] if only_waits else advice_steps(spec, found.advice)
     if as_json:
         summary = {"can_choose": found.can_choose, "reason": found.reason, "primary": found.primary}
-        click.echo(json.dumps({**summary, "nodes": nodes}))
+        advice = one_line(steps)
+        for node in nodes:  # `reason` has always said what helps a node without a disk
+            is_lost = any(each.name == node["name"] for each in found.advice.lost)
+            if advice and (is_lost or node["status"] == "joining"):
+                node["reason"] += f": {advice}"
+        click.echo(json.dumps({**summary, "advice": advice, "nodes": nodes}))
     else:
         width = shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
         click.echo("\n".join(table_lines(nodes, width)))
+        if steps:
+            click.echo("\n".join(["", "What helps:", *map(printable, step_lines(steps, width))]))
         if found.can_choose:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
         else:
@@ -62,7 +77,7 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
 
 def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) -> dict[str, Any]:
     from paxos_engine.distributed.node_store import INCARNATION_STRIDE
-    from paxos_engine.distributed.status import node_note
+    from paxos_engine.distributed.status import is_fetching, node_note
     from paxos_engine.roles.disks import disk_of
 
     return {
@@ -76,7 +91,7 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
         "reason": node_note(spec, cluster, node),
         "unreachable": node.unreachable,
         "disk": disk_of(node.disks, node.name) if node.name in node.seen else None,
-        "lagging": node.lagging,
+        "lagging": is_fetching(cluster, node),
         "fetching": node.fetching and node.fetching._asdict(),
     }
 
@@ -95,6 +110,17 @@ def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
             note = ""
         table.append(f"{line}  {note}".rstrip())
     return [*table, "", *below] if below else table
+
+
+def step_lines(steps: Iterable[Step], width: int) -> Iterator[str]:
+    """Yield the lines of the advice. A command is never broken, so that it can be copied."""
+    for step in steps:
+        if len(line := f"- {step}") <= width:
+            yield line
+            continue
+        yield from textwrap.wrap(f"- {step.text}", width, subsequent_indent="  ")
+        if step.command:
+            yield f"  {step.command}"
 
 
 def _note(node: dict[str, Any]) -> str:

@@ -13,7 +13,6 @@ from typing import Any
 
 from paxos_engine import ChosenCommand, OutcomeUnknown, StateReached
 from paxos_engine.distributed.client.connection import Connection
-from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.roles.machine import KeyValueStore
 from tests.distributed.commands import run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
@@ -42,12 +41,7 @@ class Machine(LocalCluster):
         assert result.exception is None, result.exception
 
     def wait_until_admitted(self, *names: str) -> None:
-        """Wait until the nodes count again, and the leaders among them have the history."""
-
-        def is_back(status: NodeStatus) -> bool:
-            return status.takes_part and not status.lagging
-
-        wait_for(lambda: all(is_back(self.status(name)) for name in names))
+        wait_for(lambda: all(self.status(name).takes_part for name in names))
 
 
 def start_machines(root: Path, stack: ExitStack, *groups: str, **options: Any) -> list[Machine]:

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace as with_fields
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace as changed
@@ -17,25 +16,24 @@ from msgspec.structs import replace as changed
 from paxos_engine.distributed.client_limits import FileReserve
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_ids import DiskIds
+from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
-from paxos_engine.distributed.process.history_lag import HistoryLag
 from paxos_engine.distributed.spec import ClusterSpec, Options, load_spec
-from paxos_engine.distributed.status import StatusPoller, assess, new_disk_note, node_note
+from paxos_engine.distributed.status import StatusPoller, assess, node_note
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import Child
 from paxos_engine.distributed.supervisor.launcher import Launcher
 from paxos_engine.distributed.supervisor.replace import replace_disks
 from paxos_engine.roles.effects import CompactedRecord, Record
-from paxos_engine.roles.messages import Heartbeat
 from paxos_engine.roles.rejoin import first_record
-from paxos_engine.roles.values import ZERO
 from paxos_engine.storage.device import Device, SystemDevice
-from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.disk import DamagedLog, StorageError
 from paxos_tui.commands.status import table_lines
 from tests.distributed.commands import mistake, run
+from tests.distributed.disks import LAST, learned
 from tests.storage.powercut import every_crash_state
 
 Answers = dict[str, NodeStatus]
@@ -52,7 +50,7 @@ def spec(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ClusterSpec:
     spec = load_spec(tmp_path / "c")
     for name in ("L1", "A1", "C1"):
         with NodeStore(spec, name) as store:
-            store.create(VOTES)
+            store.create(learned(LAST) if name == "L1" else VOTES)
             store.open_disk()
             store.next_incarnation()
     return spec
@@ -61,7 +59,12 @@ def spec(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ClusterSpec:
 @pytest.fixture(autouse=True)
 def answers(monkeypatch: pytest.MonkeyPatch) -> Answers:
     found = {name: NodeStatus(name, "up", directory=b"/there") for name in ("L2", "A2", "A3")}
-    monkeypatch.setattr(StatusPoller, "poll", lambda self, timeout: [*found.values()])
+
+    def poll(poller: StatusPoller, timeout: float) -> list[NodeStatus]:
+        names = (client.node for client in poller._clients)
+        return [found.get(name, NodeStatus(name, "unreachable")) for name in names]
+
+    monkeypatch.setattr(StatusPoller, "poll", poll)
     return found
 
 
@@ -76,10 +79,8 @@ def records(spec: ClusterSpec, name: str = "A1") -> list[Record] | None:
         with NodeStore(spec, name) as store:
             preflight.prepare_disks(spec, [store], {name}, new=False)
             return store.open_disk().records()
-    except StorageError as error:
-        reason = str(error)
-    assert f"paxos-tui replace {spec.directory} {name}" in reason
-    return None
+    except DamagedLog:  # for which `up` advises a new disk
+        return None
 
 
 def remove(*parts: str) -> Callable[[ClusterSpec], object]:
@@ -168,7 +169,7 @@ def test_a_whole_machine_is_named_as_people_type_it(spec: ClusterSpec) -> None:
 def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> None:
     damage(LOG)(spec)
     before = contents(spec.directory)
-    assert "L1 has a sound disk" in mistake("replace", spec.directory, "A1", "L1")
+    assert "the disk of L1 looks intact" in mistake("replace", spec.directory, "A1", "L1")
     assert "there is no node 'A9'" in mistake("replace", spec.directory, "A1", "A9")
     assert "A2 still runs at" in mistake("replace", spec.directory, "A1", "A2")
     with NodeStore(spec, "L1"):
@@ -181,10 +182,11 @@ def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> Non
 @pytest.mark.parametrize(
     ("fields", "reason"),
     [
-        ({"status": "unreachable"}, "2 admitted acceptors must answer, and 1 did: start L1 A2"),
-        ({"status": "broken"}, "and 1 did"),
-        ({"joining": True}, "by 2 other acceptors, and this leaves 1"),
-        ({"reason": "its state is damaged"}, "and 1 did"),
+        ({"status": "unreachable"}, "needs 2 other admitted acceptors, and has 1: start L1 A2"),
+        ({"status": "broken"}, "mend what broke A2"),
+        ({"joining": True}, "and has 1: put the old log"),
+        ({"reason": "its state is damaged", "disk_lost": True}, "and has 1: put the old log"),
+        ({"reason": "its state cannot be read"}, "A2 cannot tell"),
         ({"directory": b""}, "A2 runs an earlier version"),
     ],
 )
@@ -200,11 +202,14 @@ def test_the_loss_of_a_quorum_or_of_all_leaders_takes_a_successor(
     spec: ClusterSpec, answers: Answers
 ) -> None:
     remove("data")(spec)
-    del answers["A2"], answers["L2"]
-    for names, admitter in (("A1,A2", "2 other acceptors"), ("L1,L2", "another leader")):
-        refusal = mistake("replace", spec.directory, names)
-        assert refusal.startswith(f"a new disk must be admitted by {admitter}")
+    before = {**answers}
+    for lost, other, admitter in (("A", "L1", "2 other admitted"), ("L", "A1", "another admitted")):
+        answers |= before | {other: changed(before["A3"], name=other)}
+        del answers[f"{lost}2"]
+        refusal = mistake("replace", spec.directory, f"{lost}1,{lost}2")
+        assert f"because a new disk needs {admitter}" in refusal
         assert "init NEW --from" in refusal
+        del answers[other]
 
 
 def test_a_disk_that_is_replaced_too_low_or_given_twice_is_not_sound(
@@ -235,16 +240,6 @@ def test_earlier_versions_refuse_a_state_only_once_it_has_disk_numbers(spec: Clu
     assert NodeStore(spec, "A1").read_state().identity == spec.identity
 
 
-def test_a_leader_lags_until_it_has_what_was_chosen_at_its_admission() -> None:
-    leader = SimpleNamespace(is_joining=True, log=SimpleNamespace(applied_up_to=0))
-    lag = HistoryLag(leader)
-    assert lag.lags(is_leading=False)
-    for chosen, leader.is_joining in ((5, True), (7, True), (90, False)):
-        lag.observe([SimpleNamespace(message=Heartbeat(ZERO, chosen, 0, True))])
-    for leader.log.applied_up_to, lags in ((6, True), (7, False)):
-        assert lag.lags(is_leading=False) == lags
-
-
 def test_a_log_of_another_node_is_left_alone(spec: ClusterSpec) -> None:
     shutil.copy(spec.data_dir("L1") / "log-00000001", spec.directory / LOG)
     assert "belongs to L1" in mistake("replace", spec.directory, "A1")
@@ -273,12 +268,20 @@ JOINING, DOWN = {"joining": True}, {"status": "crashed"}
     ("changes", "written_off", "note", "reason"),
     [
         ({"A1": JOINING}, (), "a phase 1 of L1, and the leaders' snapshots", ""),
-        ({"A1": JOINING, "L2": DOWN}, (), "a snapshot of L2: bring it back, or add it to", ""),
+        ({"A1": JOINING, "L2": DOWN}, (), "a snapshot of L2", ""),
         ({"A1": JOINING, "L2": DOWN}, ("L2",), "the leaders' snapshots", ""),
         ({"A1": JOINING, "A2": DOWN}, (), "2 admitted acceptors", "2 of 3 acceptors, and has 1"),
         ({"A1": JOINING | {"blocked": ("L1",)}}, (), "a connection to the primary, L1", ""),
         ({"L2": JOINING, "L1": DOWN}, (), "a primary", "every leader that is up waits"),
-        ({"L2": {"lagging": True}}, (), "still fetches the history", ""),
+        ({"L2": {"lagging": True, "applied": 0}}, (), "still fetches the history", ""),
+        ({"L2": JOINING | {"applied": 2}, "L1": {"applied": 9}}, (), "history (at 2 of 9)", ""),
+        ({"L2": {"applied": 2}, "A1": {"extent": Extent(0, 5)}}, (), "history (at 2 of 5)", ""),
+        (
+            {"L2": JOINING | {"applied": 0}, "A1": {"extent": Extent(0, 5)}, "L1": DOWN},
+            (),
+            "still fetches",
+            "has the history; it needs L1",
+        ),
         ({"L2": {"disks": (("L2", 2),)}}, ("L2",), "remove it from written_off", ""),
     ],
 )
@@ -294,7 +297,7 @@ def test_status_says_what_a_new_disk_waits_for_and_does_not_count_it(
     nodes = {name: NodeStatus(name, "up", leading=name == "L1") for name in spec.nodes}
     nodes |= {name: changed(nodes[name], **fields) for name, fields in changes.items()}
     status = assess(spec, [*nodes.values()])
-    assert note in new_disk_note(spec, status, nodes[next(iter(changes))])
+    assert note in node_note(spec, status, nodes[next(iter(changes))])
     assert reason in status.reason
     assert status.can_choose == (not reason)
 
@@ -343,7 +346,7 @@ def test_a_running_node_that_writes_meanwhile_has_a_sound_disk(
     with NodeStore(spec, "A1") as store:
         disk = store.open_disk()
         monkeypatch.setattr(Path, "read_bytes", read_while_writing)
-        assert "still runs and has a sound disk" in mistake("replace", spec.directory, "A1")
+        assert "looks intact, and it still runs" in mistake("replace", spec.directory, "A1")
         remove("data")(spec)
         assert "(kill 77)" in mistake("replace", spec.directory, "A1")
 
@@ -351,15 +354,16 @@ def test_a_running_node_that_writes_meanwhile_has_a_sound_disk(
 @pytest.mark.parametrize(
     ("fields", "advice"),
     [
-        ({"status": "unreachable"}, "none did: start L2 A1 first"),
-        ({"status": "broken", "disk_lost": True}, "leaves none: if those disks are lost, run"),
-        ({"joining": True}, "leaves none: if those disks are lost, run"),
+        ({"status": "unreachable"}, "has none: start L2 with"),
+        ({"status": "broken", "disk_lost": True}, "has none: put the old log and state of L1 L2"),
+        ({"joining": True}, "has none: put the old log and state of L1 back"),
     ],
 )
 def test_a_new_disk_needs_another_admitted_leader_that_answers(
     spec: ClusterSpec, answers: Answers, fields: dict[str, object], advice: str
 ) -> None:
-    remove("data")(spec)
+    remove("data/L1")(spec)
+    answers["A1"] = changed(answers["A2"], name="A1")
     answers["L2"] = changed(answers["L2"], **fields)
     assert advice in mistake("replace", spec.directory, "L1")
     assert not NodeStore(spec, "L1").has_wal
@@ -368,22 +372,26 @@ def test_a_new_disk_needs_another_admitted_leader_that_answers(
 def test_the_nodes_to_start_first_include_the_leaders(spec: ClusterSpec, answers: Answers) -> None:
     remove("data")(spec)
     answers.clear()
-    assert "start L2 A2 A3 first" in mistake("replace", spec.directory, "L1", "A1", "C1")
+    assert "start L2 A2 A3 with" in mistake("replace", spec.directory, "L1", "A1", "C1")
 
 
 @pytest.mark.parametrize(("other", "is_dead_end"), [("A2", True), ("L2", False)])
 def test_status_names_a_successor_where_no_disk_can_be_admitted(
-    spec: ClusterSpec, other: str, is_dead_end: bool
+    spec: ClusterSpec, answers: Answers, other: str, is_dead_end: bool
 ) -> None:
     remove("state")(spec)
     child = Child(spec, load_key(spec.directory), NodeStore(spec, "A1"), False, Launcher())
     child.start()
-    nodes = {name: NodeStatus(name, "up", joining=name == other) for name in spec.nodes}
-    nodes["A1"] = child.status_with_disks()
-    status = assess(spec, [*nodes.values()])
-    for name in ("A1", other):
-        assert ("init NEW --from" in node_note(spec, status, nodes[name])) == is_dead_end
-    assert ("paxos-tui replace" in node_note(spec, status, nodes["A1"])) != is_dead_end
+    answers |= {name: held(spec, name, pid=77, joining=name == other) for name in spec.nodes}
+    answers["A1"] = child.status_with_disks()
+    command = ("status", spec.directory, "--timeout", "0.1")
+    status = json.loads(run(*command, "--json").output)
+    assert ("init NEW --from" in status["advice"]) == is_dead_end
+    assert ("paxos-tui replace" in status["advice"]) != is_dead_end
+    for node in status["nodes"]:
+        assert node["reason"].endswith(status["advice"]) == (node["name"] in ("A1", other))
+    steps = status["advice"].replace("; ", "\n- ")
+    assert f"\n\nWhat helps:\n- {steps}\n\nThe cluster cannot choose" in run(*command).output
 
 
 def test_a_broken_node_starts_again_once_its_disk_is_back(
@@ -395,7 +403,8 @@ def test_a_broken_node_starts_again_once_its_disk_is_back(
         child = Child(spec, load_key(spec.directory), store, False, Launcher())
         away = spec.data_dir("A1").rename(tmp_path / "away")
         child.start()
-        assert child.status.reason.endswith(f"): put it back, or run {store.replace_command}")
+        assert child.status.reason.startswith("the disk of A1 is missing")
+        assert child.status_with_disks().disk_lost
         whole = (away / "log-00000001").read_bytes()
         spec.data_dir("A1").mkdir()
         for copied, statuses in ((whole[:20], ["broken"] * 3), (whole, ["broken", "starting"])):
@@ -418,6 +427,7 @@ def test_up_names_replace_for_a_node_that_another_up_holds_as_broken(
     spec: ClusterSpec, answers: Answers
 ) -> None:
     answers["L2"] = held(spec, "L2", status="broken", disk_lost=True)
+    answers["L1"] = held(spec, "L1", pid=77)
     control = spec.nodes["L2"].for_port("control")
     for holder in (socket.create_server((control.host, control.port)), NodeStore(spec, "L2")):
         with holder:

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import connect
+from paxos_engine import StorageError, connect
 from paxos_engine.distributed.address import Address
 from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.distributed.supervisor import preflight, replace
-from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
+from paxos_engine.distributed.supervisor.supervisor import Supervisor
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 
@@ -24,7 +24,7 @@ def lose(cluster: LocalCluster, name: str) -> None:
 
 
 def wait_until_admitted(cluster: LocalCluster, name: str) -> None:
-    wait_for(lambda: (node := cluster.status(name)).takes_part and not node.lagging)
+    wait_for(lambda: cluster.status(name).takes_part)
 
 
 def shown(cluster: LocalCluster, name: str) -> dict[str, object]:
@@ -45,7 +45,7 @@ def test_a_running_supervisor_starts_its_nodes_with_new_disks(tmp_path: Path) ->
     cluster = LocalCluster(tmp_path / "c", leaders=2, acceptors=3, clients=1)
     with cluster, connect(cluster.directory, TIMEOUT) as program:
         assert program.submit("incr n").result(TIMEOUT).result == "1"
-        assert "A1 still runs and has a sound disk" in mistake("replace", cluster.directory, "A1")
+        assert "looks intact, and it still runs" in mistake("replace", cluster.directory, "A1")
         (follower,) = {"L1", "L2"} - {cluster.wait_until_ready()}
         lose(cluster, follower)
         lose(cluster, "A1")
@@ -98,7 +98,7 @@ def test_a_machine_that_comes_back_with_the_old_disk_is_refused(
             # Where the peers do not answer the supervisor, the first datagram stops the node.
             monkeypatch.setattr(preflight, "PEER_TIMEOUT", 0.0)
             for witness in ("L1", "the cluster"):
-                with pytest.raises(NodeFailure, match=f"{witness} knows A1 with another disk"):
+                with pytest.raises(StorageError, match=f"{witness} knows A1 with another disk"):
                     Supervisor(copy.spec, copy.key, ["A1"]).run(lambda: None)
 
             assert "A1 has a new disk (disk 3)" in run("replace", old.directory, "A1").output

@@ -82,7 +82,8 @@ class Connection:
         The command takes effect once, or the future raises `OutcomeUnknown`. That happens if the
         client node which took it is lost, or is cut off for `timeout` seconds; later
         commands go to another. Without a quorum of acceptors, the command waits. If every leader
-        is broken, or too many acceptors are, the error is a `ClusterFailed` that names the cause.
+        is broken or lacks the history, or too many acceptors are broken or have lost their disks,
+        the error is a `ClusterFailed` that names the cause.
 
         `cancel` succeeds only until the command is sent. Commands that are in flight together may
         be reordered.

@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from paxos_engine.distributed.control import GetStatus, NodeStatus
+from paxos_engine.distributed.dead_ends import lost_history, stuck_phase_one
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import RpcClient, RpcError
 from paxos_engine.distributed.spec import ClusterSpec
@@ -28,8 +29,7 @@ class FailureMonitor:
         self._clients: dict[str, RpcClient] = {}  # opened on first use
         self._polled_at = -math.inf
         self._requests: dict[str, int | None] = {}  # node -> request id, in the current poll
-        self._broken: dict[str, str] = {}  # node -> reason, in the current poll
-        self._joining: set[str] = set()  # in the current poll
+        self._replies: dict[str, NodeStatus] = {}  # in the current poll
 
     def check(self, waiting_since: float) -> str:
         """Return why the cluster has failed, or "". Call it regularly while waiting.
@@ -41,11 +41,9 @@ class FailureMonitor:
             if self._closed or now - waiting_since < POLL_SECONDS:
                 return ""
             self._receive()
-            is_fresh = self._polled_at >= waiting_since
-            failure = describe_failure(self._spec, self._broken, self._joining) if is_fresh else ""
+            failure = self._failure() if self._polled_at >= waiting_since else ""
             if now - self._polled_at >= POLL_SECONDS:
-                self._polled_at, self._requests, self._broken = now, {}, {}
-                self._joining = set()
+                self._polled_at, self._requests, self._replies = now, {}, {}
             self._send()
             return failure
 
@@ -55,6 +53,19 @@ class FailureMonitor:
             self._closed = True
             for client in self._clients.values():
                 client.close()
+
+    def _failure(self) -> str:
+        spec, nodes = self._spec, [*self._replies.values()]
+        broken = {
+            node.name: node.reason if node.status == "broken" else "its disk is lost"
+            for node in nodes
+            if node.is_out
+        }
+        return (
+            describe_failure(spec, broken, {node.name for node in nodes if node.joining})
+            or stuck_phase_one(spec, nodes)
+            or lost_history(spec, nodes)
+        )
 
     def _send(self) -> None:
         for name in (*self._spec.leaders, *self._spec.acceptors):
@@ -68,12 +79,8 @@ class FailureMonitor:
             with contextlib.suppress(RpcError):  # the caller's own requests report a refusal
                 while (response := client.receive()) is not None:
                     node = response.result(NodeStatus)
-                    if response.id != self._requests.get(name):
-                        continue
-                    if node.status == "broken":
-                        self._broken[name] = node.reason
-                    elif node.joining:
-                        self._joining.add(name)
+                    if response.id == self._requests.get(name):
+                        self._replies[name] = node
 
 
 def describe_failure(

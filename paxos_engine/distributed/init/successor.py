@@ -177,7 +177,7 @@ def _recover(old: Predecessor, *, accept_loss: bool) -> History:
                 " backup is left"
             )
             raise StorageError("; ".join([str(error), *left_out.values(), remedy])) from error
-        verb = "could not rely on"  # what can be read of them is used
+        verb = "cannot count on"
     else:
         verb = "left out"
     old.warnings += [f"{verb} {node}: {reason}" for node, reason in left_out.items()]

@@ -10,7 +10,6 @@ from paxos_engine.distributed.disk_ids import DiskIds
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable
-from paxos_engine.storage.disk import StorageError
 from paxos_engine.wire.fields import WireError
 
 
@@ -53,7 +52,7 @@ class DiskGuard:
                 raise
             if ids.superseded_by > FIRST_DISK:  # of two first disks, this may be the real one
                 self._reserve.open_file(partial(store.mark_superseded, ids.superseded_by))
-            raise StorageError(store.superseded_text(sender, ids.superseded_by)) from error
+            raise store.superseded_disk(sender, ids.superseded_by) from error
 
     def save(self) -> None:
         """Make durable what the headers have shown; StorageError if that fails."""

@@ -23,11 +23,11 @@ import zmq
 from paxos_engine.distributed.client_limits import FileReserve
 from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
 from paxos_engine.distributed.events.eventlog import EventWriter
+from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
-from paxos_engine.distributed.process.history_lag import HistoryLag
 from paxos_engine.distributed.process.history_service import (
     MAX_QUEUED_PAGES,
     HistoryService,
@@ -45,7 +45,8 @@ from paxos_engine.faults.plan import FaultPlan, FaultRules
 from paxos_engine.node.inputs import FILL_GAPS
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.config import Rules
-from paxos_engine.roles.disks import FIRST_DISK, disk_of
+from paxos_engine.roles.disks import disk_of
+from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import (
     Answered,
     Crashed,
@@ -61,7 +62,7 @@ from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.process import relax_collector
 from paxos_engine.storage.device import SystemDevice
-from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.disk import DamagedLog, StorageError
 from paxos_engine.wire.pump import PortInUse
 
 REPORT_SECONDS: Final = 0.1
@@ -119,7 +120,7 @@ class NodeProcess:
         self._faults = FaultPlan()
         self._unreachable: tuple[str, ...] = ()
         self._pauses: SnapshotPauses | None = None
-        self._lag: HistoryLag | None = None
+        self._stored = 0  # how far a leader's disk has the history
         self._service: SubmitService | HistoryService | None = None
         events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
         self._events = resources.enter_context(contextlib.closing(events))
@@ -218,9 +219,6 @@ class NodeProcess:
             store.check_number(state, role.disks)
             guard.role_table = lambda: role.disks
             guard.header()  # saves the table before the first report
-        if isinstance(role, PaxosLeader) and number > FIRST_DISK:
-            self._lag = HistoryLag(role)
-            self._pump.on_receive = self._lag.observe
 
     def _turn(self) -> None:
         if self._pauses is None:
@@ -229,6 +227,8 @@ class NodeProcess:
         self._pauses.before_turn()
         self._running.turn()
         self._pauses.after_turn()
+        if isinstance(role := self._running.role, PaxosLeader) and not self._running.disk.pending:
+            self._stored = role.log.chosen_up_to
 
     def _clock(self) -> float:
         return time.monotonic() - self._started_at
@@ -277,11 +277,10 @@ class NodeProcess:
         if log is not None and log.restore_error is not None:
             refusal = f"a snapshot from a peer: {_describe(log.restore_error)}"
         contacts = self._service.renewal if isinstance(self._service, SubmitService) else self._pump
-        leading = is_leading(self._running, self._clock())
         status = NodeStatus(
             self._name,
             self._running.node.status,
-            leading=leading,
+            leading=is_leading(self._running, self._clock()),
             applied=None if log is None else log.applied_up_to,
             log_full=log is not None and log.kept > self._spec.options.retain,
             unreachable=self._unreachable,
@@ -291,12 +290,27 @@ class NodeProcess:
             blocked=self._pump.blocked,
             heard_at=contacts.heard_at,
             joining=self._running.node.is_joining,
-            lagging=self._lag is not None and self._lag.lags(is_leading=leading),
+            extent=self._extent(),
+            promises_needed=_promises_needed(role) if isinstance(role, PaxosLeader) else 0,
         )
         if status.leading:
             self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))
+
+    def _extent(self) -> Extent | None:
+        role = self._running.role
+        if isinstance(role, PaxosLeader):
+            return Extent(self._stored, role.history_needed)
+        if isinstance(role, PaxosAcceptor):
+            return Extent(0, role.compacted, role.instance_state(1).report() is not None)
+        return None
+
+
+def _promises_needed(leader: PaxosLeader) -> int:
+    """Return the quorum of the running phase 1, or of the one that a follower would have to run."""
+    is_primary = leader.state is LeaderState.PRIMARY
+    return leader.phase_one_quorum or (0 if is_primary else leader.quorums.phase1)
 
 
 def can_send(channel: Connection) -> bool:
@@ -325,8 +339,11 @@ def main(name: str, descriptor: int) -> int:
     except BaseException as error:  # the user's state machine may call sys.exit
         if not isinstance(error, ConfigError | StorageError | PortInUse):
             logging.getLogger("paxos_engine.distributed").exception("%s is broken", name)
+        report = NodeStatus(
+            name, "broken", _describe(error), disk_lost=isinstance(error, DamagedLog)
+        )
         with contextlib.suppress(OSError):
-            channel.send_bytes(msgspec.msgpack.encode(NodeStatus(name, "broken", _describe(error))))
+            channel.send_bytes(msgspec.msgpack.encode(report))
         return 1
     return 0
 

@@ -64,7 +64,6 @@ class ZmqPump(FaultInjectingSender):
         self.refusal = ""  # why the last datagram was refused, if any was
         self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
         self.on_pause: Callable[[str, bool], None] = lambda peer, begins: None
-        self.on_receive: Callable[[Sequence[Envelope]], None] = lambda envelopes: None
         self._disks = disks
         self._flush_events = flush_events
         self._beacon_prefix = _BEACON + spec.fingerprint.encode()
@@ -119,7 +118,6 @@ class ZmqPump(FaultInjectingSender):
             if len(envelopes) >= limit:
                 break
         self._disks.save()
-        self.on_receive(envelopes)
         return envelopes
 
     def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:

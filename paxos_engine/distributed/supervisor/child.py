@@ -31,7 +31,7 @@ from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher
 from paxos_engine.faults.plan import FaultPlan
-from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.disk import DamagedLog, StorageError
 
 MIN_RESTART_SECONDS: Final = 1.0
 MAX_RESTART_SECONDS: Final = 30.0
@@ -94,13 +94,13 @@ class Child:
     def status_with_disks(self) -> NodeStatus:
         """Return `status` with the disks that the node knows of, as its files show them now."""
         status = replace(self.status, directory=self._directory)
-        if status.pid is None and self.name not in self._spec.clients:
-            was_refused = self._store.replace_command in status.reason
-            status = replace(status, disk_lost=was_refused or self._store.is_missing)
+        if status.pid is None and self._store.is_missing:
+            status = replace(status, disk_lost=True)
         try:
             state = self._store.require_state()
         except StorageError as error:
-            return replace(status, reason=status.reason or str(error))
+            is_lost = status.disk_lost or isinstance(error, DamagedLog)
+            return replace(status, reason=status.reason or str(error), disk_lost=is_lost)
         return replace(status, seen=state.seen, disks=state.disks)
 
     @property
@@ -118,7 +118,8 @@ class Child:
             self._incarnation = self._store.next_incarnation()
             self._spawn()
         except (StorageError, OSError) as error:
-            self._report = NodeStatus(self.name, "broken", str(error))
+            is_lost = isinstance(error, DamagedLog)
+            self._report = NodeStatus(self.name, "broken", str(error), disk_lost=is_lost)
         self._accept_damaged_tail = False  # the user has accepted only the damage known so far
 
     def control(self, action: Action) -> None:
@@ -136,8 +137,9 @@ class Child:
     def replace_disk(self, number: int) -> None:
         """Give the node a new disk, and leave it down; RpcError if it runs or that fails."""
         self._check_exit()
-        if self._process is not None:
+        if self.status.is_running:
             raise RpcError(f"{self.name} still runs")
+        self.wait(0)  # a process that is starting would only find that the disk is lost
         try:
             if number <= (had := self._store.inspect().number):
                 raise RpcError(f"{self.name} has had disk {had} already: repeat the command")

@@ -6,25 +6,43 @@ import contextlib
 import errno
 import ipaddress
 import logging
-from collections.abc import Sequence
+import shlex
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine.distributed.address import PORT_KINDS, Address, is_local, unresolved_text
+from paxos_engine.distributed.advice_text import advice_steps, one_line
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.local_disks import find_advice
+from paxos_engine.distributed.node_store import LostDisk, NodeStore
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.transport import bind_error
 from paxos_engine.roles.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.storage.disk import InUse, StorageError
+from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.manifest import RETIRED_NAME
 
 PEER_TIMEOUT: Final = 1.0
 """Seconds to wait for the nodes of other supervisors, which may not be running yet."""
 
 _log = logging.getLogger(__name__)
+
+
+@contextlib.contextmanager
+def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
+    """Add what helps to the error of a lost disk."""
+    try:
+        yield
+    except LostDisk as error:
+        if not (lost := {*error.names} - {*spec.clients}):
+            command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
+            raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
+        with StatusPoller(spec, key, spec.nodes) as poller:
+            nodes = poller.poll(PEER_TIMEOUT)
+        steps = advice_steps(spec, find_advice(spec, nodes, lost))
+        raise StorageError(f"{error}: {one_line(steps)}") from error
 
 
 def check_not_retired(spec: ClusterSpec) -> None:
@@ -86,11 +104,9 @@ def check_not_held(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> 
     with StatusPoller(spec, key, names) as poller:
         nodes = poller.poll(PEER_TIMEOUT)
     here = bytes(spec.directory.resolve())
-    if lost := " ".join(node.name for node in nodes if node.disk_lost and node.directory == here):
-        raise InUse(
-            f"a running paxos-tui up already has {lost}, without a usable disk: put the disk back,"
-            f" or run paxos-tui replace {spec.directory} {lost}"
-        )
+    if lost := [node.name for node in nodes if node.disk_lost and node.directory == here]:
+        problem = f"a running paxos-tui up already has {' '.join(lost)}, without a usable disk"
+        raise LostDisk(problem, *lost)
 
 
 def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> list[NodeStatus]:
@@ -129,7 +145,7 @@ def check_not_replaced(stores: Sequence[NodeStore], peers: Sequence[NodeStatus])
         for peer in peers:
             if (number := disk_of(peer.disks, store.name)) > own:
                 store.mark_superseded(number)
-                raise StorageError(store.superseded_text(peer.name, number))
+                raise store.superseded_disk(peer.name, number)
 
 
 def prepare_disks(
@@ -147,27 +163,22 @@ def prepare_disks(
             lost.append(store)
         elif state.incarnation or state.disks:
             used.append(store.name)
+    names = [store.name for store in missing]
     if lost:
-        command = " ".join([lost[0].replace_command, *(store.name for store in lost[1:])])
-        raise StorageError(
-            f"{lost[0].missing_text()}, and an empty one would forget its promises: put it back,"
-            f" or start the other nodes by name and run {command}"
-        )
-    names = " ".join(store.name for store in missing)
+        problem = f"{lost[0].missing_disk()}, and an empty one would forget its promises"
+        raise LostDisk(problem, *(store.name for store in lost), *names)
+    no_disk = f"{spec.directory} has no disk for {' '.join(names)}"
     if missing and spec.predecessor:
-        raise StorageError(
-            f"{spec.directory} has no disk for {names}, and an empty one would lack the history:"
-            " before the first start, move data/NAME and state/NAME here from where init --from"
-            f" ran; after a lost disk, run paxos-tui replace {spec.directory} {names}"
+        raise LostDisk(
+            f"{no_disk}, and an empty one would lack the history: before the first start, move"
+            " data/NAME and state/NAME here from where init --from ran; after a lost disk",
+            *names,
         )
     if new and used:
-        remedy = f"use --new only for {names}" if missing else "leave out --new"
+        remedy = f"use --new only for {' '.join(names)}" if missing else "leave out --new"
         raise StorageError(f"{used[0]} already has a disk in {spec.directory}: {remedy}")
     if missing and not new:
-        raise StorageError(
-            f"{spec.directory} has no disk for {names}: add --new for the very first start;"
-            f" after a lost disk, run paxos-tui replace {spec.directory} {names}"
-        )
+        raise LostDisk(f"{no_disk}: add --new for the very first start; after a lost disk", *names)
     if missing and any(store.name in spec.leaders for store in stores):
         spec.load_machine()  # its name cannot be corrected once a disk exists
     for store in missing:

@@ -4,27 +4,36 @@ from __future__ import annotations
 
 import contextlib
 import errno
-from collections.abc import Iterator, Mapping, Sequence
+import time
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from msgspec.structs import replace as changed
+
 from paxos_engine.distributed.address import is_local
+from paxos_engine.distributed.advice import Advice
+from paxos_engine.distributed.advice_text import Step, advice_line, advice_steps, one_line
 from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
-from paxos_engine.distributed.disk_ids import KnownDisk, known_disk
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.local_disks import find_advice, is_sound
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.rpc import RpcClient, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.status import StatusPoller, admission_obstacle, successor_command
+from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.transport import bind_error
+from paxos_engine.roles.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import Device
 from paxos_engine.storage.disk import InUse, StorageError
 
 POLL_SECONDS: Final = 2.0
 """How long the nodes get to answer. Those on a lost machine never do."""
+
+SETTLE_SECONDS: Final = 0.3
+"""How long a leader may take to sync what it has learned, and to report it."""
 
 ORDER_SECONDS: Final = 30.0
 """How long a supervisor may take to write a new disk."""
@@ -49,6 +58,10 @@ class Replacement:
     up_names: tuple[str, ...] = ()
 
 
+class _NotYet(StorageError):
+    """The other nodes are still catching up."""
+
+
 def replace_disks(
     spec: ClusterSpec, key: ClusterKey, names: Sequence[str], device: Device | None = None
 ) -> list[Replacement]:
@@ -58,7 +71,8 @@ def replace_disks(
 
     Raises:
         ConfigError: a name is unknown, or the cluster file differs from that of the others.
-        StorageError: a node runs or has a sound disk, too few others answer, or a write failed.
+        StorageError: a node runs or has a sound disk, the others could not admit it or lack the
+            history, or a write failed.
         OSError: a node belongs to another machine, or its supervisor stopped answering.
         RpcError: its supervisor refused.
     """
@@ -80,13 +94,18 @@ def replace_disks(
             for name, store in stores.items()
             if name not in spec.clients
         }
-        numbers = {
-            name: _highest_number(name, disk, nodes) + 1
+        old = {
+            name: disk
             for name, disk in disks.items()
-            if _needs_disk(spec, name, disk, nodes)
+            if not (disk.is_joining and is_sound(name, disk, [*nodes.values()]))
         }
-        if numbers:
-            _check_admission(spec, nodes, [*disks])
+        try:
+            if old:
+                _check(spec, old, nodes)
+        except _NotYet:  # a leader's report may merely be older than an acceptor's
+            time.sleep(SETTLE_SECONDS)
+            _check(spec, old, nodes := _poll(spec, key, names))
+        numbers = {name: _highest_number(name, disk, nodes) + 1 for name, disk in old.items()}
         for name in {*unsupervised} & {*spec.clients}:
             stores[name].repair_client()
         for name, number in numbers.items():
@@ -95,7 +114,7 @@ def replace_disks(
             else:
                 stores[name].replace_disk(number)
     for name in supervised:
-        if nodes[name].pid is None:
+        if name in numbers or name not in running:
             _order(spec, key, name, Control("recover"))
     found = {name: disk.number for name, disk in disks.items()} | numbers
     up_names = _up_names(spec, nodes) if unsupervised else ()
@@ -142,59 +161,45 @@ def _is_supervised(spec: ClusterSpec, node: NodeStatus | None) -> bool:
     )
 
 
-def _known_disks(name: str, nodes: Mapping[str, NodeStatus]) -> Iterator[KnownDisk]:
-    return (known_disk(name, node.seen, node.disks) for node in nodes.values())
-
-
 def _highest_number(name: str, disk: StoredDisk, nodes: Mapping[str, NodeStatus]) -> int:
-    return max([disk.number, *(known.number for known in _known_disks(name, nodes))])
+    return max([disk.number, *(disk_of(node.disks, name) for node in nodes.values())])
 
 
-def _needs_disk(
-    spec: ClusterSpec, name: str, disk: StoredDisk, nodes: Mapping[str, NodeStatus]
-) -> bool:
-    """Return False if the node has its new disk already; raise if it must not get one."""
-    own = disk.sound
-    is_sound = own is not None and not any(d.supersedes(own) for d in _known_disks(name, nodes))
-    if is_sound and disk.is_joining:
-        return False
-    if name in nodes and (pid := nodes[name].pid):
-        remedy = "leave it out" if is_sound else f"end its process first (kill {pid})"
-        raise InUse(f"{name} still runs{' and has a sound disk' * is_sound}: {remedy}")
-    if is_sound:
-        raise StorageError(
-            f"{name} has a sound disk in {spec.data_dir(name)}, so it needs no new one: leave it"
-            " out"
-        )
-    return True
-
-
-def _check_admission(
-    spec: ClusterSpec, nodes: Mapping[str, NodeStatus], replaced: Sequence[str]
+def _check(
+    spec: ClusterSpec, disks: Mapping[str, StoredDisk], answers: Mapping[str, NodeStatus]
 ) -> None:
-    """Refuse unless a leader answered, and acceptors that include one of every earlier admission.
+    """Refuse to discard `disks` unless they are unusable, and the others can admit new ones.
 
-    A silent leader may have lost its disk too, and starting it first costs nothing.
+    The acceptors that answer then include one of every earlier admission, so the numbers are new.
     """
-    successor = f"run {successor_command(spec)}"
-    others = [name for name in (*spec.leaders, *spec.acceptors) if name not in replaced]
-    # A node that is up has a reason only if its table cannot be read.
-    heard = {n for n in others if n in nodes and nodes[n].takes_part and not nodes[n].reason}
-    needed, count = spec.protocol.quorums.admission, len(heard & {*spec.acceptors})
-    if count < needed:
-        problem = f"{needed} admitted acceptors must answer, and {count} did"
-    elif not heard & {*spec.leaders}:
-        problem = "an admitted leader must answer, and none did"
-    else:
-        return
-    if obstacle := admission_obstacle(spec, nodes.values(), replaced):
-        raise StorageError(f"{obstacle}: if those disks are lost, {successor}")
-    void = {name for name, node in nodes.items() if node.joining or node.disk_lost}
-    absent = " ".join(name for name in others if name not in heard | void)
-    raise StorageError(
-        f"{problem}: start {absent} first (paxos-tui up takes names); if their disks are lost too,"
-        f" {successor}"
-    )
+    sound = [name for name, disk in disks.items() if is_sound(name, disk, [*answers.values()])]
+    nodes = [answers.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
+    nodes = [changed(n, extent=disks[n.name].extent) if n.name in disks else n for n in nodes]
+    advice = find_advice(spec, nodes, disks)
+    for node in nodes:
+        # A node that is up has a reason only if its table cannot be read.
+        if node.takes_part and node.reason and not node.disk_lost and node.name in spec.acceptors:
+            raise StorageError(f"{node.name} cannot tell which disks it knows: {node.reason}")
+    if sound:
+        raise StorageError(_sound_disk_text(spec, sound[0], advice))
+    if running := [name for name in disks if name in answers and answers[name].is_running]:
+        raise InUse(f"{running[0]} still runs: {advice_line(spec, advice)}")
+    if advice.kind != "replace":
+        refusal = f"no disk was replaced, because {advice_line(spec, advice)}"
+        raise _NotYet(refusal) if advice.kind == "wait" else StorageError(refusal)
+
+
+def _sound_disk_text(spec: ClusterSpec, name: str, advice: Advice) -> str:
+    """Refuse a disk that looks intact. Only the user knows whether it is from a backup."""
+    runs = any(node.name == name and node.is_running for node in advice.lost)
+    text = f"the disk of {name} looks intact{', and it still runs' * runs}: leave it out"
+    steps = advice_steps(spec, advice, put_back=False)
+    # A successor would trust an acceptor's old votes, but may need a leader's history.
+    if name in spec.acceptors or advice.kind == "replace":
+        steps.insert(0, Step(f"move {spec.data_dir(name)} away"))
+    elif not advice.is_final:
+        steps.insert(0, Step(f"keep {spec.data_dir(name)} until another leader has the history"))
+    return f"{text}; but if it was restored from a backup, it must not run: {one_line(steps)}"
 
 
 def _order(spec: ClusterSpec, key: ClusterKey, name: str, order: ReplaceDisk | Control) -> None:

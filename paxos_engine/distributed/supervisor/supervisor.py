@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import logging
+import shlex
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -23,7 +24,7 @@ from paxos_engine.distributed.control import (
     SetFaults,
 )
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.node_store import LostDisk, NodeStore
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.rpc import Caller, RpcServer
 from paxos_engine.distributed.spec import ClusterSpec
@@ -87,7 +88,7 @@ class Supervisor:
         """
         spec, key = self._spec, self._key
         allow_open_files(FILES_PER_NODE * len(spec.nodes))
-        with contextlib.ExitStack() as resources:
+        with preflight.advising(spec, key), contextlib.ExitStack() as resources:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
             try:
                 stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
@@ -120,6 +121,8 @@ class Supervisor:
         while not self._stopping:
             nodes = self._serve()
             for child, node in zip(self._children, nodes, strict=True):
+                if node.disk_lost:
+                    raise LostDisk(f"{node.name} cannot start: {node.reason}", node.name)
                 if node.status == "broken" or (child.will_restart and not self._stopping):
                     raise NodeFailure(f"{node.name} cannot start: {node.reason}")
             if all(node.status != "starting" for node in nodes):
@@ -132,7 +135,9 @@ class Supervisor:
             nodes = self._serve()
             log.update(nodes)
             if _all_broken(nodes) and self._linger():
-                raise NodeFailure(f"every node here is broken ({nodes[0].name}: {nodes[0].reason})")
+                problem = f"every node here is broken ({nodes[0].name}: {nodes[0].reason})"
+                lost = [node.name for node in nodes if node.disk_lost]
+                raise LostDisk(problem, *lost) if lost else NodeFailure(problem)
 
     def _linger(self) -> bool:
         """Serve requests for a little longer; return whether all nodes are still broken."""
@@ -207,12 +212,13 @@ class _ChangeLog:
         if node.status != last.status:
             level = logging.WARNING if node.reason else logging.INFO
             _log.log(level, "%s: %s (%s)", node.name, node.status, node.reason or f"pid {node.pid}")
+        if node.disk_lost and not last.disk_lost:
+            directory = shlex.quote(str(self._spec.directory))
+            _log.warning("paxos-tui status %s says what helps %s", directory, node.name)
         if node.joining and not last.joining:
             _log.info("%s waits to be admitted with its new disk", node.name)
         if last.joining and node.takes_part:
             _log.info("%s is admitted", node.name)
-        if last.lagging and node.status == "up" and not node.lagging:
-            _log.info("%s has the history", node.name)
         if node.leading != last.leading:
             _log.info("%s %s", node.name, "is the primary" if node.leading else "no longer leads")
         if node.refusal and not last.refusal:

@@ -1,0 +1,169 @@
+"""Decides what helps a cluster that lacks disks or nodes. `advice_text.py` has the words."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Literal, NamedTuple, TypeAlias
+
+from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.extent import Extent, dropped_up_to, witnesses_needed
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.roles.quorum import majority
+
+Nodes: TypeAlias = Sequence[NodeStatus]
+Kind: TypeAlias = Literal["none", "wait", "replace", "start", "successor", "accept loss", "backup"]
+
+
+class Obstacle(NamedTuple):
+    """What keeps a new disk from being admitted.
+
+    `needed` and `found` count acceptors or snapshots, or are the last instance of a history.
+    """
+
+    kind: Literal["acceptors", "leader", "history", "snapshots"]
+    needed: int = 1
+    found: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Advice:
+    """What helps.
+
+    Args:
+        kind: the step to take. The last three mean that the cluster cannot be repaired.
+        nodes: those to wait for, to replace or to start, or whose disks a successor needs.
+        lost: the nodes without a usable disk.
+        obstacle: why no new disk can be admitted now, if so.
+        is_final: whether only the lost disks could remove the obstacle. "start" then serves to
+            find out what is left.
+        otherwise: what helps if the nodes to start have lost their disks too.
+    """
+
+    kind: Kind
+    nodes: Nodes = ()
+    lost: Nodes = ()
+    obstacle: Obstacle | None = None
+    is_final: bool = False
+    otherwise: Advice | None = None
+
+
+def advise(spec: ClusterSpec, nodes: Nodes) -> Advice:
+    """Return what helps, given the status of every node. It never counts on an unknown disk."""
+    servers = [node for node in nodes if node.name not in spec.clients]
+    lost = [node for node in servers if node.disk_lost]
+    kept = [node for node in servers if not node.disk_lost]
+    running = [node for node in kept if node.status == "up"]
+    compacted = compaction_point(kept)
+    obstacle = _obstacle(spec, running, compacted)
+    if obstacle is None:
+        return Advice("replace", lost, lost) if lost else _wait(spec, servers, compacted)
+    works = any(node.leading for node in nodes)
+    is_stopped = all(node.status in ("unreachable", "refused") for node in nodes)
+    if (works or is_stopped) and not lost and not any(node.joining for node in kept):
+        return Advice("none")
+    if _passes_by_itself(spec, servers, compacted):
+        return _wait(spec, servers, compacted, obstacle)
+    known = [node for node in kept if _is_known(node)]
+    way_out = _way_out(spec, known, lost, _obstacle(spec, known, compacted))
+    if (final := _obstacle(spec, kept, compacted)) is None:
+        absent = [node for node in kept if node.status != "up"]
+        return Advice("start", absent, lost, obstacle, False, way_out if way_out.obstacle else None)
+    unknown = [node for node in kept if not _is_known(node)]
+    if unknown and way_out.kind != "successor":
+        return Advice("start", unknown, lost, final, True, way_out)
+    return _way_out(spec, known, lost, final)
+
+
+def compaction_point(nodes: Nodes) -> int:
+    """Return the last instance that only the leaders may still have."""
+    return max((n.extent.compacted for n in nodes if n.extent and not n.disk_lost), default=0)
+
+
+def lacks_history(node: NodeStatus, compacted: int) -> bool:
+    """Return whether a leader has yet to fetch instances that the acceptors have dropped."""
+    return node.lagging or (node.applied is not None and node.applied < compacted)
+
+
+def _is_known(node: NodeStatus) -> bool:
+    return node.extent is not None or node.applied is not None or node.status == "up"
+
+
+def _stored(node: NodeStatus) -> int:
+    """Return how far a leader's disk has the history. Version 0.3.0 reports no extent."""
+    if node.extent is not None:
+        return node.extent.chosen
+    return 0 if node.lagging else node.applied or 0
+
+
+def _obstacle(spec: ClusterSpec, nodes: Nodes, compacted: int) -> Obstacle | None:
+    """Return why `nodes` could admit no disk, even if the unknown ones are as good as can be."""
+    leaders = [node for node in nodes if node.name in spec.leaders]
+    # A leader that waits cannot lead, but its peers can fetch from it.
+    stored = max((_stored(node) if _is_known(node) else compacted for node in leaders), default=0)
+    if stored < compacted or (leaders and all(node.lagging for node in leaders)):
+        return Obstacle("history", compacted, stored)
+    acceptors = sum(node.name in spec.acceptors and not node.joining for node in nodes)
+    if acceptors < (needed := spec.protocol.quorums.admission):
+        return Obstacle("acceptors", needed, acceptors)
+    return Obstacle("leader") if all(node.joining for node in leaders) else None
+
+
+def _passes_by_itself(spec: ClusterSpec, servers: Nodes, compacted: int) -> bool:
+    """Return whether the nodes with disks will be enough once they have caught up.
+
+    A node that still runs helps them meanwhile, also if it has lost its disk.
+    """
+    running = [node for node in servers if node.status == "up"]
+    leaders = [node for node in running if node.name in spec.leaders]
+    staying = {node.name for node in running if not node.disk_lost}
+    needed = spec.protocol.quorums.admission
+    return (
+        any(node.leading or not lacks_history(node, compacted) for node in leaders)
+        and not all(node.joining for node in leaders)
+        and sum(node.name in spec.acceptors and not node.joining for node in running) >= needed
+        and len(staying & {*spec.acceptors}) >= needed
+        and not staying.isdisjoint(spec.leaders)
+    )
+
+
+def _wait(
+    spec: ClusterSpec, servers: Nodes, compacted: int, obstacle: Obstacle | None = None
+) -> Advice:
+    """Wait for the nodes that catch up, unless they need the snapshot of an absent leader."""
+    lost = [node for node in servers if node.disk_lost]
+    running = [node for node in servers if node.status == "up" and not node.disk_lost]
+    if any(node.joining and node.name in spec.acceptors for node in running):
+        # Rule 6: the snapshots of a majority of the leaders that are not written off.
+        leaders = [node for node in servers if node.name in spec.leaders]
+        counted = [n for n in leaders if n.leading or n.name not in spec.options.written_off]
+        absent = [node for node in counted if node.status != "up"]
+        needed, found = majority(len(counted)), len(counted) - len(absent)
+        if found < needed and (absent := [node for node in absent if not node.disk_lost]):
+            return Advice("start", absent, lost, Obstacle("snapshots", needed, found))
+    behind = [
+        node
+        for node in running
+        if node.joining
+        or (node.name in spec.leaders and (node.lagging or _stored(node) < compacted))
+    ]
+    return Advice("wait", behind, lost, obstacle) if behind else Advice("none")
+
+
+def _way_out(spec: ClusterSpec, known: Nodes, lost: Nodes, obstacle: Obstacle | None) -> Advice:
+    """Return the best successor that the disks allow, as `init/salvage.py` will find."""
+    quorums = spec.protocol.quorums
+    # A log that no node may start from can still be read.
+    disks = [*known, *(node for node in lost if node.extent is not None)]
+    history = max((_stored(node) for node in disks if node.name in spec.leaders), default=0)
+    point = compaction_point(known)
+    guess = Extent(compacted=point, has_first_vote=not point)  # for version 0.3.0
+    acceptors = {node.name: node.extent or guess for node in disks if node.name in spec.acceptors}
+    admitted = [acceptors[n.name] for n in known if n.name in acceptors and not n.joining]
+    dropped = dropped_up_to((extent.compacted for extent in admitted), quorums)
+    kind: Kind = "backup"
+    if len(admitted) >= witnesses_needed(quorums) and history >= dropped:
+        kind = "successor"
+    elif history or any(extent.has_first_vote for extent in acceptors.values()):
+        kind = "accept loss"
+    return Advice(kind, disks, lost, obstacle, is_final=True)

@@ -1,0 +1,56 @@
+"""Completes the reports of the nodes with what their files in this directory say."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from msgspec.structs import replace
+
+from paxos_engine.distributed.address import is_local
+from paxos_engine.distributed.advice import Advice, Nodes, advise
+from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.disk_ids import known_disk
+from paxos_engine.distributed.node_store import NodeStore, StoredDisk
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.storage.disk import StorageError
+
+
+def find_advice(spec: ClusterSpec, nodes: Nodes, lost: Collection[str] = ()) -> Advice:
+    """Return what helps if the disks of `lost` are unusable too.
+
+    The logs of stopped nodes may be large, so they are read only if the running ones are too few.
+    """
+    here = {node.name for node in nodes if _is_stopped_here(spec, node)}
+    lost = {*lost, *(name for name in here if NodeStore(spec, name).is_missing)}
+    nodes = [replace(node, disk_lost=True) if node.name in lost else node for node in nodes]
+    if (advice := advise(spec, nodes)).obstacle is None:
+        return advice
+    return advise(spec, [_inspected(spec, n, nodes) if n.name in here else n for n in nodes])
+
+
+def is_sound(name: str, disk: StoredDisk, nodes: Nodes) -> bool:
+    """Return whether a node can start from `disk`, and none of `nodes` would refuse it."""
+    known = (known_disk(name, node.seen, node.disks) for node in nodes)
+    return disk.sound is not None and not any(each.supersedes(disk.sound) for each in known)
+
+
+def _is_stopped_here(spec: ClusterSpec, node: NodeStatus) -> bool:
+    """Return whether a leader or acceptor has no process, and has files in this directory."""
+    return (
+        node.name not in spec.clients
+        and node.pid is None
+        and node.directory in (b"", bytes(spec.directory.resolve()))
+        and NodeStore(spec, node.name).has_files
+        and is_local(spec.nodes[node.name].host)
+    )
+
+
+def _inspected(spec: ClusterSpec, node: NodeStatus, nodes: Nodes) -> NodeStatus:
+    try:
+        disk = NodeStore(spec, node.name).inspect()
+    except StorageError:  # it stays unknown, and `up` will say why
+        return node
+    if not node.disk_lost and disk.sound and not is_sound(node.name, disk, nodes):
+        return node  # its new disk is in another directory
+    lost = node.disk_lost or disk.sound is None
+    return replace(node, disk_lost=lost, joining=disk.is_joining, extent=disk.extent)
