@@ -10,7 +10,7 @@ import math
 import os
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final, TypeAlias
 
 import zmq
@@ -29,7 +29,7 @@ MAX_REPLY_BYTES: Final = 16 << 20
 """The largest message that a caller accepts; a page of the longest results fits."""
 
 MAX_QUEUED: Final = 512
-"""How many messages may wait in each direction of a connection."""
+"""How many messages may wait to be sent on a connection, or to be read by a listener."""
 
 MAX_QUEUED_REPLIES: Final = 4096
 """More replies than a program can be waiting for, so that none is dropped."""
@@ -45,17 +45,28 @@ RESOLVE_RETRY_SECONDS: Final = 1.0
 _OPTIONS: Final = {
     zmq.LINGER: 0,
     zmq.SNDHWM: MAX_QUEUED,
-    zmq.RCVHWM: MAX_QUEUED,
     zmq.HANDSHAKE_IVL: 5000,
     zmq.CONNECT_TIMEOUT: 2000,
     zmq.RECONNECT_IVL: 50,
     zmq.RECONNECT_IVL_MAX: 400,
-    # Drop a dead connection early: TCP's backoff would keep it silent long after the link is back.
-    zmq.TCP_MAXRT: 4000,
+}
+
+_DIALER_OPTIONS: Final = {
+    # Drop a silent connection early: TCP's backoff would keep it so long after the link is back.
+    zmq.HEARTBEAT_IVL: 1000,
+    zmq.HEARTBEAT_TIMEOUT: 4000,
+    # libzmq aborts if a heartbeat times out on a full queue. Only requested replies arrive here.
+    zmq.RCVHWM: 0,
+}
+
+_LISTENER_OPTIONS: Final = {
+    zmq.RCVHWM: MAX_QUEUED,
+    # Free the descriptors of callers that have vanished. Heartbeats would also drop suspended ones.
     zmq.TCP_KEEPALIVE: 1,
     zmq.TCP_KEEPALIVE_IDLE: 2,
     zmq.TCP_KEEPALIVE_INTVL: 1,
     zmq.TCP_KEEPALIVE_CNT: 4,
+    zmq.TCP_MAXRT: 4000,  # ignored on macOS, which frees them later
 }
 
 # Plain integers, because operations on enum flags are slow.
@@ -94,7 +105,7 @@ class Listeners:
         max_queued: int = MAX_QUEUED_REPLIES,
     ) -> Socket:
         """Return a bound socket for messages up to `max_bytes`; PortInUse if binding fails."""
-        socket = _new_socket(self.context, kind, self._key, max_bytes)
+        socket = _new_socket(self.context, kind, self._key, max_bytes, _LISTENER_OPTIONS)
         self._sockets.append(socket)
         socket.curve_server = True
         socket.zap_domain = b"paxos"
@@ -126,7 +137,7 @@ class Dialer:
         self, context: zmq.Context[Socket], kind: int, key: ClusterKey, address: Address
     ) -> None:
         self.address = address
-        self.socket = _new_socket(context, kind, key, MAX_REPLY_BYTES)
+        self.socket = _new_socket(context, kind, key, MAX_REPLY_BYTES, _DIALER_OPTIONS)
         self.socket.curve_serverkey = key.public
         self.socket.immediate = True
         self._endpoint = ""
@@ -214,9 +225,15 @@ def _events(socket: Socket) -> int:
     return int(socket.get(zmq.EVENTS))
 
 
-def _new_socket(context: zmq.Context[Socket], kind: int, key: ClusterKey, max_bytes: int) -> Socket:
+def _new_socket(
+    context: zmq.Context[Socket],
+    kind: int,
+    key: ClusterKey,
+    max_bytes: int,
+    options: Mapping[zmq.SocketOption, int],
+) -> Socket:
     socket = context.socket(kind)
-    for option, value in _OPTIONS.items():
+    for option, value in {**_OPTIONS, **options}.items():
         socket.set(option, value)
     socket.maxmsgsize = max_bytes
     socket.curve_secretkey, socket.curve_publickey = key.secret, key.public
