@@ -130,7 +130,8 @@ def _sample(
             screen.drain(min(0.1, seconds / READINGS))
         readings.append(screen.memory() / 1e6)
     found = [pause for pause in pauses.read_log(log) if pause.began >= began]
-    return summarize(readings, found) | {PEAK: screen.memory("VmHWM") / 1e6}
+    peak = screen.peak_memory()  # without it, the largest reading is the peak
+    return summarize(readings, found) | ({PEAK: peak / 1e6} if peak else {})
 
 
 def summarize(readings: Sequence[float], found: Sequence[pauses.Pause]) -> dict[str, float]:

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import re
 import resource
-import sys
 import time
 from functools import partial
 from itertools import pairwise
 from typing import Final
 
-from benchmarks import ours, processes
+from benchmarks import machine, ours, processes
 from benchmarks.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
@@ -54,8 +53,7 @@ def snapshots(megabytes: int) -> Sample:
             instance = submit_all(connection, ["incr n"] * GROUP)
             latencies.append(time.perf_counter() - start)
         takeovers = count_takeovers(spec, earlier)
-    unit = 1 if sys.platform == "darwin" else 1024
-    peak = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * unit / 1e6
+    peak = machine.max_rss(resource.RUSAGE_CHILDREN) / 1e6
     return {
         PAUSE: max(latencies) * 1e3,
         TAKEOVERS: takeovers,

@@ -1,17 +1,26 @@
-"""Describes the machine, and reads this process's memory use."""
+"""Describes the machine, and reads the memory use of processes."""
 
 from __future__ import annotations
 
 import os
 import platform
+import re
+import resource
+import sys
 import time
 from pathlib import Path
+from typing import Final
+
+import psutil  # type: ignore[import-untyped]
+
+PROC: Final = Path("/proc")
+"""Only Linux has it."""
 
 
 def describe() -> dict[str, str | int | float]:
     """Return CPU, cores, load, Python, kernel and date of this run."""
     return {
-        "cpu": cpu_name(Path("/proc/cpuinfo")),
+        "cpu": cpu_name(PROC / "cpuinfo"),
         "cores": len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else cores(),
         "load": round(os.getloadavg()[0], 2),
         "python": f"{platform.python_implementation()} {platform.python_version()}",
@@ -38,19 +47,26 @@ def cpu_name(cpuinfo: Path) -> str:
 
 
 def current_rss() -> int:
-    """Return this process's resident set size in bytes, or 0 if it is unavailable."""
-    return _status("VmRSS")
+    """Return this process's resident set size in bytes."""
+    return int(psutil.Process().memory_info().rss)
 
 
 def peak_rss() -> int:
-    """Return this process's peak resident set size in bytes, or 0 if it is unavailable."""
-    return _status("VmHWM")
+    """Return this process's peak resident set size in bytes."""
+    # Linux's `ru_maxrss` starts at that of the parent.
+    return peak_rss_of(os.getpid()) or max_rss(resource.RUSAGE_SELF)
 
 
-def _status(key: str) -> int:
+def peak_rss_of(pid: int) -> int | None:
+    """Return the peak resident set size of a process in bytes; None except on Linux."""
     try:
-        text = Path("/proc/self/status").read_text(encoding="ascii")
+        status = (PROC / str(pid) / "status").read_bytes()
     except OSError:
-        return 0
-    line = next((line for line in text.splitlines() if line.startswith(key)), f"{key}: 0 kB")
-    return int(line.split()[1]) * 1024
+        return None
+    found = re.search(rb"^VmHWM:\s*(\d+) kB", status, re.MULTILINE)
+    return int(found[1]) * 1024 if found else None
+
+
+def max_rss(who: int) -> int:
+    """Return `ru_maxrss` in bytes."""
+    return resource.getrusage(who).ru_maxrss * (1 if sys.platform == "darwin" else 1024)

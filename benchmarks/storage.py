@@ -16,6 +16,7 @@ from benchmarks.scale import Scale
 from paxos_engine.roles.effects import AcceptRecord
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_engine.storage import wal
+from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.record_codec import pack
 from paxos_engine.storage.wal import DurableDisk
 
@@ -52,10 +53,11 @@ def version_of_lmdb() -> str:
 
 def bare(directory: Path, batch: int) -> None:
     """Append and sync the same bytes, without checksums or framing."""
+    sync = SystemDevice().sync  # the same call as the log makes on this system
     descriptor = os.open(directory / "bare", os.O_CREAT | os.O_WRONLY)
     for _ in range(SYNCS):
         os.write(descriptor, BODY * batch)
-        os.fdatasync(descriptor)
+        sync(descriptor)
     os.close(descriptor)
 
 

@@ -19,13 +19,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+import psutil  # type: ignore[import-untyped]
+
+from benchmarks import machine
+
 TIMEOUT: Final = 60.0
 SIZE: Final = (40, 120)
 """Rows and columns."""
 
 ESCAPES: Final = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-_])")
-
-TICKS: Final = os.sysconf("SC_CLK_TCK")
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,19 +106,23 @@ class Terminal:
         share = (self.cpu_seconds() - before) / (time.perf_counter() - start)
         return Activity(share, rate_of_change(readings) if number else 0.0)
 
-    def memory(self, field: str = "VmRSS") -> int:
-        """Return the program's resident set size in bytes, or with "VmHWM" its peak."""
-        if self._program.poll() is not None:
-            raise RuntimeError(f"the program ended with exit code {self._program.returncode}")
-        text = Path(f"/proc/{self._program.pid}/status").read_text(encoding="ascii")
-        line = next(line for line in text.splitlines() if line.startswith(field))
-        return int(line.split()[1]) * 1024
+    def memory(self) -> int:
+        """Return the program's resident set size in bytes."""
+        return int(self._process().memory_info().rss)
+
+    def peak_memory(self) -> int | None:
+        """Return the peak of `memory`, if the system records it."""
+        return machine.peak_rss_of(self._process().pid)
 
     def cpu_seconds(self) -> float:
         """Return the CPU time that the program has used, in all its threads."""
-        stat = Path(f"/proc/{self._program.pid}/stat").read_text(encoding="utf-8")
-        fields = stat.rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / TICKS
+        times = self._process().cpu_times()
+        return float(times.user + times.system)
+
+    def _process(self) -> psutil.Process:
+        if self._program.poll() is not None:
+            raise RuntimeError(f"the program ended with exit code {self._program.returncode}")
+        return psutil.Process(self._program.pid)
 
     def _read(self, seconds: float) -> str:
         ready, _, _ = select.select([self._master], [], [], seconds)

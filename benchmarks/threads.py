@@ -12,10 +12,9 @@ import threading
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import Final
 
-from benchmarks import ours
+from benchmarks import machine, ours
 from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows
 from benchmarks.isolation import run_isolated
 from benchmarks.scale import Scale
@@ -39,9 +38,15 @@ def use_default_buffers() -> None:
     pump.RECEIVE_BUFFER = DEFAULT_BUFFER  # type: ignore[misc]
 
 
+def use_one_core() -> None:
+    """Pin this process to a core, which only Linux allows."""
+    if sys.platform == "linux":
+        os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+
+
 SETTINGS: Final[Mapping[str, Callable[[], None]]] = {
     "unchanged": lambda: None,
-    "one core": lambda: os.sched_setaffinity(0, {max(os.sched_getaffinity(0))}),
+    **({"one core": use_one_core} if sys.platform == "linux" else {}),
     "switch interval 1 ms": lambda: sys.setswitchinterval(0.001),
     "switch interval 0.2 ms": lambda: sys.setswitchinterval(0.0002),
     "default socket buffers": use_default_buffers,
@@ -72,6 +77,9 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
 
 def _threads(scale: Scale, progress: Progress) -> Table:
     table = Table("CPU us a command, by thread")
+    if not has_thread_times():
+        table.notes.append("skipped: this system does not report the time of each thread")
+        return table
     for outstanding in OUTSTANDING:
         for name, setup in SETUPS.items():
             progress(f"{outstanding:,} outstanding, {name}")
@@ -106,11 +114,16 @@ def cpu_per_command(commands: int, outstanding: int, setup: ours.Setup) -> dict[
     return {ALL: sum(each.values()), **shown, WALL: seconds / commands * 1e6}
 
 
+def has_thread_times() -> bool:
+    """Return whether `cpu_of_threads` works on this system."""
+    return (machine.PROC / "self/schedstat").exists()
+
+
 def cpu_of_threads() -> dict[str, int]:
     """Return the CPU time of each thread of this process so far, in nanoseconds, by its name."""
     spent = {}
     for thread in threading.enumerate():
-        stat = Path(f"/proc/self/task/{thread.native_id}/schedstat")
+        stat = machine.PROC / f"self/task/{thread.native_id}/schedstat"
         spent[thread.name.removeprefix("paxos-")] = int(stat.read_text(encoding="ascii").split()[0])
     return spent
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
 import shutil
 from collections.abc import Callable, Iterator, Sequence
@@ -18,6 +19,13 @@ ProcessRun: TypeAlias = Callable[[Path, Device], None]
 
 class Killed(BaseException):
     """The process is killed here."""
+
+
+def _path_of(descriptor: int) -> str | bytes:
+    """Return a path by which a file can be opened again, also if it is open only for writing."""
+    if hasattr(fcntl, "F_GETPATH"):  # macOS
+        return fcntl.fcntl(descriptor, fcntl.F_GETPATH, bytes(1024)).partition(b"\0")[0]
+    return f"/proc/self/fd/{descriptor}"
 
 
 class CrashingDevice(SystemDevice):
@@ -99,7 +107,7 @@ class CrashingDevice(SystemDevice):
         self.calls_left -= 1
 
     def _change(self, descriptor: int) -> None:
-        copy = os.open(f"/proc/self/fd/{descriptor}", os.O_RDWR)
+        copy = os.open(_path_of(descriptor), os.O_RDWR)
         self._copies.append(copy)
         before = os.pread(copy, os.fstat(copy).st_size, 0)
 

@@ -317,7 +317,7 @@ def test_a_log_that_cannot_be_sealed_is_closed_and_reported(
     tmp_path: Path, call: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     device = BrokenDevice(call, errno.EIO)
-    before = len(os.listdir("/proc/self/fd"))
+    before = len(os.listdir("/dev/fd"))
     disk = open_disk(tmp_path, device=device)
     disk.append(RECORDS[:2])
     disk.sync()
@@ -326,7 +326,7 @@ def test_a_log_that_cannot_be_sealed_is_closed_and_reported(
     disk.close()
     (record,) = caplog.records
     assert record.exc_info[1].__cause__.errno == errno.EIO
-    assert len(os.listdir("/proc/self/fd")) == before
+    assert len(os.listdir("/dev/fd")) == before
     again = open_disk(tmp_path)
     assert again.records() == RECORDS[:2]
     again.close()

@@ -71,19 +71,15 @@ def test_the_console_ends_with_its_terminal(controls: bool, attempt: int) -> Non
 
 
 LEFT_BEHIND = """
-import json, os, sys, threading
-from collections.abc import Callable
-from itertools import product
+import json, os, threading
 from pathlib import Path
-from types import SimpleNamespace
 from paxos_tui.cli import main
 try:
     main()
 finally:
-    files = [os.readlink(each) for each in Path("/proc/self/fd").iterdir() if each.is_symlink()]
     left = {
         "threads": [each.name for each in threading.enumerate()],
-        "sockets": [each for each in files if each.startswith("socket:")],
+        "sockets": [each.name for each in Path("/dev/fd").iterdir() if each.is_socket()],
     }
     Path(os.environ["LEFT_BEHIND"]).write_text(json.dumps(left))
 """
