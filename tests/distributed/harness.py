@@ -33,7 +33,7 @@ def wait_for(condition: Callable[[], T]) -> T:
 class LocalCluster:
     """Runs `paxos-tui up`. The options are for `plan_cluster`, unless the cluster exists."""
 
-    program = (sys.executable, "-m", "paxos_tui")
+    program = ("-m", "paxos_tui")  # the arguments of the interpreter
 
     def __init__(self, directory: Path, **options: Any) -> None:
         self.directory = directory
@@ -60,7 +60,7 @@ class LocalCluster:
         new = [] if (self.directory / "data").exists() else ["--new"]
         with self.log_file.open("a") as log:
             self.process = subprocess.Popen(
-                [*self.program, "up", self.directory, *names, *new],
+                [sys.executable, *self.program, "up", self.directory, *names, *new],
                 stdout=subprocess.PIPE,
                 stderr=log,
                 text=True,

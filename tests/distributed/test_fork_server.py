@@ -6,7 +6,6 @@ import contextlib
 import errno
 import os
 import signal
-import sys
 from multiprocessing.connection import Pipe
 from pathlib import Path
 
@@ -56,7 +55,7 @@ def start(tmp_path: Path):
 
     def run(restart_seconds: float, preload: bool = launcher.CAN_PRELOAD) -> LocalCluster:
         program = PROGRAM.format(preload=preload, restart_seconds=restart_seconds)
-        cluster.program = (sys.executable, "-c", program)
+        cluster.program = ("-c", program)
         cluster.start("L1", "A1")
         return cluster
 
