@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import inspect
 import pickle
 import time
 import zlib
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
-from functools import cache
 from itertools import zip_longest
 from pathlib import Path
 
@@ -22,7 +22,7 @@ from tests.mutants.source import Mutant, parse
 class Measurement:
     """One run of a test on the unchanged code."""
 
-    checksum: int  # of the test's file
+    checksum: int  # of the test's code
     outcome: str
     seconds: float  # of CPU time
 
@@ -47,12 +47,13 @@ class History:
         path.with_suffix(".new").replace(path)
 
     def needs_measuring(self, test: pytest.Item) -> bool:
-        """Return whether the test is new, has failed, or is in a file that has changed."""
+        """Return whether the test is new, has failed, or has changed."""
         known = self.tests.get(test.nodeid)
-        return not known or known.outcome == "failed" or known.checksum != _checksum(test.path)
+        return not known or known.outcome == "failed" or known.checksum != _checksum(test)
 
     def measure(self, tests: list[pytest.Item], paths: list[Path]) -> None:
         """Run the tests on the unchanged code, and note their times and the lines they reach."""
+        functions = {path: parse(path)[0] for path in paths}
         coverage = Coverage(data_file=None, config_file=False, include=[*map(str, paths)])
         coverage.set_option("run:core", "ctrace")  # the default of Python 3.14 has no contexts
         coverage.set_option("run:disable_warnings", ["no-data-collected"])
@@ -62,12 +63,12 @@ class History:
             began = time.process_time()
             outcome = outcome_of(test, following)
             seconds = time.process_time() - began
-            self.tests[test.nodeid] = Measurement(_checksum(test.path), outcome, seconds)
+            self.tests[test.nodeid] = Measurement(_checksum(test), outcome, seconds)
         coverage.stop()
         names = {test.nodeid: test.nodeid for test in tests}  # pickle stores each object once
         for path in paths:
             by_line = coverage.get_data().contexts_by_lineno(str(path.resolve()))
-            for function in parse(path)[0]:
+            for function in functions[path]:
                 for line in by_line.keys() & function.lines:
                     reaching = {names[name] for name in by_line[line] if name}
                     for place in (function.place(line), function.place(), str(path)):
@@ -81,11 +82,16 @@ class History:
         reaching = next((self.reached_by[each] for each in places if self.reached_by[each]), ())
         nearby, in_file = self.kills[function.place()], self.kills[str(function.path)]
 
-        def seconds_per_kill(test: str) -> tuple[float, str]:
-            return self.tests[test].seconds / (1 + 100 * nearby[test] + 10 * in_file[test]), test
-
-        passing = (test for test in reaching if self.tests[test].outcome == "passed")
-        return sorted(passing, key=seconds_per_kill)
+        passing = [test for test in reaching if self.tests[test].outcome == "passed"]
+        from_file: Counter[str] = Counter()
+        cost = {}
+        for seconds, test in sorted((self.tests[test].seconds, test) for test in passing):
+            # The tests of one file are alike, so each further one is less likely to kill.
+            file = test.partition("::")[0]
+            from_file[file] += 1
+            kills = 100 * nearby[test] + 10 * in_file[test]
+            cost[test] = seconds / kills if kills else seconds * from_file[file] ** 0.5
+        return sorted(cost, key=cost.__getitem__)
 
     def note(self, mutant: Mutant, killer: str | None) -> None:
         """Remember a verdict."""
@@ -99,6 +105,7 @@ class History:
         return self.killed_by.get(mutant.key, "untried") is None
 
 
-@cache
-def _checksum(path: Path) -> int:
-    return zlib.crc32(path.read_bytes())
+def _checksum(test: pytest.Item) -> int:
+    assert isinstance(test, pytest.Function)
+    code = inspect.unwrap(test.function).__code__
+    return zlib.crc32(code.co_code + " ".join(code.co_names).encode())

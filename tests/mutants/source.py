@@ -27,6 +27,7 @@ class Function:
     name: str  # with its class
     lines: range  # with its decorators
     tree: Any
+    file: list[str]  # all lines of the file, which may be edited during a run
 
     @cached_property
     def source(self) -> str:
@@ -35,7 +36,7 @@ class Function:
 
     def place(self, line: int | None = None) -> str:
         """Name the function, or one of its lines, in a way that outlasts edits elsewhere."""
-        text = "" if line is None else _lines_of(self.path)[line - 1].strip()
+        text = "" if line is None else self.file[line - 1].strip()
         return f"{self.path} {self.name} {text}"
 
 
@@ -77,7 +78,9 @@ class Mutant:
 @cache
 def parse(path: Path) -> tuple[list[Function], Any]:
     """Return the functions and methods of a file, and the positions of its nodes."""
-    wrapper = MetadataWrapper(cst.parse_module(path.read_bytes()), unsafe_skip_copy=True)
+    text = path.read_text(encoding="utf-8")
+    file = text.split("\n")
+    wrapper = MetadataWrapper(cst.parse_module(text), unsafe_skip_copy=True)
     positions = wrapper.resolve(PositionProvider)
 
     def functions(body: Any, prefix: str) -> Iterator[Function]:
@@ -87,7 +90,7 @@ def parse(path: Path) -> tuple[list[Function], Any]:
             elif isinstance(node, cst.FunctionDef):
                 first = positions[(*node.decorators, node)[0]].start.line
                 lines = range(first, positions[node].end.line + 1)
-                yield Function(path, prefix + node.name.value, lines, node)
+                yield Function(path, prefix + node.name.value, lines, node, file)
 
     return [*functions(wrapper.module.body, "")], positions
 
@@ -131,8 +134,3 @@ def _code_of(tree: Any) -> str:
 
 def _inner_code(outer: CodeType, name: str) -> CodeType:
     return next(c for c in outer.co_consts if isinstance(c, CodeType) and c.co_name == name)
-
-
-@cache
-def _lines_of(path: Path) -> list[str]:
-    return path.read_text(encoding="utf-8").splitlines()
