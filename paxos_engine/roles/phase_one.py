@@ -131,7 +131,6 @@ class PhaseOne:
                 self._cursor[acceptor] = self.first
                 self._pages[acceptor], self._reports[acceptor] = [], {}
                 self._complete = [each for each in self._complete if each != acceptor]
-                self._default_promises = None
                 effects.emit(PromiseDropped(self.number, acceptor, disk_of(self.disks, acceptor)))
         is_late = self.is_replaced(sender, promise.disks)
         if is_late and not self._pages[sender]:
@@ -173,7 +172,6 @@ class PhaseOne:
         if promise.final:
             self.compacted = max(self.compacted, promise.compacted)
             self._complete.append(acceptor)
-            self._default_promises = None
             return True
         self.attempts = 0  # progress: reset the backoff
         self._cursor[acceptor] = covers + 1
@@ -184,7 +182,7 @@ class PhaseOne:
 
         The result is the same for every instance after the last reported vote, which is nearly
         every instance that a primary proposes for. That is why one phase 1 is enough for all of
-        them (3).
+        them (3). No promise is added or dropped after the first call.
         """
         assert instance >= self.first, f"nobody was asked to promise anything for {instance}"
         if self._default_promises is None:
