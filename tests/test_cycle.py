@@ -9,7 +9,7 @@ import pytest
 from paxos_engine.node.cycle import LAZY_SYNC_DELAY, NodeCycle
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import ChosenRecord, Effects, Outgoing, Record, Role, RoundRecord
-from paxos_engine.roles.events import Event
+from paxos_engine.roles.events import Event, Synced
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -32,6 +32,7 @@ class RecordingIo:
     def __init__(self, wait: float = 0.0, broken: bool = False, role: Role | None = None) -> None:
         self.lines: list[str] = []
         self.sent: list[Outgoing] = []
+        self.events: list[Event] = []
         self.wait = wait
         self._broken = broken
         role = role or PaxosAcceptor("A1", ["L1", "L2"])
@@ -60,6 +61,7 @@ class RecordingIo:
         self.cycle.end_turn(now)
 
     def _publish(self, node: str, *events: Event) -> None:
+        self.events += events
         self.lines += [event.name for event in events]
 
 
@@ -219,3 +221,24 @@ def test_votes_of_one_turn_share_an_acknowledgement_that_names_each_of_them() ->
     book.run(accept(1), accept(2), accept(5), accept(7, TWO))
     to_l1 = [outgoing.message for outgoing in book.sent if outgoing.to == "L1"]
     assert to_l1 == [Accepted(ONE, ((1, 2), (5, 5))), Accepted(TWO, ((7, 7),))]
+
+
+def test_the_log_is_replaced_once_for_each_compaction() -> None:
+    book = RecordingIo()
+    book.run(accept(1), Heartbeat(ONE, 1, 1))
+    book.run(accept(2))
+    assert book.lines.count("replace") == 1
+
+
+def test_a_turn_that_is_resumed_holds_back_its_answers_until_the_sync_and_loses_none() -> None:
+    book = RecordingIo(wait=0.5)
+    book.run(accept(1), accept(2), Heartbeat(ONE, 1, 1), now=0.0)
+    resumed = RecordingIo(role=book.cycle.role)
+    resumed.cycle.resume(book.cycle)
+    resumed.run(now=0.4)
+    assert resumed.lines == []
+    book.lines.clear()
+    for each in (book, resumed):
+        each.run(now=0.5)
+    assert resumed.lines == book.lines
+    assert resumed.events == [Synced(3, 3, 1, "notebook")]

@@ -1,52 +1,85 @@
-"""An acceptor's state matches a reference model with one state machine per instance."""
+"""An acceptor's answers match a reference model with one state machine per instance."""
 
 from __future__ import annotations
 
-from hypothesis import given
-from hypothesis import strategies as st
+import random
+
+import pytest
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.messages import Accept, Envelope, Heartbeat, Message, Nack, Prepare
-from paxos_engine.roles.values import NOOP, ProposalNumber
-
-LAST = 5
-numbers = st.builds(ProposalNumber, st.integers(1, 4), st.just(1))
-instances = st.integers(1, LAST)
-messages = st.one_of(
-    st.builds(lambda n, i: Prepare(n, i, i, i), numbers, instances),
-    st.builds(lambda n, i: Prepare(n, i, None, i), numbers, instances),
-    st.builds(lambda n, i: Accept(n, i, NOOP, 0), numbers, instances),
-    st.builds(lambda i: Heartbeat(ProposalNumber(1, 1), i, i), st.integers(1, 3)),
+from paxos_engine.roles.messages import (
+    Accept,
+    Accepted,
+    Compacted,
+    Heartbeat,
+    HeartbeatReply,
+    Message,
+    Nack,
+    Prepare,
+    Promise,
 )
+from paxos_engine.roles.values import NOOP, ZERO, ProposalNumber
+from tests.roles.by_hand import give
+
+LAST = 4
 
 
-@given(st.lists(messages | st.none(), max_size=25))
-def test_the_acceptor_matches_the_model_for_any_messages(steps: list[Message | None]) -> None:
-    acceptor = PaxosAcceptor("A1", ["L1"])
-    table = {i: PaxosAcceptorProtocol(i) for i in range(1, LAST + 2)}
-    for message in steps:
-        refused = False
-        match message:
-            case None:  # a restart
-                records = acceptor.checkpoint()
+class Model:
+    """An acceptor without ranges. The instance after `LAST` stands for all further ones."""
+
+    def __init__(self) -> None:
+        self.table = {i: PaxosAcceptorProtocol(i) for i in range(1, LAST + 2)}
+        self.highest, self.compacted = ZERO, 0
+
+    def answer(self, message: Prepare | Accept | Heartbeat) -> Message:
+        number = message.number
+        if isinstance(message, Heartbeat):
+            self.compacted = max(self.compacted, message.compacted)
+            self.table = {i: each for i, each in self.table.items() if i > self.compacted}
+            return HeartbeatReply(number, self.highest)
+        is_accept = isinstance(message, Accept)
+        first, last = (message.instance,) * 2 if is_accept else (message.first, message.last)
+        asked = [each for i, each in self.table.items() if first <= i <= (last or i)]
+        if not asked:
+            return Compacted(number, first, self.compacted)
+        if (promised := max(each.promised for each in asked)) > number:
+            return Nack(number, first, promised)
+        self.highest = max(self.highest, number)
+        for each in asked:
+            each.transition(message)
+        if is_accept:
+            return Accepted(number, ((first, first),))
+        reports = tuple(filter(None, (each.report() for each in asked)))
+        return Promise(number, first, last, first, last, True, self.compacted, reports)
+
+
+def any_message(rng: random.Random, step: int) -> Prepare | Accept | Heartbeat:
+    number, at = ProposalNumber(rng.randint(1, 3) + step // 3, 1), rng.randint(1, LAST)
+    heartbeat = Heartbeat(number, LAST, rng.choice([0, 0, 0, 1, 2]))
+    single, accept = Prepare(number, at, at, at), Accept(number, at, NOOP, 0)
+    return rng.choice([single, single, accept, accept, Prepare(number, at, None, at), heartbeat])
+
+
+@pytest.mark.parametrize("restarts_from", ["nothing", "its log", "a checkpoint"])
+def test_the_acceptor_answers_as_the_model_does(restarts_from: str) -> None:
+    for seed in range(40):
+        rng, model, log = random.Random(seed), Model(), []
+        acceptor = PaxosAcceptor("A1", ["L1"])
+        for step in range(15):
+            message = any_message(rng, step)
+            effects = give(acceptor, "L1", message)
+            assert [out.message for out in effects.messages] == [model.answer(message)], seed
+            log += effects.records
+            if restarts_from != "nothing" and step % 4 == 3:
+                if restarts_from == "a checkpoint":
+                    log = acceptor.checkpoint()
+                    model.highest = max(each.promised for each in model.table.values())
                 acceptor = PaxosAcceptor("A1", ["L1"])
-                acceptor.restore(records, 0)
-            case Heartbeat(compacted=up_to):
-                table = {i: p for i, p in table.items() if i > up_to}
-            case Prepare(first=first, last=None, number=number):
-                over = [p for i, p in table.items() if i >= first]
-                refused = any(p.promised > number for p in over)
-                if not refused:
-                    for protocol in over:
-                        protocol.transition(message)
-            case Prepare(first=at) | Accept(instance=at):
-                refused = at in table and not table[at].transition(message)
-        if message is not None:
-            response = acceptor.receive(Envelope("L1.1", "L1", "A1", message), 0.0).messages
-            assert refused == any(isinstance(o.message, Nack) for o in response)
-        for i, right in table.items():
-            kept = acceptor._load(i)
-            assert (kept.promised, kept.report()) == (right.promised, right.report())
-        assert acceptor.votes == sum(p.report() is not None for p in table.values())
-        assert all(i in table for i in acceptor._promises)
+                acceptor.restore(log, 0)
+            for i, right in model.table.items():
+                kept = acceptor.instance_state(i)
+                assert (kept.promised, kept.report()) == (right.promised, right.report()), seed
+            votes = [each.report() for each in model.table.values() if each.report()]
+            assert ([*acceptor.newest()], acceptor.votes) == (votes[::-1], len(votes))
+            assert acceptor._promises.keys() <= model.table.keys()

@@ -60,6 +60,7 @@ def test_2_1_a_process_never_learns_a_value_unless_it_has_been_chosen() -> None:
 def test_2_2_p1_an_acceptor_accepts_the_first_proposal_that_it_receives() -> None:
     """P1: "An acceptor must accept the first proposal that it receives"."""
     protocol = PaxosAcceptorProtocol(1)
+    assert protocol.state is AcceptorState.FREE
     assert protocol.transition(Accept(LOW, 1, X, 0))
     assert protocol.state is AcceptorState.ACCEPTED
 

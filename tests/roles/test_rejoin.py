@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
 from paxos_engine.node.node import Node
 from paxos_engine.roles.config import ProtocolConfig
-from paxos_engine.roles.disks import DiskTable
-from paxos_engine.roles.effects import DisksRecord, Effects, Record
+from paxos_engine.roles.effects import DisksRecord
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import PromiseDropped, Refused
 from paxos_engine.roles.messages import (
@@ -19,10 +18,8 @@ from paxos_engine.roles.messages import (
     Admit,
     CatchUpReply,
     Compacted,
-    Envelope,
     Heartbeat,
     HeartbeatReply,
-    Message,
     Nack,
     Prepare,
     PreVote,
@@ -33,64 +30,23 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
 from paxos_engine.storage.memory import MemoryDisk
-from paxos_engine.storage.record_codec import pack, unpack
 from paxos_engine.wire.sim_transport import SimTransport
-
-M = TypeVar("M")
-
-CONFIG = ProtocolConfig(leaders=2, acceptors=3)
-ONE, TWO, THREE = (ProposalNumber(round_, 1) for round_ in (1, 2, 3))
-NEW_A1: DiskTable = (("A1", 2),)
-NEW_L2: DiskTable = (("L2", 2),)
-
-
-def restored(name: str, records: list[Record], config: ProtocolConfig = CONFIG) -> Any:
-    """Return the role that starts from `records`, after they have been through the codec."""
-    role = config.make(name, 1)
-    role.restore([unpack(pack(record)) for record in records], len(records))
-    role.start(0.0)
-    return role
-
-
-def joining(name: str, disk: int = 2) -> Any:
-    return restored(name, [DisksRecord(((name, disk),), True)])
-
-
-def give(role: Any, sender: str, message: Message) -> Effects:
-    effects: Effects = role.receive(Envelope(f"{sender}.1", sender, role.name, message), 0.0)
-    return effects
-
-
-def sent(effects: Effects, kind: type[M]) -> dict[str, M]:
-    return {out.to: out.message for out in effects.messages if isinstance(out.message, kind)}
-
-
-def promise(
-    number: ProposalNumber, disks: DiskTable = (), voted: int = 0, first: int = 1
-) -> Promise:
-    reports = (AcceptedReport(voted, ONE, NOOP),) if voted else ()
-    return Promise(number, first, None, first, None, True, 0, reports, disks)
-
-
-def claiming(config: ProtocolConfig = CONFIG) -> Any:
-    leader = restored("L1", [], config)
-    leader.election.suspect_at = 0.0
-    assert sent(leader.tick(0.0), Prepare)
-    return leader
-
-
-def primary(config: ProtocolConfig = CONFIG) -> Any:
-    """Return L1, which leads under ONE and hears every acceptor."""
-    leader = claiming(config)
-    for acceptor in config.acceptor_names:
-        give(leader, acceptor, promise(ONE))
-    return leader
-
-
-def complete(leader: Any, disks: DiskTable, voted: int = 0) -> Effects:
-    first = leader.log.chosen_up_to + 1
-    give(leader, "A2", promise(leader.number, disks, voted, first))
-    return give(leader, "A3", promise(leader.number, disks, first=first))
+from tests.roles.by_hand import (
+    CONFIG,
+    NEW_A1,
+    NEW_L2,
+    ONE,
+    THREE,
+    TWO,
+    claiming,
+    complete,
+    give,
+    joining,
+    primary,
+    promise,
+    restored,
+    sent,
+)
 
 
 def test_rule_1_a_new_disk_has_a_higher_number_and_still_waits_after_a_restart() -> None:

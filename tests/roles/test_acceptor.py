@@ -1,0 +1,47 @@
+"""An acceptor's pages, refusals and limits; `test_acceptor_table.py` has its promises and votes."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.effects import AcceptRecord, CompactedRecord, PromiseRecord
+from paxos_engine.roles.events import Refused
+from paxos_engine.roles.messages import (
+    Accept,
+    Accepted,
+    Nack,
+    Prepare,
+    Promise,
+    TakeSnapshot,
+)
+from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
+from tests.roles.by_hand import ONE, TWO, give, restored, sent
+
+
+def test_a_vote_does_not_stand_in_for_the_range_promise_of_its_number() -> None:
+    acceptor = restored("A1", [AcceptRecord(TWO, 1, NOOP)])
+    assert give(acceptor, "L1", Prepare(TWO, 1, None, 1)).records == [PromiseRecord(TWO, 1, None)]
+    assert sent(give(acceptor, "L1", Accept(ONE, 2, NOOP, 0)), Nack)
+
+
+def test_a_vote_that_is_larger_than_a_page_gets_a_page_of_its_own() -> None:
+    acceptor = PaxosAcceptor("A1", ["L1"], page_bytes=1)
+    acceptor.restore([AcceptRecord(ONE, instance, NOOP) for instance in (1, 2)], 2)
+    page = sent(give(acceptor, "L1", Prepare(TWO, 1, None, 1)), Promise)["L1"]
+    assert ([each.instance for each in page.reported], page.final) == ([1], False)
+
+
+@pytest.mark.parametrize("message", [Prepare(ONE, 3, None, 2), TakeSnapshot(1)], ids=str)
+def test_a_message_that_makes_no_sense_is_refused_and_changes_nothing(message) -> None:
+    effects = give(restored("A1", []), "L1", message)
+    assert ([*map(type, effects.events)], effects.messages, effects.records) == ([Refused], [], [])
+
+
+@pytest.mark.parametrize("has_voted", [True, False])
+def test_a_restart_keeps_the_numbers_of_an_old_cluster_plausible(has_voted: bool) -> None:
+    number, last = ProposalNumber(50 * MAX_ROUND_JUMP, 1), 50 * MAX_INSTANCE_JUMP
+    record = AcceptRecord(number, last, NOOP) if has_voted else CompactedRecord(last)
+    acceptor = restored("A1", [record, PromiseRecord(number, last + 1, None)])
+    assert sent(give(acceptor, "L1", Accept(number, last + 1, NOOP, last)), Accepted)
