@@ -39,8 +39,9 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
         if not (lost := {*error.names} - {*spec.clients}):
             command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
-        with StatusPoller(spec, key, spec.nodes) as poller:
-            nodes = poller.poll(PEER_TIMEOUT)
+        with StatusPoller(spec, key, [name for name in spec.nodes if name not in lost]) as poller:
+            answers = {node.name: node for node in poller.poll(PEER_TIMEOUT)}
+        nodes = [answers.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
         steps = advice_steps(spec, find_advice(spec, nodes, lost))
         raise StorageError(f"{error}: {one_line(steps)}") from error
 
