@@ -10,12 +10,13 @@ import pytest
 from msgspec.structs import replace as changed
 
 from paxos_engine import ClusterFailed, connect
-from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.control import NodeStatus, SetFaults
 from paxos_engine.distributed.dead_ends import lost_history, stuck_phase_one
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.spec import Options
 from paxos_engine.distributed.status import assess
+from paxos_engine.faults.plan import FaultPlan
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 
@@ -37,6 +38,13 @@ class Counter:
 def status(cluster: LocalCluster) -> dict:
     found = json.loads(run("status", cluster.directory, "--json", "--timeout", "0.5").output)
     return found | {node["name"]: node for node in found["nodes"]}
+
+
+def stall_disk(cluster: LocalCluster, name: str) -> None:
+    """Keep a node from syncing. It reads this order before any later message."""
+    plan = FaultPlan()
+    plan.set_disk_delay(2 * TIMEOUT, [name])
+    cluster.request(name, SetFaults(plan.to_dict(), lease=600))
 
 
 @pytest.mark.parametrize(
@@ -83,6 +91,10 @@ def test_a_takeover_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
         assert program.submit("incr n").result(TIMEOUT).result == "1"
         wait_for(lambda: cluster.status("A2").extent == Extent(has_first_vote=True))
         wait_for(lambda: cluster.status("L1").extent == Extent(chosen=2))
+        stall_disk(cluster, "L1")
+        assert program.submit("incr n").result(TIMEOUT).result == "2"
+        assert wait_for(lambda: (n := cluster.status("L1")).applied == 3 and n).extent.chosen == 2
+        cluster.request("L1", SetFaults(FaultPlan().to_dict()))
         cluster.control("L1", "kill")
         cluster.control("L1", "recover")
         with pytest.raises(ClusterFailed, match="no leader can complete phase 1"):
@@ -90,6 +102,23 @@ def test_a_takeover_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
         found = status(cluster)
         assert found["reason"].endswith("needs 2 of 2 acceptors: A1 cannot promise")
         assert "--accept-loss" in found["advice"]
+
+
+@pytest.mark.soak
+def test_an_admission_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
+    sizes = {"leaders": 1, "acceptors": 5, "clients": 1, "phase1": 4, "phase2": 2}
+    cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), **sizes)
+    with cluster, connect(cluster.directory, TIMEOUT) as program:
+        cluster.control("A1", "kill")
+        shutil.rmtree(cluster.spec.data_dir("A1"))
+        stall_disk(cluster, "A2")  # it answers heartbeats, but its promise never leaves
+        assert run("replace", cluster.directory, "A1").exception is None
+        wait_for(lambda: cluster.status("L1").promises_needed == 4)
+        cluster.control("A2", "kill")
+        shutil.rmtree(cluster.spec.data_dir("A2"))
+        with pytest.raises(ClusterFailed, match="needs 4 of 5 acceptors: A1 A2 cannot promise"):
+            program.submit("incr n").result(TIMEOUT)
+        assert status(cluster)["reason"].startswith("no leader can complete phase 1")
 
 
 @pytest.mark.parametrize(

@@ -14,13 +14,14 @@ import pytest
 from msgspec.structs import replace as changed
 
 from paxos_engine.distributed.client_limits import FileReserve
-from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
 from paxos_engine.distributed.disk_ids import DiskIds
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.rpc import RpcClient
 from paxos_engine.distributed.spec import ClusterSpec, Options, load_spec
 from paxos_engine.distributed.status import StatusPoller, assess, node_note
 from paxos_engine.distributed.supervisor import preflight
@@ -412,6 +413,17 @@ def test_a_broken_node_starts_again_once_its_disk_is_back(
             for status in statuses:
                 child.tick()
                 assert child.status.status == status
+
+
+@pytest.mark.parametrize("status", ["starting", "broken"])
+def test_a_process_that_is_about_to_miss_its_disk_need_not_be_killed(
+    spec: ClusterSpec, answers: Answers, monkeypatch: pytest.MonkeyPatch, status: str
+) -> None:
+    remove("data/A1")(spec)
+    answers["A1"], orders = held(spec, "A1", status=status, pid=77), []
+    monkeypatch.setattr(RpcClient, "call", lambda self, order, *rest: orders.append(order))
+    assert "and has been started" in run("replace", spec.directory, "A1").output
+    assert orders == [ReplaceDisk(2), Control("recover")]
 
 
 def test_up_needs_no_names_where_no_other_node_of_the_machine_runs(
