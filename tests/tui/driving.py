@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -28,7 +29,7 @@ from paxos_tui.timeline.sources import MemorySource, Source
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline, ScenarioTimeline, Timeline
 from tests.runtime.driving import new_cluster
-from tests.virtual_time import current_runner
+from tests.virtual_time import VirtualTime, current_runner
 
 TIMEOUT = 60.0
 
@@ -56,9 +57,17 @@ class ConsoleDriver:
     async def press(self, *keys: str) -> None:
         """Press keys, waiting after each for the cursor, and after the last one for a frame."""
         for key in keys:
-            await self.pilot.press(key)
+            await self.tap(key)
             await self.until(lambda: self.app.timeline.cursor.target is None)
         await self.next_frame()
+
+    async def tap(self, key: str) -> None:
+        """Press a key and wait until it is handled. As with fast typing, it may not be painted."""
+        if isinstance(current_runner(), VirtualTime):
+            await self.app._press_keys([key])
+            await asyncio.sleep(0.001)
+        else:
+            await self.pilot.press(key)
 
     def press_at_once(self, text: str) -> None:
         """Press keys without leaving any time between them."""
@@ -257,7 +266,12 @@ async def open_console(
 
 def recorded(state: str) -> list[Entry]:
     """Return the entries of a recorded trace."""
-    return list(read_trace(TRACES / f"{state}.jsonl"))
+    return [*_read(state)]
+
+
+@cache
+def _read(state: str) -> tuple[Entry, ...]:
+    return tuple(read_trace(TRACES / f"{state}.jsonl"))
 
 
 def timeline_of(run: str | Sequence[Entry] | Source | NarratedScenario) -> Timeline:

@@ -19,7 +19,7 @@ class LabDriver(ConsoleDriver):
     async def keys(self, keys: str) -> None:
         """Press keys that are separated by spaces, and wait for the work that each starts."""
         for key in keys.split():
-            await self.pilot.press(key)
+            await self.tap(key)
             await self.wait_for_work()
         await self.next_frame()
 
