@@ -51,5 +51,9 @@ class Runner:
         """Wait until another thread sets `event`, for at most `timeout` seconds."""
         event.wait(timeout)
 
+    def sleep(self, seconds: float) -> None:
+        """Let `seconds` pass."""
+        time.sleep(seconds)
+
 
 THREADS: Final = Runner()

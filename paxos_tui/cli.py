@@ -14,7 +14,8 @@ from typing import Any, Final
 import click
 
 from paxos_engine import TraceLevel, relax_collector
-from paxos_tui.commands.shared.cluster import make_cluster, make_config, quorum_notice
+from paxos_engine.runner import THREADS, Runner
+from paxos_tui.commands.shared.cluster import Invocation, make_cluster, make_config, quorum_notice
 from paxos_tui.commands.shared.console import (
     open_console,
     prepare_console,
@@ -154,13 +155,13 @@ def _refuse_misplaced(context: click.Context) -> None:
             fail(f"{option} before {command} would be ignored: write paxos-tui {command} {option}")
 
 
-def main() -> None:
+def main(runner: Runner = THREADS) -> None:
     """Run the command line, reporting usage errors in one line without a traceback."""
-    typed = shlex.join(["paxos-tui", *sys.argv[1:]])
+    invocation = Invocation(shlex.join(["paxos-tui", *sys.argv[1:]]), runner)
     relax_collector()  # whatever the command is: this process runs, plays or checks a cluster
     try:
         # Outside standalone mode, click returns the code of an Exit instead of raising it.
-        if code := cli.main(prog_name="paxos-tui", standalone_mode=False, obj=typed):
+        if code := cli.main(prog_name="paxos-tui", standalone_mode=False, obj=invocation):
             sys.exit(code)
     except click.ClickException as error:
         fail(simplify_message(error.format_message()))

@@ -31,7 +31,7 @@ def refusing_real_time(folder: str) -> Iterator[None]:
     def refuse_process(*_: object, **__: object) -> None:
         pytest.fail("this test starts a process: mark it real_time")
 
-    start = _guarded(Cluster.start, lambda cluster: cluster._runner, "new_cluster")
+    start = _guarded(Cluster.start, lambda cluster: cluster.runner, "new_cluster")
     run_async = _guarded(PaxosApp.run_async, lambda app: app.viewer.runner, "new_console")
     run_test = _guarded(PaxosApp.run_test, lambda app: app.viewer.runner, "new_console")
     with pytest.MonkeyPatch.context() as patch:

@@ -33,6 +33,8 @@ class VirtualTime(Runner):
         self.call_seconds = 0.0
         self.clock = self.cpu_clock = lambda: self.now
         self._workers: list[Worker] = []
+        self._thread_id = threading.get_ident()
+        self._is_stepping = False
         self._echo: socket.socket | None = None
 
     def start(self, worker: Worker) -> Callable[[], None]:
@@ -54,7 +56,9 @@ class VirtualTime(Runner):
             function()
 
     def wait(self, event: threading.Event, timeout: float) -> None:
-        """Return at once: there is no other thread to wait for."""
+        """Run the workers until one sets `event`. Nothing waits within a step, or on a thread."""
+        if not self._is_stepping and threading.get_ident() == self._thread_id:
+            self.run_until(event.is_set, timeout)
 
     def sleep(self, seconds: float) -> None:
         """Let `seconds` pass."""
@@ -80,7 +84,11 @@ class VirtualTime(Runner):
             self._echo.close()
 
     def _step(self, worker: Worker) -> float:
-        idle = worker.step()
+        self._is_stepping = True
+        try:
+            idle = worker.step()
+        finally:
+            self._is_stepping = False
         if not idle:
             self._wait_for_datagrams()
         return idle

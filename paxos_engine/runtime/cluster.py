@@ -72,7 +72,7 @@ class Cluster:
         runner: Runner = THREADS,
     ) -> None:
         self.config = config or ClusterConfig()
-        self._runner, clock = runner, clock or runner.clock
+        self.runner, clock = runner, clock or runner.clock
         began = clock()
         self._clock: Callable[[], float] = lambda: clock() - began
         # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
@@ -463,16 +463,16 @@ class Cluster:
 
     def _start_all(self) -> None:
         self._write_offs.begin()
-        self._observers.start(self._runner)
+        self._observers.start(self.runner)
         if self._journal_writer is not None:
-            self._journal_writer.start(self._runner)
+            self._journal_writer.start(self.runner)
         try:
             for running in self._running.values():
                 running.begin()
             self._histories.on_restored()
             self._new_disks.begin()
             for loop in self._loops:
-                loop.start(self._runner)
+                loop.start(self.runner)
         except Exception as error:
             self._failures.report("the cluster could not start", error)
             raise

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import Cluster, ClusterConfig, Reply
 from paxos_engine.journal.past import MAX_WRITER_LAG
 from paxos_engine.roles.leader import LeaderState, PaxosLeader
 from tests.virtual_time import VirtualTime, current_runner
@@ -31,27 +31,28 @@ class _VirtualCluster(Cluster):
                 lambda: past.header is not None and past.newest >= seq, MAX_WRITER_LAG
             )
 
-    def submit(self, value: str | bytes) -> Any:
-        return _VirtualFuture(super().submit(value), self._runner)
+    def submit(self, value: str | bytes) -> Future[Reply]:
+        return self._running_while_awaited(super().submit(value))
 
-    def new_disk(self, node: str) -> Any:
-        return _VirtualFuture(super().new_disk(node), self._runner)
+    def new_disk(self, node: str) -> Future[None]:
+        return self._running_while_awaited(super().new_disk(node))
+
+    def _running_while_awaited(self, future: Future[Any]) -> Future[Any]:
+        future.__class__ = _VirtualFuture  # no wrapper: callbacks get this very object
+        future.clock = self.runner
+        return future
 
 
-class _VirtualFuture:
-    def __init__(self, future: Future[Any], clock: VirtualTime) -> None:
-        self._future, self._clock = future, clock
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._future, name)
+class _VirtualFuture(Future[Any]):
+    clock: VirtualTime
 
     def result(self, timeout: float = WAIT_TIMEOUT) -> Any:
-        self._clock.run_until(self._future.done, timeout)
-        return self._future.result(0)
+        self.clock.run_until(self.done, timeout)
+        return super().result(0)
 
     def exception(self, timeout: float = WAIT_TIMEOUT) -> BaseException | None:
-        self._clock.run_until(self._future.done, timeout)
-        return self._future.exception(0)
+        self.clock.run_until(self.done, timeout)
+        return super().exception(0)
 
 
 def until(holds: Callable[[], object]) -> None:

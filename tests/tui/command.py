@@ -10,6 +10,7 @@ from typing import NamedTuple
 from unittest.mock import patch
 
 from paxos_tui.cli import main
+from tests.virtual_time import current_runner
 
 PROGRAM = (sys.executable, "-m", "paxos_tui")
 """The command for a subprocess, for tests that need a terminal, a signal or an exit code."""
@@ -24,7 +25,7 @@ class CliResult(NamedTuple):
 
 
 def call(*arguments: str) -> CliResult:
-    """Run the program without a terminal."""
+    """Run the program without a terminal, on the test's clock."""
     before, code = gc.get_threshold(), 0
     with (
         patch.object(sys, "argv", ["paxos-tui", *arguments]),
@@ -33,7 +34,7 @@ def call(*arguments: str) -> CliResult:
         redirect_stderr(StringIO()) as err,
     ):
         try:
-            main()
+            main(current_runner())
         except SystemExit as leaving:
             code = int(leaving.code or 0)
         finally:

@@ -257,7 +257,6 @@ def test_a_file_that_is_not_a_trace_gives_a_one_line_error(
     assert len(done.stderr.strip().splitlines()) == 1
 
 
-@pytest.mark.real_time
 def test_a_recording_of_the_demo_is_safe(tmp_path: Path) -> None:
     path = tmp_path / "t.jsonl.zst"
     assert call("run", "--commands", "100", "--record", str(path)).returncode == 0

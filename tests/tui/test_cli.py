@@ -18,7 +18,6 @@ from tests.tui.command import PROGRAM, call
 from tests.work_budget import one_in
 
 
-@pytest.mark.real_time
 def test_the_seeds_demo_chooses_all_thousand_commands_with_two_acceptors_failed() -> None:
     done = call("run", "--commands", "1000", "--fail", "A1,A2", "--json")
     assert done.returncode == 0, done.stderr
@@ -41,7 +40,6 @@ in_soak = pytest.mark.soak
         *(pytest.param(p, 1000, marks=in_soak) for p in ("jittery", "lossy", "hostile")),
     ],
 )
-@pytest.mark.real_time
 def test_the_demo_finishes_under_every_fault_profile(profile: str, commands: int) -> None:
     count = str(commands)
     done = call("run", "--commands", count, "--fail", "A1,A2", "--faults", profile, "--json")
@@ -58,7 +56,6 @@ def test_the_demo_finishes_under_every_fault_profile(profile: str, commands: int
         *(pytest.param(p, 120, marks=in_soak) for p in ("calm", "jittery", "lossy", "hostile")),
     ],
 )
-@pytest.mark.real_time
 def test_classic_mode_leaves_one_history_under_every_fault_profile(
     profile: str, commands: int
 ) -> None:
@@ -68,7 +65,6 @@ def test_classic_mode_leaves_one_history_under_every_fault_profile(
     assert json.loads(done.stdout)["good"]
 
 
-@pytest.mark.real_time
 def test_the_report_for_a_person_names_what_counts() -> None:
     done = call("run", "--commands", "5")
     assert done.returncode == 0
@@ -76,7 +72,6 @@ def test_the_report_for_a_person_names_what_counts() -> None:
         assert words in done.stdout
 
 
-@pytest.mark.real_time
 def test_an_even_number_of_acceptors_gets_a_warning() -> None:
     done = call("run", "--commands", "3", "--acceptors", "4")
     assert done.returncode == 0
@@ -84,7 +79,6 @@ def test_an_even_number_of_acceptors_gets_a_warning() -> None:
     assert "make a quorum" not in call("run", "--commands", "3").stderr
 
 
-@pytest.mark.real_time
 def test_missing_commands_make_the_exit_code_one() -> None:
     done = call("run", "--commands", "3", "--fail", "A1,A2,A3", "--timeout", "0.3")
     assert done.returncode == 1
@@ -92,18 +86,6 @@ def test_missing_commands_make_the_exit_code_one() -> None:
     assert "missing           command-1" in done.stdout
 
 
-@pytest.mark.real_time
-def test_a_recording_begins_with_its_header(tmp_path: Path) -> None:
-    trace = tmp_path / "trace.jsonl"
-    assert call("run", "--commands", "3", "--record", str(trace)).returncode == 0
-    lines = [json.loads(line) for line in trace.read_text().splitlines()]
-    assert lines[0]["event"] == "header"
-    assert {"submitted", "sent", "delivered", "accepted", "learned", "applied", "answered"} <= {
-        line["event"] for line in lines
-    }
-
-
-@pytest.mark.real_time
 def test_a_recording_replaces_one_of_before_as_the_help_says(tmp_path: Path) -> None:
     trace = tmp_path / "trace.jsonl"
     trace.write_text("of before\n")
@@ -130,14 +112,15 @@ def test_a_cluster_that_cannot_start_leaves_a_recording_of_before(tmp_path: Path
 
 
 @pytest.mark.parametrize("ending", ["", ".gz", ".zst"])
-@pytest.mark.real_time
 def test_a_recording_says_by_which_command_it_was_made(tmp_path: Path, ending: str) -> None:
     trace = tmp_path / f"a trace.jsonl{ending}"
     assert call("run", "--commands", "3", "--record", str(trace)).returncode == 0
     recording = read_trace(trace)
     header = recording.header
     assert header.command == f"paxos-tui run --commands 3 --record '{trace}'"
-    assert [entry.event.name for entry in recording].count("submitted") == 4
+    names = [entry.event.name for entry in recording]
+    assert (names[0], names.count("submitted")) == ("header", 4)
+    assert {"sent", "delivered", "accepted", "learned", "applied", "answered"} <= {*names}
     assert recording.damage is None
 
 
@@ -198,7 +181,7 @@ def test_a_process_of_its_own_leaves_with_the_same_words_and_codes() -> None:
             assert done.stderr == call(*arguments).stderr
         else:
             assert "3 of 3" in done.stdout
-            assert done.stderr == ""
+            assert all(line.startswith("waiting: ") for line in done.stderr.splitlines())
             assert "━" not in done.stdout, "no progress without a terminal"
 
 

@@ -6,14 +6,13 @@ import sys
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from paxos_engine import SafetyChecker
 from paxos_engine.storage.wal import SEAL, DurableDisk
-from paxos_tui.cli import cli
 from paxos_tui.commands.reports.run import run_demo
 from tests.runtime.driving import WAIT_TIMEOUT
 from tests.runtime.failing import Sum, bug, small
+from tests.tui.command import call
 from tests.tui.terminals import Terminal
 
 BROKEN_CONSOLE = """
@@ -37,7 +36,6 @@ def test_the_console_shows_a_failure_and_prints_its_traceback_at_the_end() -> No
         assert b"Traceback" in terminal.raw
 
 
-@pytest.mark.real_time
 def test_run_names_the_exception_that_broke_the_leaders(capsys: pytest.CaptureFixture[str]) -> None:
     report = run_demo(small(machine=Sum), 3, [], WAIT_TIMEOUT)
     report.print(as_json=False, full=False)
@@ -47,7 +45,6 @@ def test_run_names_the_exception_that_broke_the_leaders(capsys: pytest.CaptureFi
     assert "self.total += int(value)" in printed.err
 
 
-@pytest.mark.real_time
 def test_a_run_whose_checker_failed_is_not_good(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(SafetyChecker, "observe", bug)
     report = run_demo(small(), 3, [], WAIT_TIMEOUT)
@@ -55,7 +52,6 @@ def test_a_run_whose_checker_failed_is_not_good(monkeypatch: pytest.MonkeyPatch)
     assert report.failures == ("the checker stopped: ValueError: a bug",)
 
 
-@pytest.mark.real_time
 def test_run_names_a_failed_seal_in_one_line(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -68,6 +64,6 @@ def test_run_names_a_failed_seal_in_one_line(
 
     monkeypatch.setattr(DurableDisk, "_write", refuse_seal)
     arguments = ["run", "--commands", "1", "--acceptors", "1", "--data-dir", str(tmp_path)]
-    (line,) = CliRunner().invoke(cli, arguments).stderr.splitlines()
+    (line,) = call(*arguments).stderr.splitlines()
     assert "not closed cleanly" in line
     assert "no space" in line

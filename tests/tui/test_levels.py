@@ -5,8 +5,6 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import pytest
-
 from paxos_engine import LINEARIZABLE, SafetyChecker, read_trace
 from tests.tui.command import call
 from tests.tui.driving import open_trace
@@ -14,7 +12,6 @@ from tests.tui.driving import open_trace
 ALL = len(SafetyChecker.INVARIANTS)
 
 
-@pytest.mark.real_time
 def test_a_run_at_level_protocol_says_how_many_rules_it_was_held_against(tmp_path: Path) -> None:
     path = tmp_path / "trace.jsonl"
     done = call("run", "--commands", "20", "--trace", "protocol", "--record", str(path))
@@ -32,7 +29,6 @@ def test_a_run_at_level_protocol_says_how_many_rules_it_was_held_against(tmp_pat
     assert "every delivery has a sending" in report["checks_left_out"]
 
 
-@pytest.mark.real_time
 def test_a_run_at_level_counters_is_not_called_checked_and_says_what_was_counted() -> None:
     done = call("run", "--commands", "20", "--trace", "counters")
     assert done.returncode == 0, done.stderr
@@ -59,7 +55,6 @@ def test_the_console_needs_a_trace_and_says_so_in_one_line() -> None:
     assert "the console can show nothing with --trace counters" in line
 
 
-@pytest.mark.real_time
 async def test_without_messages_the_screen_shows_what_nodes_do_and_what_its_safety_rests_on(
     tmp_path: Path,
 ) -> None:

@@ -9,7 +9,6 @@ from paxos_tui.commands.run import run
 from tests.tui.command import call
 
 
-@pytest.mark.real_time
 def test_every_fail_counts() -> None:
     failing = ("--fail", "A1", "--fail", "a2, A1", "--fail", "A3")
     done = call("run", "--commands", "3", "--timeout", "0.2", *failing)
@@ -47,7 +46,6 @@ def test_a_repeated_option_that_takes_one_value_is_reported(line: str) -> None:
     assert "is given 2 times; the last one counts" in done.stderr
 
 
-@pytest.mark.real_time
 def test_an_overridden_setting_is_reported_and_a_repeated_flag_is_not() -> None:
     done = call("run", "--commands", "9", "--commands", "2", "--full", "--full")
     assert "2 of 2" in done.stdout

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from paxos_engine import Cluster, ClusterConfig
+from paxos_engine import ClusterConfig
 from paxos_tui.cli import cli
 from paxos_tui.commands.reports import run
 from paxos_tui.commands.reports.run import RunReport
@@ -108,12 +108,11 @@ def test_without_any_answer_no_latency_is_told(capsys: pytest.CaptureFixture[str
     assert "from submission to answer" not in nothing
 
 
-@pytest.mark.real_time
 def test_while_nothing_is_answered_the_reason_is_said_once(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(run, "STALL_SECONDS", 0.05)
-    report = run.run_demo(Cluster(ClusterConfig()), 3, ["A1", "A2", "A3"], timeout=0.5)
+    report = run.run_demo(new_cluster(ClusterConfig()), 3, ["A1", "A2", "A3"], timeout=0.5)
     assert len(report.missing) == 3
     assert capsys.readouterr().err.splitlines() == ["waiting: 2 of 5 acceptors up, 3 needed"]
 
@@ -134,11 +133,10 @@ def test_a_stall_is_reported_again_when_its_reason_changes(monkeypatch: pytest.M
 
 
 @pytest.mark.parametrize("what", ["index", "state"])
-@pytest.mark.real_time
 def test_leaders_that_end_at_different_places_do_not_agree(
     monkeypatch: pytest.MonkeyPatch, what: str
 ) -> None:
-    cluster = Cluster(ClusterConfig(election_timeout=0.5, heartbeat_every=0.05))
+    cluster = new_cluster(ClusterConfig(election_timeout=0.5, heartbeat_every=0.05))
     ends = {"L1": (4, "same"), "L2": (5, "same") if what == "index" else (4, "other")}
     monkeypatch.setattr(cluster, "applied", ends.get)
     settled = run._wait_for_convergence
@@ -151,12 +149,11 @@ def test_leaders_that_end_at_different_places_do_not_agree(
     assert not report.good
 
 
-@pytest.mark.real_time
 def test_a_run_whose_recording_stops_says_so_and_is_not_good(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
-    cluster = Cluster(ClusterConfig(record=pipe))
+    cluster = new_cluster(ClusterConfig(record=pipe))
     os.close(reader)
     report = run.run_demo(cluster, 3, [], timeout=60)
     assert (report.chosen, report.agree) == (3, True)

@@ -8,16 +8,15 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import Cluster
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_tui.commands.reports.run import run_demo
 from paxos_tui.commands.shared.workloads import KEYS, WORKLOADS
+from tests.runtime.driving import new_cluster
 from tests.tui.command import call
 
 SMALL = ("--snapshot-every", "50", "--retain", "200")
 
 
-@pytest.mark.real_time
 def test_a_node_that_is_broken_is_named_with_its_reason_and_the_run_is_good(tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))
     assert call("run", "--commands", "20", *data).returncode == 0
@@ -34,7 +33,6 @@ def test_a_node_that_is_broken_is_named_with_its_reason_and_the_run_is_good(tmp_
     assert "is damaged at offset" in report["broken"]["A1"]
 
 
-@pytest.mark.real_time
 def test_commands_that_wait_are_said_to_wait_for_whom_and_what_to_do() -> None:
     done = call("run", "--commands", "900", "--fail", "L1", "--timeout", "3", *SMALL)
     assert done.returncode == 1
@@ -44,7 +42,6 @@ def test_commands_that_wait_are_said_to_wait_for_whom_and_what_to_do() -> None:
     assert json.loads(done.stdout)["waiting"] == "2 of 5 acceptors up, 3 needed"
 
 
-@pytest.mark.real_time
 def test_a_leader_whose_disk_is_gone_is_written_off_by_name(tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))
     assert call("run", "--commands", "20", *data, *SMALL).returncode == 0
@@ -58,7 +55,6 @@ def test_a_leader_whose_disk_is_gone_is_written_off_by_name(tmp_path: Path) -> N
     assert "the disk of L2 is in order" in done.stderr
 
 
-@pytest.mark.real_time
 def test_a_workload_of_commands_leaves_a_state_and_equal_hashes() -> None:
     done = call("run", "--commands", "400", "--workload", "kv", "--full", "--json")
     assert done.returncode == 0
@@ -81,20 +77,16 @@ def test_a_workload_uses_every_kind_of_command_and_its_state_has_a_bound(
     assert (KEYS < len(store.items) <= 2 * KEYS) if kinds else not store.items
 
 
-@pytest.mark.real_time
 def test_what_is_chosen_while_the_histories_are_read_is_in_none_of_them() -> None:
-    class Growing(Cluster):
-        def history(self, leader: str) -> list[tuple[int, str | bytes | None]]:
-            self.submit("late").result(60)
-            return super().history(leader)
-
-    report = run_demo(Growing(), 5, [], 60)
+    cluster = new_cluster()
+    history = cluster.history
+    cluster.history = lambda leader: cluster.submit("late").result() and history(leader)
+    report = run_demo(cluster, 5, [], 60)
     assert report.good
     assert report.histories["L1"] == report.histories["L2"]
     assert [value for _, value in report.histories["L1"]].count("late") == 0
 
 
-@pytest.mark.real_time
 def test_existing_history_in_the_data_directory_is_reported(tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))
     first = call("run", "--commands", "20", *data)
@@ -105,7 +97,6 @@ def test_existing_history_in_the_data_directory_is_reported(tmp_path: Path) -> N
     assert "continuing from there" in again.stderr
 
 
-@pytest.mark.real_time
 def test_commands_with_a_data_directory_are_explained_under_each_name(tmp_path: Path) -> None:
     first, second = tmp_path / "first.jsonl", tmp_path / "second.jsonl"
     for file in (first, second):

@@ -11,7 +11,6 @@ import resource
 import statistics
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from dataclasses import asdict, dataclass, field
@@ -24,6 +23,7 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
 from paxos_engine import Cluster, Reply, why_waiting
+from paxos_engine.runner import Runner
 from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
@@ -196,8 +196,8 @@ def run_demo(
     _report_existing_history(cluster)
     for node in failing:
         cluster.fail(node)
-    began = time.monotonic()
-    tracker = _CommandTracker()
+    began = cluster.now
+    tracker = _CommandTracker(cluster.runner)
     growth: list[ResourceUsage] = []
     sample_points = [part for part in (commands // 10, commands // 2) if part]
     with _progress(commands, tracker) as emit:
@@ -211,11 +211,11 @@ def run_demo(
                 growth.append(_resource_usage(sample_points.pop(0), cluster.config.data_dir))
         tracker.wait_below(1, timeout, stalls.report)
     growth.append(_resource_usage(tracker.answered, cluster.config.data_dir))
-    seconds = time.monotonic() - began
+    seconds = cluster.now - began
     missing = tracker.missing(commands, workload)
     waiting = why_waiting(cluster) if missing and cluster.unanswered else ""
     up = [name for name in cluster.leaders if not cluster.is_failed(name)]
-    reached = _wait_for_convergence(cluster, up, time.monotonic() + timeout)
+    reached = _wait_for_convergence(cluster, up, cluster.now + timeout)
     histories = {name: _history(cluster, name, reached[name][0]) for name in up}
     # The checker lags the replies slightly; stopping the cluster lets it finish.
     cluster.stop()
@@ -258,32 +258,34 @@ def _report_existing_history(cluster: Cluster) -> None:
 class _CommandTracker:
     """Tracks the commands in flight, the replies and their latencies."""
 
-    def __init__(self) -> None:
+    def __init__(self, runner: Runner) -> None:
+        self._runner = runner
         self.answered = 0
         self.latencies: list[float] = []
         self._submitted = 0
         self._in_flight: dict[Future[Reply], str] = {}
         self._unknown: list[str] = []
-        self._change = threading.Condition()
+        self._lock = threading.Lock()
+        self._ended = threading.Event()  # a command has ended since `wait_below` looked
 
     def add(self, value: str, cluster: Cluster) -> None:
         """Submit `value` and track its reply."""
-        since = time.monotonic()
+        since = self._runner.clock()
         future = cluster.submit(value)
         self._submitted += 1
-        with self._change:
+        with self._lock:
             self._in_flight[future] = value
 
         def note(done: Future[Reply]) -> None:
-            with self._change:
+            with self._lock:
                 value = self._in_flight.pop(done)
                 if done.exception() is None:
                     self.answered += 1
                     if len(self.latencies) < MAX_LATENCY_SAMPLES:
-                        self.latencies.append(time.monotonic() - since)
+                        self.latencies.append(self._runner.clock() - since)
                 else:
                     self._unknown.append(value)
-                self._change.notify_all()
+                self._ended.set()
 
         future.add_done_callback(note)
 
@@ -301,18 +303,19 @@ class _CommandTracker:
         waited = 0.0
         while waited < timeout:
             slice_ = min(STALL_SECONDS, timeout - waited)
-            with self._change:
+            with self._lock:
                 if len(self._in_flight) < limit:
                     return True
-                notified = self._change.wait(slice_)
-            waited = 0.0 if notified else waited + slice_
+                self._ended.clear()
+            self._runner.wait(self._ended, slice_)
+            waited = 0.0 if self._ended.is_set() else waited + slice_
             if 0 < waited < timeout:
                 on_stall()
         return len(self._in_flight) < limit
 
     def missing(self, commands: int, workload: Workload) -> list[str]:
         """Return the values without an answer, those never submitted included."""
-        with self._change:
+        with self._lock:
             never = range(self._submitted + 1, commands + 1)
             return [*self._unknown, *self._in_flight.values(), *map(workload, never)]
 
@@ -403,6 +406,6 @@ def _wait_for_convergence(
     """Wait until the leaders agree or `end` passes; return their (applied index, hash)."""
     while True:
         reached = {name: cluster.applied(name) for name in leaders}
-        if len(set(reached.values())) <= 1 or time.monotonic() > end:
+        if len(set(reached.values())) <= 1 or cluster.now > end:
             return reached
-        time.sleep(0.02)
+        cluster.runner.sleep(0.02)

@@ -6,17 +6,34 @@ import contextlib
 import signal
 import sys
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
 from paxos_engine import ClusterConfig, ConfigError, RecorderError, StorageError
+from paxos_engine.runner import THREADS, Runner
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.usage_errors import with_flag_name
 from paxos_tui.signals import handle_signals
 
 if TYPE_CHECKING:
     from paxos_engine import Cluster
+
+
+class Invocation(NamedTuple):
+    """The object of the click context: what was typed, and what runs the cluster."""
+
+    command_line: str = ""
+    runner: Runner = THREADS
+
+
+def _invocation() -> Invocation:
+    return click.get_current_context().find_object(Invocation) or Invocation()
+
+
+def command_line() -> str:
+    """Return the full command line, for the header of a trace."""
+    return _invocation().command_line
 
 
 def make_config(**options: Any) -> ClusterConfig:
@@ -32,7 +49,7 @@ def make_cluster(config: ClusterConfig) -> Cluster:
     from paxos_engine import Cluster, PortInUse
 
     try:
-        return Cluster(config)
+        return Cluster(config, runner=_invocation().runner)
     except (PortInUse, RecorderError, StorageError) as error:
         fail(str(error))
     except OSError as error:
@@ -42,11 +59,6 @@ def make_cluster(config: ClusterConfig) -> Cluster:
 def quorum_notice(config: ClusterConfig) -> str:
     """Return how many acceptors may fail, unless it is the usual minority of an odd number."""
     return config.explain() if config.acceptors % 2 == 0 or config.phase1 or config.phase2 else ""
-
-
-def command_line() -> str:
-    """Return the full command line, for the header of a trace."""
-    return str(click.get_current_context().find_root().obj or "")
 
 
 @contextlib.contextmanager
