@@ -84,6 +84,12 @@ def advice_steps(spec: ClusterSpec, advice: Advice, *, put_back: bool = True) ->
     return [Step(f"{restore} if you can"), way_out.after("otherwise")] if put_back else [way_out]
 
 
+def end_process(spec: ClusterSpec, node: NodeStatus) -> Step:
+    """Return the step that stops a running node."""
+    kill = f"kill {'-9 ' * (node.status == 'unresponsive')}{node.pid}"
+    return Step(f"{_on_host(spec, node)}end the process of {node.name} ({kill})")
+
+
 def _start(spec: ClusterSpec, advice: Advice, restore: str) -> Iterator[Step]:
     for status in dict.fromkeys(node.status for node in advice.nodes):
         nodes = [node for node in advice.nodes if node.status == status]
@@ -105,10 +111,7 @@ def _start(spec: ClusterSpec, advice: Advice, restore: str) -> Iterator[Step]:
 
 
 def _replace(spec: ClusterSpec, lost: Nodes) -> Iterator[Step]:
-    for node in lost:
-        if node.is_running:
-            kill = f"kill {'-9 ' * (node.status == 'unresponsive')}{node.pid}"
-            yield Step(f"{_on_host(spec, node)}end the process of {node.name} ({kill})")
+    yield from (end_process(spec, node) for node in lost if node.is_running)
     yield from _on_their_machines(spec, lost, "run", "replace")
 
 

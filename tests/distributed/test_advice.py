@@ -225,6 +225,7 @@ def test_a_process_that_is_needed_is_waited_for_before_it_is_killed(
         ("up up", "stopped up up", "A1", "replace, wait"),
         ("stopped up", "up up up", "L1", "replace, wait"),
         ("up up", "stopped lost up", "A1", "accept loss"),
+        ("up up", "up waiting up", "A1", "accept loss"),
     ],
 )
 def test_a_disk_from_a_backup_is_to_be_moved_away(
@@ -233,6 +234,8 @@ def test_a_disk_from_a_backup_is_to_be_moved_away(
     cluster = StagedCluster(tmp_path, monkeypatch, leaders, acceptors, 4)
     refusal = mistake("replace", cluster.spec.directory, name)
     assert "sound" not in refusal
+    assert (f"away; end the process of {name} (kill 77)" in refusal) == (name in cluster.running)
+    cluster.running.discard(name)
     assert ("--accept-loss" in refusal) == (steps == "accept loss")
     shutil.rmtree(re.search(r"from a backup, it must not run: move (\S+) away", refusal)[1])
     cluster.states[name] = "lost"

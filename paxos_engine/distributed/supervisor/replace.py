@@ -5,15 +5,21 @@ from __future__ import annotations
 import contextlib
 import errno
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from msgspec.structs import replace as changed
 
 from paxos_engine.distributed.address import is_local
-from paxos_engine.distributed.advice import Advice
-from paxos_engine.distributed.advice_text import Step, advice_line, advice_steps, one_line
+from paxos_engine.distributed.advice import Nodes
+from paxos_engine.distributed.advice_text import (
+    Step,
+    advice_line,
+    advice_steps,
+    end_process,
+    one_line,
+)
 from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import find_advice, is_sound
@@ -175,13 +181,13 @@ def _check(
     sound = [name for name, disk in disks.items() if is_sound(name, disk, [*answers.values()])]
     nodes = [answers.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
     nodes = [changed(n, extent=disks[n.name].extent) if n.name in disks else n for n in nodes]
+    if sound:
+        raise StorageError(_sound_disk_text(spec, sound[0], nodes, disks))
     advice = find_advice(spec, nodes, disks)
     for node in nodes:
         # A node that is up has a reason only if its table cannot be read.
         if node.takes_part and node.reason and not node.disk_lost and node.name in spec.acceptors:
             raise StorageError(f"{node.name} cannot tell which disks it knows: {node.reason}")
-    if sound:
-        raise StorageError(_sound_disk_text(spec, sound[0], advice))
     if running := [name for name in disks if name in answers and answers[name].is_running]:
         raise InUse(f"{running[0]} still runs: {advice_line(spec, advice)}")
     if advice.kind != "replace":
@@ -189,17 +195,23 @@ def _check(
         raise _NotYet(refusal) if advice.kind == "wait" else StorageError(refusal)
 
 
-def _sound_disk_text(spec: ClusterSpec, name: str, advice: Advice) -> str:
+def _sound_disk_text(spec: ClusterSpec, name: str, nodes: Nodes, lost: Collection[str]) -> str:
     """Refuse a disk that looks intact. Only the user knows whether it is from a backup."""
-    runs = any(node.name == name and node.is_running for node in advice.lost)
-    text = f"the disk of {name} looks intact{', and it still runs' * runs}: leave it out"
-    steps = advice_steps(spec, advice, put_back=False)
+    (node,) = (each for each in nodes if each.name == name)
+    stopped = changed(node, status="crashed", pid=None)
+    advice = find_advice(spec, [stopped if each is node else each for each in nodes], lost)
     # A successor would trust an acceptor's old votes, but may need a leader's history.
+    steps = []
     if name in spec.acceptors or advice.kind == "replace":
-        steps.insert(0, Step(f"move {spec.data_dir(name)} away"))
+        steps.append(Step(f"move {spec.data_dir(name)} away"))
+        steps += [end_process(spec, node)] * node.is_running
     elif not advice.is_final:
-        steps.insert(0, Step(f"keep {spec.data_dir(name)} until another leader has the history"))
-    return f"{text}; but if it was restored from a backup, it must not run: {one_line(steps)}"
+        steps.append(Step(f"keep {spec.data_dir(name)} until another leader has the history"))
+    steps += advice_steps(spec, advice, put_back=False)
+    return (
+        f"the disk of {name} looks intact{', and it still runs' * node.is_running}: leave it out;"
+        f" but if it was restored from a backup, it must not run: {one_line(steps)}"
+    )
 
 
 def _order(spec: ClusterSpec, key: ClusterKey, name: str, order: ReplaceDisk | Control) -> None:
