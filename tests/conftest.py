@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 from hypothesis import HealthCheck, given, settings, strategies
+from hypothesis.internal.conjecture import providers
 
 from paxos_engine import relax_collector
 from tests.real_time import FOLDERS_OF_PROCESSES, refusing_real_time
@@ -26,6 +27,18 @@ settings.register_profile(
 )
 settings.register_profile("many", settings.get_profile("few"), max_examples=100)  # make soak
 settings.load_profile("few")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Keep the program's own constants out of the examples, unless a profile is named.
+
+    Hypothesis parses every imported module for them. That takes seconds in each worker, and gives
+    a test other examples in the suite than when it runs alone.
+    """
+    if not config.getoption("hypothesis_profile", None):
+        patch = pytest.MonkeyPatch()
+        patch.setattr(providers, "_get_local_constants", providers.Constants)
+        config.add_cleanup(patch.undo)
 
 
 def pytest_collection() -> None:

@@ -113,7 +113,8 @@ def test_shrinking_keeps_the_quorums_intersecting(tmp_path: Path, rule: str, see
 
 def test_the_exhaustive_search_uses_the_sizes() -> None:
     search = ("explore", "--exhaustive", "--rounds", "1", "--json")
+    search += ("--acceptors", "2")
     usual = json.loads(call(*search).stdout)
-    flexible = json.loads(call(*search, "--phase1", "3", "--phase2", "1").stdout)
+    flexible = json.loads(call(*search, "--phase1", "1", "--phase2", "2").stdout)
     assert flexible["verdict"] == "safe"
     assert flexible["states"] != usual["states"]

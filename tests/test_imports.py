@@ -53,9 +53,13 @@ FORBIDDEN_BUILTINS = {
 
 
 @cache
-def nodes(source: str) -> list[ast.AST]:
-    """Return the syntax nodes of `source`."""
-    return [*ast.walk(tree(source))]
+def statements(source: str) -> list[ast.AST]:
+    """Return the statements of `source` at any depth, which are a tenth of its syntax nodes."""
+    found: list[ast.AST] = [tree(source)]
+    for node in found:
+        for block in ("body", "orelse", "finalbody", "handlers", "cases"):
+            found += getattr(node, block, ())
+    return found
 
 
 @cache
@@ -66,7 +70,7 @@ def imports(source: str) -> set[str]:
     packages are always imported by their full name.
     """
     found: set[str] = set()
-    for node in nodes(source):
+    for node in statements(source):
         if isinstance(node, ast.Import):
             found |= {alias.name for alias in node.names}
         elif isinstance(node, ast.ImportFrom):
@@ -76,7 +80,7 @@ def imports(source: str) -> set[str]:
 
 def type_only_imports(source: str) -> set[str]:
     """Return the modules imported under `if TYPE_CHECKING`."""
-    blocks = [node for node in nodes(source) if isinstance(node, ast.If)]
+    blocks = [node for node in statements(source) if isinstance(node, ast.If)]
     found = [node for node in blocks if ast.unparse(node.test) == "TYPE_CHECKING"]
     return {module for node in found for module in imports("\n".join(map(ast.unparse, node.body)))}
 
@@ -94,11 +98,11 @@ def violations(source: str, package: str) -> list[str]:
             wrong.append(f"imports {module}, and {package} lies below it")
         elif top in UI_MODULES or (package == "roles" and top in IO_MODULES):
             wrong.append(f"imports {module}")
-    calls = [node.func for node in nodes(source) if isinstance(node, ast.Call)]
+    if package != "roles":
+        return wrong
+    calls = [node.func for node in ast.walk(tree(source)) if isinstance(node, ast.Call)]
     named = {func.id for func in calls if isinstance(func, ast.Name)}
-    return wrong + [
-        f"calls {name}" for name in sorted(named & FORBIDDEN_BUILTINS) if package == "roles"
-    ]
+    return wrong + [f"calls {name}" for name in sorted(named & FORBIDDEN_BUILTINS)]
 
 
 def files(package: str) -> list[Path]:
@@ -129,6 +133,8 @@ def test_a_package_imports_only_lower_layers_and_the_roles_are_pure(package: str
         ("simulation", "from paxos_engine.runtime.node import RunningNode"),
         ("runtime", "def f():\n    from paxos_engine.simulation.world import World"),
         ("trace", "import textual.app"),
+        ("trace", "try: pass\nexcept OSError: import rich"),
+        ("trace", "match 1:\n    case 1:\n        if 1: pass\n        else: import rich"),
         ("runtime", "from paxos_tui.cli import main"),
         ("roles", "import time"),
         ("roles", "from os import path"),
@@ -218,7 +224,7 @@ def test_lazy_exports_are_the_objects_that_type_checkers_see(name: str) -> None:
     package = importlib.import_module(name)
     declared = {
         alias.name: getattr(importlib.import_module(node.module), alias.name)
-        for node in nodes(Path(package.__file__).read_text(encoding="utf-8"))
+        for node in statements(Path(package.__file__).read_text(encoding="utf-8"))
         if isinstance(node, ast.ImportFrom)
         for alias in node.names
     }
@@ -255,7 +261,7 @@ def test_no_function_is_longer_than_seventy_lines_and_no_file_than_seven_hundred
     for path in [*ENGINE.rglob("*.py"), *TUI.rglob("*.py")]:
         text = path.read_text(encoding="utf-8")
         assert len(text.splitlines()) <= 700, path.name
-        for node in nodes(text):
+        for node in statements(text):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 length = (node.end_lineno or node.lineno) - node.lineno + 1
                 assert length <= 70, f"{path.name}: {node.name} has {length} lines: split it"

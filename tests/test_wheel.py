@@ -25,7 +25,7 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     for name in ("pyproject.toml", "README.md", "LICENSE"):
         shutil.copy(ROOT / name, source)
     for name in ("paxos_engine", "paxos_tui", "themes", "docs"):
-        shutil.copytree(ROOT / name, source / name)
+        shutil.copytree(ROOT / name, source / name, ignore=shutil.ignore_patterns("__pycache__"))
     _run(
         sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(directory), cwd=source
     )
@@ -34,7 +34,7 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     venv.create(home, with_pip=False)
     (packages,) = home.glob("lib/python*/site-packages")
     _run(sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--prefix", str(home),
-         "--ignore-installed", str(wheel))  # fmt: skip
+         "--ignore-installed", "--no-compile", str(wheel))  # fmt: skip
     # The dependencies are those of this environment; the program itself is not among them.
     (packages / "dependencies.pth").write_text("\n".join(site.getsitepackages()) + "\n")
     return home / "bin"

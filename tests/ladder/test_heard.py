@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from functools import cache
 from itertools import product
 
 from rich.cells import cell_len
@@ -24,10 +25,20 @@ from tests.ladder.runs import LOST_REPORT, storm
 from tests.work_budget import seeds
 
 
-def scenario_runs():
-    for name, scenario in BUNDLED_SCENARIOS.items():
-        for wrong in {False, bool(scenario.wrong_rule)}:
-            yield played(name, wrong).entries
+@cache
+def scenario_ladders():
+    """Return the entries, the rows and the narrow lines of each scenario under both rules."""
+    runs = [
+        played(name, wrong).entries
+        for name, scenario in BUNDLED_SCENARIOS.items()
+        for wrong in {False, bool(scenario.wrong_rule)}
+    ]
+    return [*map(ladder, runs)]
+
+
+def ladder(entries):
+    rows = [*rows_of(entries)]
+    return entries, rows, [*lines(entries[0].event, rows, 80)]
 
 
 def trace_of(lab, *moves):
@@ -40,14 +51,13 @@ def narrow(entries, **options):
     return [*lines(entries[0].event, rows_of(entries), 80, **options)]
 
 
-def assert_counts_what_arrived(entries):
+def assert_counts_what_arrived(entries, rows, narrow_lines):
     """Compare each label with the `Delivered` and `Lost` events, at the end and in between."""
     acceptors, ends = len(entries[0].event.acceptors), {}
     for entry in entries:
         if isinstance(entry.event, ev.Delivered | ev.Lost):
             ends.setdefault(entry.event.message, entry)
-    rows = [*rows_of(entries)]
-    heading, *drawn = narrow(entries)
+    heading, *drawn = narrow_lines
     hidden = set(heading.partition("not shown: ")[2].split(", "))
     for row, line in zip(rows, drawn, strict=True):
         if row.what not in ("promise", "accepted") or len(row.letters) >= MAX_MESSAGES_PER_ROW:
@@ -91,14 +101,14 @@ def assert_counts_what_arrived(entries):
 
 
 def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
-    for entries in scenario_runs():
-        assert_counts_what_arrived(entries)
+    for each in scenario_ladders():
+        assert_counts_what_arrived(*each)
 
 
 @seeds(4, 100)
 def test_replies_count_what_arrived_in_simulated_runs(seeds):
     for seed in seeds:
-        assert_counts_what_arrived(storm(seed)[:3_000])
+        assert_counts_what_arrived(*ladder(storm(seed)[:3_000]))
 
 
 @seeds(4, 100)
@@ -144,12 +154,12 @@ def test_a_report_that_arrives_late_is_shown_where_it_arrives():
 def test_only_the_textbook_case_names_no_range_of_instances():
     entries = trace_of(Lab.single(), *LOST_REPORT)
     assert "from #" not in "".join(lines(entries[0].event, rows_of(entries), 200))
-    assert not any(row.single for entries in scenario_runs() for row in rows_of(entries))
+    assert not any(row.single for _, rows, _ in scenario_ladders() for row in rows)
 
 
 def test_narrow_rows_keep_a_margin_and_broken_rules_keep_their_point():
-    for entries in scenario_runs():
-        for row, line in zip(rows_of(entries), narrow(entries)[1:], strict=True):
+    for _, rows, (_, *drawn) in scenario_ladders():
+        for row, line in zip(rows, drawn, strict=True):
             assert cell_len(line) < 80, line
             assert not re.search("refus", line)
             if row.violation is not None:

@@ -17,11 +17,10 @@ from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.json_codec import to_line
 from tests.simulation.broken_roles import Deaf, Falls
+from tests.simulation.shrunk_run import RULES, SEED, shrunk_run
 from tests.work_budget import one_in
 
 OWN_VALUE = WRONG_RULES["own-value"].rules
-NO_OP = WRONG_RULES["no-op-at-once"].rules
-"""A wrong rule whose run with seed 6 shrinks quickly."""
 
 
 def entries(path: Path) -> list[Entry]:
@@ -59,9 +58,8 @@ def test_an_unsafe_run_ends_with_what_it_breaks(tmp_path: Path) -> None:
 
 def test_a_shrunk_run_breaks_the_same_rule_and_is_deterministic(tmp_path: Path) -> None:
     first, second = tmp_path / "1.jsonl.gz", tmp_path / "2.jsonl.gz"
-    (broken,) = record_run(6, tmp_path / "whole.jsonl", NO_OP).failures
-    for path in (first, second):
-        small = shrink_seed(6, NO_OP)
+    (broken,) = record_run(SEED, tmp_path / "whole.jsonl", RULES).failures
+    for path, small in ((first, shrunk_run()), (second, shrink_seed(SEED, RULES))):
         assert small is not None
         assert record_small(small, path, "again").violation.rule == broken
     assert first.read_bytes() == second.read_bytes()

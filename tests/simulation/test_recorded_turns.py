@@ -11,13 +11,13 @@ from paxos_engine.journal import past as module
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run, record_small
-from paxos_engine.simulation.record_failures import shrink_seed
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.simulation.replaying import first_difference
+from tests.simulation.shrunk_run import RULES, shrunk_run
 from tests.work_budget import one_in
 
 WRONG = WRONG_RULES["half-is-enough"].rules
-"""A wrong rule whose first run fails and shrinks quickly."""
+"""A wrong rule whose first run fails."""
 
 
 @pytest.fixture(autouse=True)
@@ -34,10 +34,8 @@ def test_the_recording_of_a_seed_carries_its_turns(tmp_path: Path, seed: int) ->
 
 
 def test_the_recording_of_a_shrunk_run_carries_its_turns(tmp_path: Path) -> None:
-    small = shrink_seed(0, WRONG)
-    assert small is not None
-    record_small(small, tmp_path / "small.jsonl")
-    assert first_difference(tmp_path / "small.jsonl", WRONG) == ""
+    record_small(shrunk_run(), tmp_path / "small.jsonl")
+    assert first_difference(tmp_path / "small.jsonl", RULES) == ""
 
 
 @pytest.mark.parametrize("name", one_in(6, BUNDLED_SCENARIOS))

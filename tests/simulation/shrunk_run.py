@@ -1,0 +1,19 @@
+"""One failing run that shrinks quickly, made small once for all tests that only read it."""
+
+from __future__ import annotations
+
+from functools import cache
+
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.simulation.record_failures import shrink_seed
+from paxos_engine.simulation.shrink.safety import Shrunk
+
+SEED, RULES = 6, WRONG_RULES["no-op-at-once"].rules
+
+
+@cache
+def shrunk_run() -> Shrunk:
+    """Return the shrunk run of `SEED` under `RULES`."""
+    small = shrink_seed(SEED, RULES)
+    assert small is not None
+    return small
