@@ -289,7 +289,6 @@ def test_a_search_that_runs_out_of_memory_is_not_called_safe(
     assert "unfinished" in capsys.readouterr().out
 
 
-@pytest.mark.soak
 @needs_spin
 @pytest.mark.usefixtures("unoptimized")
 def test_the_table_says_what_was_expected_found_and_visited(

@@ -100,7 +100,6 @@ def test_what_modules_made_is_all_that_was_made() -> None:
     assert rows[memory_profile.ALL].figures[memory_profile.BYTES].values == (1_000,)
 
 
-@pytest.mark.soak
 def test_the_memory_of_an_instance_is_held_by_modules_of_the_program() -> None:
     made = run_isolated(memory_profile.retained_bytes, 20, 60)
     assert made["paxos_engine/roles/log.py"] > 0

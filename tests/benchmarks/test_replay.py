@@ -11,11 +11,10 @@ from benchmarks.scale import QUICK
 from benchmarks.trace import PARSE
 
 
-@pytest.mark.soak
 @pytest.mark.usefixtures("_in_this_process")
 def test_the_pass_and_every_wait_stand_beside_parsing_the_same_file() -> None:
-    a_pass, waits = measure(replace(QUICK, events=600, rounds=2), lambda step: None)
-    assert a_pass.title.startswith("a pass over 600 events")
+    a_pass, waits = measure(replace(QUICK, events=200, rounds=2), lambda step: None)
+    assert a_pass.title.startswith("a pass over 200 events")
     assert [row.name for row in a_pass.rows] == [PARSE, "read", INDEX]
     assert [row.name for row in waits.rows] == [PARSE, *OPERATIONS]
     for row in a_pass.rows:
@@ -26,4 +25,4 @@ def test_the_pass_and_every_wait_stand_beside_parsing_the_same_file() -> None:
         assert list(first.ratios) == [PARSE]
     an_event = a_pass.rows[0].figures["CPU us an event"].values
     all_of_them = waits.rows[0].figures["CPU ms"].values
-    assert [each * 600 / 1e3 for each in an_event] == pytest.approx(all_of_them)
+    assert [each * 200 / 1e3 for each in an_event] == pytest.approx(all_of_them)

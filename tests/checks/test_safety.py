@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
@@ -58,7 +57,6 @@ def test_a_checker_takes_the_quorum_from_the_header() -> None:
     assert checker.agreed == 1
 
 
-@pytest.mark.soak
 @given(st.lists(st.sampled_from(ALL_EVENTS).flatmap(entries_of), max_size=30))
 def test_a_trace_that_makes_no_sense_is_borne_and_never_raises(nonsense: list[Entry]) -> None:
     checker = SafetyChecker(QUORUMS)

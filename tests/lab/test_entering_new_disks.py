@@ -86,7 +86,7 @@ def test_a_run_and_its_recording_continue_from_every_stage(
         assert_lab_continues(past, synced, node, 2, is_joining=False)
 
 
-@pytest.mark.parametrize("node", ["A1", pytest.param("L2", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("node", ["A1", "L2"])
 def test_a_node_that_broke_on_its_log_gets_a_new_disk_in_the_lab(tmp_path: Path, node: str) -> None:
     with small(data_dir=tmp_path) as cluster:
         incr(cluster)
@@ -100,8 +100,7 @@ def test_a_node_that_broke_on_its_log_gets_a_new_disk_in_the_lab(tmp_path: Path,
     assert_lab_continues(cluster.past, seq, node, 2, is_joining=True)
 
 
-@pytest.mark.soak
-@pytest.mark.parametrize("node", ["A1", "L2"])
+@pytest.mark.parametrize("node", [pytest.param("A1", marks=pytest.mark.soak), "L2"])
 def test_runs_on_a_data_directory_with_a_replaced_disk_can_be_continued(
     tmp_path: Path, node: str
 ) -> None:

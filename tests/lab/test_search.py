@@ -8,13 +8,13 @@ from paxos_engine import ClusterConfig
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.search import SAFETY_RULES, break_it
+from paxos_engine.lab.shrink import client_violation
 from paxos_engine.roles.events import SnapshotMade
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
 from tests.runtime.driving import new_cluster
-from tests.work_budget import one_in
 
-QUICK = ("forget-votes", "highest-sequence", "admit-at-once")
+SHORTENED_QUICKLY = ("forget-votes", "highest-sequence")
 
 
 def first_finding(lab, rule):
@@ -22,25 +22,40 @@ def first_finding(lab, rule):
     return next(p for p in steps if p.stage in ("looking for two values", "done")).first
 
 
+def unshortened_finding(lab, rule):
+    return next(step.first for step in break_it(lab, rule) if step.first)
+
+
 def play(lab, finding):
     for move in finding.moves:
         lab.do(move)
-    assert finding.violation in [*lab.violations, lab.linearizability()]
+    assert finding.violation in [*lab.violations, client_violation(lab)]
 
 
 @pytest.mark.parametrize(
-    "rule", [pytest.param(r, marks=() if r in QUICK else pytest.mark.soak) for r in SAFETY_RULES]
+    ("rule", "find"),
+    [
+        *(
+            (r, first_finding if r in SHORTENED_QUICKLY else unshortened_finding)
+            for r in SAFETY_RULES
+        ),
+        *(
+            pytest.param(r, first_finding, marks=pytest.mark.soak)
+            for r in SAFETY_RULES
+            if r not in SHORTENED_QUICKLY
+        ),
+    ],
 )
-def test_each_safety_rule_is_broken_by_moves_that_the_right_rules_survive(rule):
+def test_each_safety_rule_is_broken_by_moves_that_the_right_rules_survive(rule, find):
     lab = Lab()
-    finding = first_finding(lab, rule)
+    finding = find(lab, rule)
     assert (lab.moves, lab.entries) == ((), [])
     play(lab, finding)
     lab.switch_rules("")
     assert (lab.violations, lab.linearizability()) == ([], None)
 
 
-@pytest.mark.parametrize("start", one_in(2, [Lab, Lab.single]))
+@pytest.mark.parametrize("start", [Lab, Lab.single])
 def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start, tmp_path):
     lab = start()
     steps = [*break_it(lab, "own-value")]
@@ -57,15 +72,21 @@ def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start,
         break_it(lab)
 
 
-@pytest.mark.soak
-@pytest.mark.parametrize("rule", [r for r in SAFETY_RULES if SAFETY_RULES[r].needs_new_disks])
+@pytest.mark.parametrize(
+    "rule",
+    [
+        pytest.param(name, marks=() if name == "admit-at-once" else pytest.mark.soak)
+        for name, rule in SAFETY_RULES.items()
+        if rule.needs_new_disks
+    ],
+)
 def test_a_wrong_rule_about_new_disks_leads_to_two_values(rule):
     lab = Lab()
     *_, end = break_it(lab, rule)
     play(lab, end.two_values)
 
 
-@pytest.mark.parametrize("moves", one_in(2, [["wipe A3"], ["wipe A3", "new-disk A3"]]))
+@pytest.mark.parametrize("moves", [["wipe A3"], ["wipe A3", "new-disk A3"]])
 def test_a_search_replaces_the_disk_that_is_lost_already(moves):
     lab = Lab()
     lab.do(*moves)
@@ -82,12 +103,12 @@ def test_a_search_continues_from_faults_and_from_a_first_violation():
     play(lab, end.two_values)
 
 
-@pytest.mark.parametrize("mode", ["multi", pytest.param("classic", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("mode", ["multi", "classic"])
 def test_a_search_begins_in_a_live_cluster(mode):
     with new_cluster(ClusterConfig(mode=mode, past_bytes=1 << 24)) as cluster:
         cluster.submit("set k 5").result(30)
         lab = Lab.from_cluster(cluster)
-    play(lab, first_finding(lab, "accept-below"))
+    play(lab, unshortened_finding(lab, "accept-below"))
 
 
 @pytest.mark.parametrize("tries", [8, pytest.param(200, marks=pytest.mark.soak)])

@@ -29,6 +29,7 @@ from paxos_engine.simulation.shrink.safety import Shrunk, replay_steps, shrink
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.trace.recording.json_codec import to_json
+from tests.simulation.shrunk_run import RULES, shrunk_run
 from tests.work_budget import one_in
 
 UNSAFE = [rule for rule in WRONG_RULES.values() if rule.breaks == "safety"]
@@ -158,11 +159,10 @@ def trace_of(small: Shrunk) -> list[str]:
     return [json.dumps(to_json(entry)) for entry in entries]
 
 
-@pytest.mark.soak
-@pytest.mark.parametrize("name", one_in(2, ["half-is-enough", "local-read"]))
+@pytest.mark.parametrize("name", one_in(3, ["no-op-at-once", "half-is-enough", "local-read"]))
 def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers(name: str) -> None:
     rule = WRONG_RULES[name]
-    small = shrink_seed(seed_of(rule), rule.rules)
+    small = shrunk_run() if rule.rules == RULES else shrink_seed(seed_of(rule), rule.rules)
     assert small is not None
     lines = trace_of(small)
     assert lines == trace_of(small)

@@ -105,7 +105,6 @@ def test_a_replacement_that_was_killed_outlives_a_power_cut_at_the_next_start(
         assert mark == len(RECORDS)
 
 
-@pytest.mark.soak
 def test_records_synced_after_a_complete_or_interrupted_replacement_survive(tmp_path: Path) -> None:
     for state in crash_states(tmp_path, replace, append_more):
         records, mark = recover(state)

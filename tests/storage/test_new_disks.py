@@ -85,7 +85,7 @@ def test_a_number_that_cannot_be_written_is_a_clear_error(path: Path) -> None:
         device.room = 1 << 20
 
 
-@pytest.mark.parametrize("is_damaged", [False, pytest.param(True, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("is_damaged", [False, True])
 def test_no_crash_reuses_a_number_or_leaves_an_ordinary_empty_disk(
     tmp_path: Path, path: Path, is_damaged: bool
 ) -> None:

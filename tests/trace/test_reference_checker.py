@@ -114,7 +114,7 @@ def follows(rule: type) -> dict[str, Any]:
     return {"acceptor_protocol" if is_acceptors else "leader_protocol": rule}
 
 
-@pytest.mark.parametrize(("rule", "steps", "seed"), one_in(3, RULES))
+@pytest.mark.parametrize(("rule", "steps", "seed"), RULES)
 def test_both_catch_a_wrong_rule_at_the_same_line(rule: type, steps: int, seed: int) -> None:
     assert agreed_verdict(run_randomly(TracedStage(), seed, steps))[0] == "safe"
     assert agreed_verdict(run_randomly(TracedStage(**follows(rule)), seed, steps))[0] == "violated"
