@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import compileall
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
 from benchmarks.paxos_variants import ACCEPT_CHECK, PREPARE_CHECK, USUAL_BUGS, Edits, variant
+from paxos_engine import grader
 from paxos_engine.grader.lab import as_rules
 from paxos_engine.grader.program import Program
+
+# The grader's child writes no bytecode, so it would compile its modules at every start.
+compileall.compile_dir(Path(grader.__file__).parent, quiet=1)
 
 REPEATED_PROMISE: Final = USUAL_BUGS["a repeated promise counts twice"]
 TIMEOUT_BODY: Final = "self.round += 1"
