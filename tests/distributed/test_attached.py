@@ -62,7 +62,6 @@ def test_a_stuck_or_late_console_skips_but_learns_the_faults_and_finds_a_violati
     assert check_file(tmp_path / "late.jsonl").verdict == "violated"
 
 
-@pytest.mark.soak
 def test_a_silent_machine_is_unreachable_not_crashed_and_comes_back(tmp_path: Path) -> None:
     here = LocalCluster(tmp_path / "here", **SMALLEST)
     there = LocalCluster(shutil.copytree(here.directory, tmp_path / "there"))

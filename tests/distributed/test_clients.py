@@ -163,7 +163,6 @@ def test_a_file_takes_its_descriptor_from_a_client_and_not_from_a_peer(
         assert peer.recv(1) == b"x"
 
 
-@pytest.mark.soak
 def test_subscriptions_to_a_cluster_of_processes(tmp_path: Path) -> None:
     directory = tmp_path / "cluster"
     directory.mkdir()
@@ -204,7 +203,6 @@ def check_a_slow_snapshot_causes_no_takeover(cluster: LocalCluster) -> None:
     assert cluster.wait_until_ready() == primary
 
 
-@pytest.mark.soak
 def test_a_state_beyond_the_limit_is_reported_and_commands_continue(tmp_path: Path) -> None:
     directory = tmp_path / "cluster"
     directory.mkdir()
@@ -221,7 +219,6 @@ def test_a_state_beyond_the_limit_is_reported_and_commands_continue(tmp_path: Pa
         assert report in cluster_status(cluster.spec, cluster.key, TIMEOUT).warning
 
 
-@pytest.mark.soak
 def test_a_subscription_cannot_begin_now_without_a_primary(tmp_path: Path) -> None:
     with (
         LocalCluster(tmp_path / "cluster", leaders=1, acceptors=1, clients=1) as cluster,
@@ -232,7 +229,6 @@ def test_a_subscription_cannot_begin_now_without_a_primary(tmp_path: Path) -> No
             program.subscribe(from_instance="now")
 
 
-@pytest.mark.soak
 @pytest.mark.skipif(sys.platform != "linux", reason="psutil reads limits only on Linux")
 def test_leaders_with_few_descriptors_refuse_subscribers_and_keep_compacting(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -124,10 +124,7 @@ def test_each_loss_gets_a_waiting_disk_and_nothing_is_deleted(spec: ClusterSpec,
     assert NodeStore(spec, "A1").next_incarnation() > 1
 
 
-@pytest.mark.parametrize(
-    "loss",
-    [pytest.param(each, marks=() if each == "state" else pytest.mark.soak) for each in LOSSES],
-)
+@pytest.mark.parametrize("loss", LOSSES)
 def test_no_crash_reuses_a_number_or_leaves_an_ordinary_empty_disk(
     spec: ClusterSpec, tmp_path: Path, loss: str
 ) -> None:

@@ -27,7 +27,6 @@ from tests.distributed.harness import TIMEOUT, LocalCluster
 from tests.distributed.inspection import stored
 from tests.released.write import KEYS, ROUNDS
 from tests.tui.command import call
-from tests.work_budget import one_in
 
 RELEASES = sorted(Path(__file__).parents[1].glob("released/*/data.tar.xz"))
 SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}
@@ -56,7 +55,6 @@ def refusal(new: Path, old: Path, *options: str) -> str:
     return error
 
 
-@pytest.mark.soak
 def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -86,7 +84,7 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
 
 
 @pytest.mark.parametrize("archive", RELEASES, ids=lambda path: path.parent.name)
-@pytest.mark.parametrize("ending", one_in(2, ["stopped", "killed"]))
+@pytest.mark.parametrize("ending", ["stopped", "killed"])
 def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:
     with tarfile.open(archive) as files:
         files.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
@@ -122,7 +120,7 @@ def interrupt_at(step: int, patch: pytest.MonkeyPatch) -> None:
         patch.setattr(SystemDevice, name, guard(getattr(SystemDevice, name)))
 
 
-@pytest.mark.parametrize("kind", one_in(2, ["processes", "data directory"]))
+@pytest.mark.parametrize("kind", ["processes", "data directory"])
 def test_it_can_be_repeated_after_an_interruption_at_any_step(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kind: str
 ) -> None:
@@ -235,7 +233,6 @@ def test_a_replaced_disk_does_not_count_and_the_floor_is_compacted(tmp_path: Pat
         assert not disk_record(read_wal(spec.data_dir(name), spec.id, name).records).disks
 
 
-@pytest.mark.soak
 def test_the_history_of_a_replaced_leader_is_used(tmp_path: Path) -> None:
     old = increment(tmp_path / "old", 25, snapshot_every=10)
     backup = shutil.copytree(old / "L2", tmp_path / "backup")

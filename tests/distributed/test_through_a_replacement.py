@@ -78,7 +78,6 @@ def test_a_waiting_disk_does_not_make_up_for_a_broken_one(tmp_path: Path) -> Non
     assert describe_failure(spec, {"L2": "full"}, {"L1"}).startswith("every leader is broken or")
 
 
-@soak
 def test_a_program_learns_that_the_only_sound_leader_waits(tmp_path: Path) -> None:
     with ExitStack() as stack:
         (machine,) = start_machines(tmp_path, stack, ONE_MACHINE, clients=1, options=FAST)
@@ -94,9 +93,10 @@ def test_a_program_learns_that_the_only_sound_leader_waits(tmp_path: Path) -> No
             connection.submit("incr n").result(TIMEOUT)
 
 
-@soak
-@pytest.mark.parametrize("node", ["A1", "L1"])
-@pytest.mark.parametrize("kinds", [["data"], NODE_FILES], ids=["its log", "all its files"])
+@pytest.mark.parametrize("node", ["A1", pytest.param("L1", marks=soak)])
+@pytest.mark.parametrize(
+    "kinds", [["data"], pytest.param(NODE_FILES, marks=soak)], ids=["its log", "all its files"]
+)
 def test_consoles_follow_a_replacement(tmp_path: Path, node: str, kinds: list[str]) -> None:
     """One console stays, one comes while the node waits, and one afterwards."""
     with ExitStack() as stack:
@@ -147,7 +147,6 @@ def test_consoles_follow_a_replacement(tmp_path: Path, node: str, kinds: list[st
         assert verdict == ("safe" if is_complete else "not checked")
 
 
-@soak
 def test_a_successor_tells_new_disks_from_waiting_and_replaced_ones(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
