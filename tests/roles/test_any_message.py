@@ -118,7 +118,7 @@ def test_generated_messages_round_trip_through_the_codec(message: Message) -> No
     assert CODEC.decode(CODEC.encode("L1", 1, ["A1"], [message])[0][0], "A1")[0].message == message
 
 
-@pytest.mark.parametrize("state", one_in(2, STATES))
+@pytest.mark.parametrize("state", STATES)
 @given(forgeries)
 def test_no_message_makes_a_role_raise_or_grow_without_bound(
     state: Callable[[], Stage], story: list[tuple[str, str, Message]]

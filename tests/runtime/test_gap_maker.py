@@ -12,7 +12,6 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP
 from paxos_engine.runtime.gap_maker import GapError, make_gap
 from tests.runtime.driving import new_cluster
-from tests.work_budget import one_in
 
 OPTIONS = [
     {},
@@ -33,7 +32,7 @@ OPTIONS = [
 ]
 
 
-@pytest.mark.parametrize("options", one_in(5, OPTIONS), ids=str)
+@pytest.mark.parametrize("options", OPTIONS, ids=str)
 async def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options, tmp_path):
     if "data_dir" in options:
         options = {"data_dir": tmp_path}

@@ -292,7 +292,6 @@ def test_disks_lost_between_runs_are_replaced_and_a_restart_goes_on_joining(tmp_
     assert judge_trace(record).verdict == "safe"
 
 
-@soak
 def test_a_new_disk_ends_a_write_off_from_the_start(tmp_path: Path) -> None:
     with small(data_dir=tmp_path) as cluster:
         incr(cluster)
@@ -307,7 +306,6 @@ def test_a_new_disk_ends_a_write_off_from_the_start(tmp_path: Path) -> None:
     assert_sound(cluster)
 
 
-@soak
 def test_a_replaced_disk_no_longer_counts_as_lost(tmp_path: Path) -> None:
     with small(data_dir=tmp_path) as cluster:
         for count, node in enumerate(cluster.acceptors):
@@ -374,7 +372,6 @@ def test_a_replaced_log_is_refused_even_if_the_manifest_is_a_backup(tmp_path: Pa
         assert incr(cluster) == 11
 
 
-@soak
 def test_a_disk_number_is_not_repeated_while_the_nodes_that_know_it_are_crashed(
     tmp_path: Path,
 ) -> None:

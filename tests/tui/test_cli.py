@@ -15,7 +15,6 @@ from paxos_engine import ClusterConfig, read_trace
 from paxos_tui.console.actions import ACTIONS
 from tests.runtime.driving import new_cluster
 from tests.tui.command import PROGRAM, call
-from tests.work_budget import one_in
 
 
 def test_the_seeds_demo_chooses_all_thousand_commands_with_two_acceptors_failed() -> None:
@@ -244,7 +243,7 @@ def test_ctrl_c_while_the_program_is_still_loading_is_one_line() -> None:
     assert (done.returncode, done.stderr) == (130, "paxos-tui: stopped\n")
 
 
-@pytest.mark.parametrize("number", one_in(2, [signal.SIGTERM, signal.SIGHUP, signal.SIGINT]))
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP, signal.SIGINT])
 @pytest.mark.real_time
 def test_a_signal_ends_a_run_without_a_traceback(number: signal.Signals, tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))

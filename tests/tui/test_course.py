@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +17,7 @@ from tests.tui.command import call
 from tests.tui.driving import lines_of, new_console, painted, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, attempt, lesson
-from tests.work_budget import one_in
+from tests.tui.vocabulary import Vocabulary
 
 
 @pytest.fixture(autouse=True)
@@ -30,26 +31,37 @@ def text(console: LabDriver) -> str:
     return " ".join(" ".join(lines_of(console.app.main.lesson)).replace("┃", "").split())
 
 
-async def read_introduction(console: LabDriver) -> None:
+async def read_introduction(
+    console: LabDriver, press: Callable[[str], Awaitable[None]] | None = None
+) -> None:
     """Turn the pages and answer the questions, up to the task."""
     for _ in range(20):
         if "Task:" in text(console):
             return
-        await console.keys("1" if "Answer with" in text(console) else "enter")
+        await (press or console.keys)("1" if "Answer with" in text(console) else "enter")
     pytest.fail(f"the task does not begin:\n{console.screen()}")
 
 
-@pytest.mark.parametrize("name", one_in(5, [each.scenario.id for each in COURSE.lessons]))
-async def test_a_lesson_is_solved_by_keys(name: str) -> None:
-    keys, instead = SOLUTIONS[name]
-    async with open_lab(lesson(name)) as console:
-        await read_introduction(console)
-        await console.keys(keys)
+@pytest.mark.parametrize("name", [each.scenario.id for each in COURSE.lessons])
+async def test_a_lesson_is_solved_by_keys_and_shows_nothing_too_early(name: str) -> None:
+    assert name in SOLUTIONS, "add the keys that solve this lesson to SOLUTIONS"
+    (keys, instead), timeline = SOLUTIONS[name], lesson(name)
+    vocabulary = Vocabulary(timeline.session)
+
+    async def press(keys: str) -> None:
+        for key in keys.split():
+            await console.keys(key)
+            vocabulary.check(painted(console))
+
+    async with open_lab(timeline) as console:
+        vocabulary.check(painted(console))
+        await read_introduction(console, press)
+        await press(keys)
         assert "Solved!" in text(console), console.screen()
         if instead:
-            await console.keys("enter enter")
+            await press("enter enter")
             assert instead in text(console).partition("Right rule:")[2]
-        await console.keys("enter")
+        await press("enter")
         assert ("do no harm" in text(console)) == bool(instead)
         assert COURSE.find(name).scenario.answer in text(console)
     assert CourseProgress(COURSE).status(COURSE.find(name)) == "solved"
@@ -85,7 +97,6 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
     assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
 
 
-@pytest.mark.soak
 async def test_the_next_lesson_opens_from_an_explanation() -> None:
     async with open_lab(lesson("replace")) as console:
         await read_introduction(console)

@@ -1,8 +1,7 @@
-"""No word, sign or key is on the screen before the text of the course has introduced it."""
+"""Help pages and detours show nothing too early either. `test_course.py` checks the main path."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import AsyncIterator
 from typing import Final
 
@@ -14,40 +13,7 @@ from paxos_tui.course.session import LessonSession, Stage
 from tests.tui.driving import painted
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.lessons import COURSE, SOLUTIONS, lesson
-
-WORDS: Final = (
-    *("leader", "acceptor", "majority", "quorum", "prepare", "promise", "accepted", "nack"),
-    *("phase", "chosen", "instance", r"#\d", r"\d\.L\d", "message log", "in flight", "checker"),
-    *("branch", "tak(e|ing) ?over", "explain", "wrong rule", "client", r"C\d", "command", "submit"),
-    *("primary", "backup", "heartbeat", "session", "request", "gap", "no-op", r"from #\d+ on"),
-    *("instance table", "timer", "snapshot", "partition", "invariant", "catch.up", "pre-vote"),
-    *("redirect", "decision message", "lab\\b", "rejoin", "admit", "joining"),
-)
-SIGNS: Final = "●○▷◁▶◀✗▸▼╎★◌□■△◇▫"
-KEYS: Final = {
-    r"\bl lose": r"\bl key",
-    "> row": "> delivers",
-    "bksp undo": "Backspace takes",
-    "T take": "T lets",
-    r"\btab\b": "Tab lists",
-    r"\bs submit": "press s",
-    r"\bp fail": "p makes",
-    "space run": "Space runs",
-}
-TERMS: Final = {
-    **{rf"(?i)(?<!\w){word}": rf"(?i)(?<!\w){word}" for word in WORDS},
-    **{sign: sign for sign in SIGNS},
-    **KEYS,
-    "SAFE": "SAFE",
-    r"X\?  open": r"X\? has votes",
-    r"\d/\d": "2/3 means",
-    r"\([XY]\)": r"\(X\) is",
-    r"\*": r"\* marks",
-    " ! ": "! marks",
-    r"\breply #": "or reply",
-    r"\b\d\.\d{3}\b": "time in seconds",
-}
-"""Patterns on the screen, each with the pattern of the text that introduces it."""
+from tests.tui.vocabulary import Vocabulary
 
 DETOURS: Final = {
     "two-phases": "down . . . . . down down . . . . . . . .",
@@ -58,14 +24,6 @@ DETOURS: Final = {
     "new-disk": "n n D . > > down . . n n n",
 }
 """Moves off the main path. Other lessons deliver and lose whatever is marked."""
-
-
-def text_before(current: Lesson) -> str:
-    """Return the text of the earlier lessons that no student can miss."""
-    earlier = [each.scenario for each in COURSE.lessons[: current.number - 1]]
-    steps = [step for scenario in earlier for step in scenario.steps]
-    replies = [step.prediction.replies[0] for step in steps if step.prediction]
-    return " ".join([*(step.say for step in steps), *replies, *(each.answer for each in earlier)])
 
 
 async def screens(console: LabDriver, session: LessonSession) -> AsyncIterator[str]:
@@ -111,16 +69,8 @@ async def test_nothing_is_shown_before_it_is_introduced(
     current: Lesson, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("paxos_tui.console.handlers.lab.moves.MOVE_SECONDS", float("inf"))
-    timeline, read = lesson(current.scenario.id), text_before(current)
-    session, early = timeline.session, {}
+    timeline = lesson(current.scenario.id)
+    vocabulary = Vocabulary(timeline.session)
     async with open_lab(timeline) as console:
-        async for screen in screens(console, session):
-            if session.stage in (Stage.INTRODUCTION, Stage.CONCLUSION):
-                read += " ".join(["", *(each.text for each in session.paragraphs())])
-            for shown, introduction in TERMS.items():
-                if not re.search(introduction, read) and re.search(shown, screen):
-                    early[shown] = next(it for it in screen.splitlines() if re.search(shown, it))
-            assert "Press Enter for more" not in screen, screen
-            if session.is_rule_secret:
-                assert not re.search("most.common|most often", screen), screen
-    assert not early, "\n".join(f"{term}: {line}" for term, line in early.items())
+        async for screen in screens(console, timeline.session):
+            vocabulary.check(screen)

@@ -72,7 +72,6 @@ async def test_tab_goes_through_every_list_and_escape_returns_to_the_messages() 
         assert main.ladder.has_focus
 
 
-@pytest.mark.soak
 async def test_single_messages_are_filtered_by_the_same_words() -> None:
     async with open_trace("durable") as console:
         log = console.pane("log")

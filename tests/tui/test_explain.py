@@ -64,7 +64,6 @@ async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
         assert "every number below 2.L2" in explanation
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize(
     ("trace", "places"),
     [

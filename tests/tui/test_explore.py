@@ -169,7 +169,7 @@ def test_dask_that_is_not_installed_is_said_in_one_line(monkeypatch: pytest.Monk
 # --- what it saves ---------------------------------------------------------------------------
 
 
-@pytest.mark.soak
+@pytest.mark.real_time
 def test_the_printed_command_writes_the_saved_failure_again_to_the_byte(tmp_path: Path) -> None:
     asked = ("--runs", "2", "--seed", "5", "--rule", "no-op-at-once")
     done = call("explore", *asked, "--jobs", "1", "--save", str(tmp_path), "--json")
@@ -204,36 +204,34 @@ def test_the_run_of_a_seed_is_recorded_the_same_in_another_process(tmp_path: Pat
     assert here.read_bytes() == there.read_bytes()
 
 
-@pytest.mark.soak
 def test_a_single_run_that_fails_is_saved_too(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    arguments = ("explore", "--runs", "1", "--seed", "5", "--rule", "own-value")
+    arguments = ("explore", "--runs", "1", "--seed", "6", "--rule", "no-op-at-once")
     done = call(*arguments)
     assert done.returncode == 1
-    assert "saved    failure-seed5-own-value.jsonl.gz\n" in done.stdout
-    saved = (tmp_path / "failure-seed5-own-value.jsonl.gz").read_bytes()
+    assert "saved    failure-seed6-no-op-at-once.jsonl.gz\n" in done.stdout
+    saved = (tmp_path / "failure-seed6-no-op-at-once.jsonl.gz").read_bytes()
     assert call(*arguments, "--shrunk", "--record", "again.jsonl.gz").returncode == 1
     assert (tmp_path / "again.jsonl.gz").read_bytes() == saved
 
 
-@pytest.mark.soak
 def test_the_plan_of_a_run_that_does_not_end_is_made_small_and_saved(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from tests.simulation.broken_roles import Deaf
 
     monkeypatch.setattr(CampaignRequest, "rules", Rules(client=Deaf))
-    report = explore(CampaignRequest(1, 0), 1, "", tmp_path)
+    report = explore(CampaignRequest(1, 57), 1, "", tmp_path)  # a small plan shrinks quickly
     (saved,) = report.saved
     assert saved.broken == LIVENESS
     assert saved.deliveries is None
     assert saved.size == "1 leader, 1 acceptor, 1 command, 0 acts, a perfect network"
     assert saved.command == (
-        "paxos-tui explore --runs 1 --seed 0 --shrunk --record failure-seed0.jsonl.gz"
+        "paxos-tui explore --runs 1 --seed 57 --shrunk --record failure-seed57.jsonl.gz"
     )
-    again = explore_shrunk(CampaignRequest(1, 0), tmp_path / "again.jsonl.gz", tmp_path)
+    again = explore_shrunk(CampaignRequest(1, 57), tmp_path / "again.jsonl.gz", tmp_path)
     assert [each.size for each in again.saved] == [saved.size]
     assert (tmp_path / "again.jsonl.gz").read_bytes() == Path(saved.file).read_bytes()
 
@@ -304,7 +302,7 @@ def wait_for_exit(processes: list[psutil.Process]) -> None:
     ("number", "to_all", "code"),
     [
         (signal.SIGINT, True, 130),  # a key pressed in a terminal reaches every process
-        pytest.param(signal.SIGTERM, False, 143, marks=pytest.mark.soak),
+        (signal.SIGTERM, False, 143),
     ],
 )
 @pytest.mark.real_time

@@ -109,7 +109,6 @@ def test_an_invalid_address_gives_a_one_line_error() -> None:
         pass
 
 
-@pytest.mark.soak
 def test_a_scheduler_without_workers_is_said_and_those_that_come_play_the_same(
     tmp_path: Path,
 ) -> None:

@@ -23,6 +23,7 @@ from tests.tui.command import call
 from tests.tui.driving import lines_of, new_console
 from tests.tui.lab_driving import open_lab
 from tests.tui.random_consoles import use_at_random
+from tests.work_budget import one_in
 
 HALF = USUAL_BUGS["half is a quorum"]
 
@@ -188,7 +189,6 @@ async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
     assert not any(words in text for words in ("WRONG", "right rules"))
 
 
-@pytest.mark.soak
 @pytest.mark.usefixtures("make_app")  # it ignores quitting, and keeps saved files in `tmp_path`
 @pytest.mark.parametrize(
     "edits",
@@ -200,9 +200,10 @@ async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
     ids=["unsafe", "numbers without an owner", "raises"],
 )
 @pytest.mark.real_time
-async def test_the_console_survives_random_input(tmp_path: Path, edits: Edits) -> None:
+@pytest.mark.parametrize("bursts", one_in(2, [4, 30]))
+async def test_the_console_survives_random_input(tmp_path: Path, edits: Edits, bursts: int) -> None:
     with loaded(tmp_path, edits):
         lab = Lab.single(USER_CODE)
         lab.do("claim L1", "run-on")
         lab.do("claim L2")
-        await use_at_random(new_console(timeline=LabTimeline(lab)), "code", bursts=30)
+        await use_at_random(new_console(timeline=LabTimeline(lab)), "code", bursts)

@@ -56,7 +56,6 @@ async def test_eight_keys_choose_two_values_under_own_value_and_one_under_the_ri
         assert console.acceptors()[2] == "value X X X"
 
 
-@pytest.mark.soak
 async def test_textbook_the_second_proposer_adopts_the_value() -> None:
     async with open_lab(Lab.single()) as console:
         assert "wants X" in console.choices()[0]
@@ -156,7 +155,6 @@ async def test_a_duplicate_is_listed_before_it_arrives_also_in_ascii() -> None:
         assert all(line.text.isascii() for line in console.app.main._compositor.render_strips())
 
 
-@pytest.mark.soak
 async def test_break_it_plays_what_it_finds(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(moves, "MOVE_SECONDS", 0)
     async with open_lab() as console:

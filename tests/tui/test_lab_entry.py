@@ -15,10 +15,8 @@ from tests.bundled_scenarios import played
 from tests.tui.driving import TRACES, open_console, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.virtual_time import VirtualTime
-from tests.work_budget import one_in
 
 
-@pytest.mark.soak
 async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_gap(
     tmp_path: Path, virtual_time: VirtualTime
 ) -> None:
@@ -58,7 +56,7 @@ async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_ga
         assert "branch B" in console.top()
 
 
-@pytest.mark.parametrize("is_recorded", one_in(2, [False, True]))
+@pytest.mark.parametrize("is_recorded", [False, True])
 async def test_the_lab_and_what_if_begin_at_the_cursor(is_recorded: bool, tmp_path: Path) -> None:
     path = tmp_path / "run.jsonl"
     performance = run_and_record(played("S01", False).scenario, False, path)

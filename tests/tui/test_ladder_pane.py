@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-import pytest
 from textual import events
 
 from paxos_engine.ladder.labels import row_label
@@ -71,7 +70,6 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
         await console.wait_for_status("This row has no messages to expand.")
 
 
-@pytest.mark.soak
 async def test_however_many_messages_a_row_has_it_stays_in_sight_when_it_opens() -> None:
     async with open_trace("load", size=(80, 24)) as console:
         await console.go_up_to("request 126 commands")

@@ -17,10 +17,9 @@ from paxos_tui.timeline.sources import MemorySource
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
 from tests.trace.contents import contents
-from tests.work_budget import one_in
 
 NAME = "S02"
-SPACING = 4
+SPACING = 12
 
 
 @pytest.fixture
@@ -60,7 +59,7 @@ def test_few_views_are_alive_after_many_checkpoints(monkeypatch: pytest.MonkeyPa
     assert (alive(ClusterView), alive(Ladder)) == (views, ladders)
 
 
-@pytest.mark.parametrize("wrong", one_in(2, [False, True]))
+@pytest.mark.parametrize("wrong", [False, True])
 def test_a_packed_checkpoint_continues_as_the_run_did(
     monkeypatch: pytest.MonkeyPatch, wrong: bool
 ) -> None:

@@ -12,7 +12,6 @@ from paxos_engine import Entry, Header, write_trace
 from paxos_engine.roles.events import TimerRanOut
 from paxos_tui.cli import cli
 from tests.tui.terminals import Terminal
-from tests.work_budget import one_in
 
 PROGRAM = (sys.executable, "-m", "paxos_tui")
 
@@ -26,9 +25,7 @@ def recording(tmp_path_factory: pytest.TempPathFactory) -> str:
     return str(path)
 
 
-@pytest.mark.parametrize(
-    "command", one_in(3, ["check", "explain --node A1", "replay --ladder --width 80"])
-)
+@pytest.mark.parametrize("command", ["check", "explain --node A1", "replay --ladder --width 80"])
 @pytest.mark.real_time
 def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Path) -> None:
     arguments, result = [*command.split(), recording], tmp_path / "result"

@@ -13,6 +13,7 @@ from paxos_tui.console.lab_actions import LAB_ACTIONS
 from tests.tui.driving import ConsoleDriver
 from tests.tui.random_consoles import MakeApp, use_at_random
 from tests.tui.random_user import TEXTS, RandomUser
+from tests.work_budget import one_in
 
 MODES = (
     "live",
@@ -49,9 +50,11 @@ async def test_the_console_survives_shrinking_to_one_cell(make_app: MakeApp, mod
         await ConsoleDriver(app, pilot).wait_for_text("page 1 of" if mode == "lesson" else "SAFE")
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize("mode", ["live", "lab"])
-async def test_no_answer_to_any_prompt_ends_the_console(make_app: MakeApp, mode: str) -> None:
+@pytest.mark.parametrize("every", one_in(2, [6, 1]), ids=["some answers", "all answers"])
+async def test_no_answer_to_any_prompt_ends_the_console(
+    make_app: MakeApp, mode: str, every: int
+) -> None:
     app, prompts = make_app(mode, 0), []
 
     def ask(_: str, answer: Callable[[str], None], validate: Any = None, **__: object) -> None:
@@ -73,7 +76,7 @@ async def test_no_answer_to_any_prompt_ends_the_console(make_app: MakeApp, mode:
             app.action_do(action.name, *action.args)
             await return_home()
         assert len(prompts) >= 5
-        for (answer, validate), text in product(prompts, TEXTS):
+        for (answer, validate), text in [*product(prompts, TEXTS)][::every]:
             if not (validate and validate(text)):
                 answer(text)
                 await return_home()

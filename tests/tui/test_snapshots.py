@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import product
+from itertools import cycle
 from typing import Any
 
 import pytest
@@ -13,7 +13,6 @@ from paxos_tui.picture.parts import ASCII
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, new_console, timeline_of
-from tests.work_budget import one_in
 
 SIZES = {"small": (80, 24), "usual": (120, 36), "wide": (200, 50)}
 
@@ -63,7 +62,14 @@ def _row(app: PaxosApp) -> str:
     return "".join(part.text for line in found for part in line.parts)
 
 
-@pytest.mark.parametrize(("situation", "size"), one_in(4, product(SITUATIONS, SIZES)))
+@pytest.mark.parametrize(
+    ("situation", "size"),
+    [
+        pytest.param(situation, size, marks=() if size == quick else pytest.mark.soak)
+        for situation, quick in zip(SITUATIONS, cycle(SIZES))
+        for size in SIZES
+    ],
+)
 def test_a_situation(snap_compare: Any, situation: str, size: str) -> None:
     app = console(SITUATIONS[situation])
     assert snap_compare(app, terminal_size=SIZES[size], run_before=to_the_end)
@@ -73,7 +79,7 @@ def test_looking_back(snap_compare: Any) -> None:
     assert snap_compare(console("S04"), terminal_size=(120, 36), run_before=look_back)
 
 
-@pytest.mark.parametrize("theme", one_in(3, ["paxos-light", "paxos-contrast", "paxos-safe"]))
+@pytest.mark.parametrize("theme", ["paxos-light", "paxos-contrast", "paxos-safe"])
 def test_every_other_theme_once(snap_compare: Any, theme: str) -> None:
     app = console("no_quorum", theme=theme)
     assert snap_compare(app, terminal_size=(120, 36), run_before=to_the_end)

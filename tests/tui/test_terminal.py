@@ -37,7 +37,7 @@ SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 
 @pytest.mark.parametrize(
     ("number", "moment"),
-    one_in(8, product(SIGNALS, MOMENTS)),  # the first while it opens, the last under load
+    one_in(4, product(SIGNALS, MOMENTS)),  # each signal and each moment once
 )
 def test_a_signal_ends_the_console_in_order_and_gives_the_terminal_back(
     number: signal.Signals, moment: str
@@ -86,9 +86,7 @@ finally:
 """A script that runs the program and reports the resources left after a clean exit."""
 
 
-@pytest.mark.parametrize(
-    "controls", one_in(2, [False, True]), ids=["without a signal", "by SIGHUP"]
-)
+@pytest.mark.parametrize("controls", [False, True], ids=["without a signal", "by SIGHUP"])
 def test_a_terminal_that_dies_under_load_leaves_no_thread_and_no_socket(
     tmp_path: Path, controls: bool
 ) -> None:
@@ -150,7 +148,7 @@ def test_ctrl_z_gives_the_shell_back_and_fg_returns_to_the_console() -> None:
 
 @pytest.mark.parametrize(
     "how",
-    ["ctrl-z", *(pytest.param(how, marks=pytest.mark.soak) for how in ("bg", "SIGSTOP", "&"))],
+    one_in(3, ["ctrl-z", "bg", "SIGSTOP", "&"]),
 )
 def test_kill_ends_a_suspended_console_in_order(how: str, tmp_path: Path) -> None:
     left = tmp_path / "left"
@@ -229,7 +227,6 @@ main()
 """
 
 
-@pytest.mark.soak
 def test_a_console_whose_terminal_reads_nothing_ends_by_its_last_resort() -> None:
     with Terminal([sys.executable, "-c", SHORT_TIMEOUT_SCRIPT]) as terminal:
         terminal.expect(" is primary.")

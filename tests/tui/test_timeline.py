@@ -20,6 +20,7 @@ from paxos_tui.timeline.timeline import LiveTimeline
 from tests.runtime.driving import new_cluster, submit_all
 from tests.trace.contents import contents
 from tests.tui.driving import ConsoleDriver, open_console, open_run
+from tests.virtual_time import VirtualTime
 
 CLUSTER_ACTIONS = ("submit.", "nodes.", "network.")
 """Prefixes of the actions that need a live cluster."""
@@ -30,7 +31,6 @@ CACHE_SIZE = 256
 EVERYTHING = 1 << 30
 
 
-@pytest.mark.soak
 async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> None:
     async with open_run("gap") as console:
         rows = [*console.app.timeline.cursor.rows().rungs]
@@ -88,7 +88,6 @@ def under_cursor(console: ConsoleDriver) -> str:
     return row
 
 
-@pytest.mark.soak
 async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text() -> None:
     async with open_run("fresh") as console:
         last = console.app.timeline.cursor.count
@@ -114,7 +113,6 @@ async def test_a_far_moment_is_reached_though_textual_loses_timers_on_a_busy_mac
         assert console.app.timeline.cursor.is_at_end
 
 
-@pytest.mark.soak
 async def test_a_scenario_is_picked_from_the_list_and_escape_returns_to_what_there_was() -> None:
     second = next(each for each in shipped_scenarios() if each.id == "S04")
     async with open_run("gap") as console:
@@ -188,15 +186,16 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
 # --- the past of a cluster -------------------------------------------------------------------
 
 
-def run_until_the_past_is_full() -> tuple[LiveTimeline, list[Entry], int]:
+def run_until_the_past_is_full(time: VirtualTime) -> tuple[LiveTimeline, list[Entry], int]:
     """Return a live timeline, all its entries, and the oldest event still in its journal."""
-    cluster = new_cluster(ClusterConfig(past_bytes=100_000))
+    cluster = new_cluster(ClusterConfig(past_bytes=20_000))
     timeline, reader = LiveTimeline(cluster), cluster.trace.reader()
     assert cluster.past is not None
     cluster.start()
     try:
         while not 0 < cluster.past.oldest < timeline.cursor.position - 4 * CACHE_SIZE:
-            submit_all(cluster, ["value"] * 20)
+            submit_all(cluster, ["value"] * 10)
+            time.sleep(0.1)  # the journal's writer catches up
             timeline.cursor.index.advance(EVERYTHING)
     finally:
         cluster.stop()
@@ -204,17 +203,15 @@ def run_until_the_past_is_full() -> tuple[LiveTimeline, list[Entry], int]:
     return timeline, reader.drain(), cluster.past.oldest
 
 
-@pytest.mark.soak
 def test_looking_back_shows_what_was_there_then_as_far_as_the_past_reaches(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
 ) -> None:
     monkeypatch.setattr(sources, "RECENT", CACHE_SIZE)
     monkeypatch.setattr(past, "CACHED_ENTRIES", CACHE_SIZE)
-    monkeypatch.setattr(journal_writer, "POLL_SECONDS", 0.005)
     for part in (past, journal_writer, index):
         monkeypatch.setattr(part, "CHECKPOINT_SPACING", CACHE_SIZE)
         monkeypatch.setattr(part, "CHECKPOINT_TIME_RATIO", 0)
-    timeline, entries, oldest = run_until_the_past_is_full()
+    timeline, entries, oldest = run_until_the_past_is_full(virtual_time)
     last = entries[-1].seq
     kept = [line - 1 for line, _ in timeline.cursor.index.checkpoints if line > oldest]
     first = kept[0]
