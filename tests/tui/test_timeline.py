@@ -249,3 +249,13 @@ async def test_an_empty_console_says_what_to_press_until_a_value_is_submitted() 
             await console.wait_for_text(offer)
         await console.submit("set x 1")
         await console.until(lambda: "Press U" not in console.screen())
+
+
+async def test_a_selected_node_that_the_next_run_lacks_gives_way_to_its_first_leader() -> None:
+    async with open_run("fresh") as console:
+        console.app.main.select_node("A5")
+        await console.press("o", "enter")
+        assert "A5" not in console.view.nodes
+        console.app.action_do("why.node")
+        await console.until(lambda: console.app.main.why.text)
+        assert console.app.main.selected_node == "L1"

@@ -255,6 +255,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """
         self._timeline, self._notes = timeline, notes
         view = timeline.view
+        if self.selected_node not in view.nodes and view.leaders:  # it belongs to another run
+            self.selected_node = view.leaders[0].name
+            self._node.focus_on(self.selected_node)
         lesson, columns = as_lesson(timeline), self._lay_out_columns(timeline)
         if lesson is not None and not lesson.shows_times:
             columns = replace(columns, has_times=False)
