@@ -14,7 +14,7 @@ import pytest
 
 from tests.mutants.campaign import Campaign
 from tests.mutants.history import History
-from tests.mutants.source import mutants_of
+from tests.mutants.source import Mutant, mutants_of
 
 SCOPE: Final = (
     *("roles/*", "node/cycle", "checks/*"),
@@ -58,14 +58,7 @@ def main(
     A PATH is a file or folder, and FUNCTION is a part of a name. Exits with 1 if a mutant survives.
     """
     scope = sorted(path for each in SCOPE for path in Path("paxos_engine").glob(f"{each}.py"))
-    mutants = []
-    for target in targets or ["paxos_engine"]:
-        where, _, name = target.partition(":")
-        paths = [path for path in scope if path.resolve().is_relative_to(Path(where).resolve())]
-        found = [each for path in paths for each in mutants_of(path) if name in each.function.name]
-        if not found:
-            raise click.UsageError(f"no mutants in {target}; the files are {', '.join(SCOPE)}")
-        mutants += found
+    mutants = _select(targets or ("paxos_engine",), scope)
     total = len(mutants)
     if sample and sample < total:
         mutants = [mutants[i] for i in sorted(random.Random(seed).sample(range(total), sample))]
@@ -81,6 +74,23 @@ def main(
         print(f"{campaign.survived[path]:5} of {tried:5} survived in {path}")
     print(f"{campaign.survived.total():5} of {campaign.tried.total():5} survived")
     sys.exit(code or bool(campaign.survived))
+
+
+def _select(targets: tuple[str, ...], scope: list[Path]) -> list[Mutant]:
+    selected: dict[tuple[Path, int], Mutant] = {}
+    for target in targets:
+        where, _, name = target.partition(":")
+        paths = [path for path in scope if path.resolve().is_relative_to(Path(where).resolve())]
+        found = {
+            (path, index): mutant
+            for path in paths
+            for index, mutant in enumerate(mutants_of(path))
+            if name in mutant.function.name
+        }
+        if not found:
+            raise click.UsageError(f"no mutants in {target}; the files are {', '.join(SCOPE)}")
+        selected |= found
+    return [*selected.values()]
 
 
 def _run(campaign: Campaign) -> int:

@@ -89,7 +89,8 @@ class History:
             # The tests of one file are alike, so each further one is less likely to kill.
             file = test.partition("::")[0]
             from_file[file] += 1
-            kills = 100 * nearby[test] + 10 * in_file[test]
+            is_about_it = file.startswith(f"tests/{function.path.parent.name}/")
+            kills = 100 * nearby[test] + 10 * in_file[test] + 2 * is_about_it
             cost[test] = seconds / kills if kills else seconds * from_file[file] ** 0.5
         return sorted(cost, key=cost.__getitem__)
 
