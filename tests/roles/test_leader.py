@@ -1,0 +1,101 @@
+"""What a leader keeps, gives up and proposes when it claims, leads and steps down."""
+
+from __future__ import annotations
+
+from paxos_engine.roles.effects import ChosenRecord
+from paxos_engine.roles.election import LeaderState
+from paxos_engine.roles.events import BecamePrimary
+from paxos_engine.roles.messages import (
+    Accept,
+    AcceptedReport,
+    CatchUpReply,
+    CatchUpRequest,
+    Heartbeat,
+    Nack,
+    Prepare,
+    Promise,
+    Rejoin,
+)
+from paxos_engine.roles.phase_one import MAX_UNANSWERED_ATTEMPTS
+from paxos_engine.roles.values import NOOP, ProposalNumber
+from tests.roles.by_hand import (
+    NEW_A1,
+    ONE,
+    TWO,
+    claiming,
+    complete,
+    give,
+    primary,
+    promise,
+    restored,
+    sent,
+)
+
+EARLIER, LATER = ProposalNumber(0, 2), ProposalNumber(7, 2)
+
+
+def test_a_round_is_not_used_again_after_any_number_of_checkpoints() -> None:
+    leader = restored("L1", restored("L1", claiming().checkpoint()).checkpoint())
+    leader.election.suspect_at = 0.0
+    assert sent(leader.tick(0.0), Prepare)["A1"].number == TWO
+
+
+def test_a_restart_applies_everything_that_is_chosen() -> None:
+    leader = restored("L1", [ChosenRecord(instance, ONE, NOOP) for instance in (1, 2, 3)])
+    assert leader.log.applied_up_to == 3
+
+
+def test_nothing_is_proposed_until_what_the_acceptors_have_dropped_is_fetched() -> None:
+    leader, vote = claiming(), AcceptedReport(3, EARLIER, NOOP)
+    give(leader, "A1", Promise(ONE, 1, None, 1, None, True, 2, (vote,)))
+    assert give(leader, "A2", promise(ONE)).messages == []
+    assert sent(leader.tick(1.0), CatchUpRequest) == {"L2": CatchUpRequest(1, 2)}
+    effects = give(leader, "L2", CatchUpReply(1, ((EARLIER, NOOP),) * 2, 2))
+    assert sent(effects, Accept)["A1"] == Accept(ONE, 3, NOOP, 2)
+
+
+def test_promises_that_arrive_after_a_leader_has_stepped_down_count_for_nothing() -> None:
+    leader = claiming()
+    give(leader, "A1", Nack(ONE, 1, LATER))
+    complete(leader, ())
+    assert leader.state is LeaderState.FOLLOWING
+
+
+def test_a_claim_yields_to_a_lower_number_only_if_no_acceptor_answers() -> None:
+    leader = claiming()
+    give(leader, "L2", Heartbeat(EARLIER, 0))
+    assert leader.state is LeaderState.PREPARING
+    for second in range(1, MAX_UNANSWERED_ATTEMPTS):
+        leader.tick(float(second))
+    give(leader, "L2", Heartbeat(EARLIER, 0))
+    assert leader.state is LeaderState.FOLLOWING
+
+
+def test_a_follower_ignores_the_heartbeats_of_an_earlier_primary() -> None:
+    leader = restored("L1", [])
+    for number in (LATER, EARLIER):
+        give(leader, "L2", Heartbeat(number, 0))
+    assert leader.election.primary_number == LATER
+
+
+def test_a_heartbeat_shows_a_follower_that_it_is_behind() -> None:
+    leader = restored("L1", [])
+    give(leader, "L2", Heartbeat(LATER, 5))
+    assert sent(leader.tick(leader.learner.ask_at), CatchUpRequest) == {"L2": CatchUpRequest(1, 5)}
+
+
+def test_a_primary_stays_primary_through_another_phase_one() -> None:
+    leader = primary()
+    give(leader, "A1", Rejoin(2))
+    assert (leader.state, leader.election.primary) == (LeaderState.PRIMARY, "L1")
+    assert BecamePrimary not in map(type, complete(leader, NEW_A1).events)
+
+
+def test_another_phase_one_proposes_the_open_instances_again_under_its_number() -> None:
+    leader = claiming()
+    give(leader, "A1", promise(ONE))
+    complete(leader, (), voted=1)
+    give(leader, "A3", promise(ONE))
+    give(leader, "A1", Rejoin(2))
+    assert not sent(leader.tick(0.4), Accept), "the old number is given up"
+    assert sent(complete(leader, NEW_A1, voted=1), Accept)["A2"] == Accept(TWO, 1, NOOP, 0)
