@@ -97,6 +97,7 @@ def test_a_restart_loads_the_current_machine_and_all_end_with_a_killed_superviso
         for process in processes:
             with contextlib.suppress(psutil.NoSuchProcess):
                 process.kill()
+    assert "Traceback" not in cluster.log_file.read_text()
 
 
 def test_nodes_restart_without_their_fork_server_and_stop_cleanly_beside_a_new_one(start):

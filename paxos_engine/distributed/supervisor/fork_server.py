@@ -16,6 +16,7 @@ import signal
 import socket
 import struct
 import sys
+from collections.abc import Iterator
 from enum import IntEnum
 from multiprocessing.connection import wait
 from pathlib import Path
@@ -78,11 +79,7 @@ def _preload() -> None:
 def _fork_on_request(supervisor: socket.socket) -> tuple[str, int]:
     """Fork nodes and report their exits; return only in a node, with its name and channel."""
     nodes: set[int] = set()
-    woken, wake = socket.socketpair()
-    with woken, wake, contextlib.suppress(ConnectionError):
-        wake.setblocking(False)
-        signal.set_wakeup_fd(wake.fileno(), warn_on_full_buffer=False)
-        signal.signal(signal.SIGCHLD, lambda number, frame: None)
+    with _child_exits() as woken, contextlib.suppress(ConnectionError):
         while True:
             if woken in wait([woken, supervisor]):
                 woken.recv(4096)
@@ -97,8 +94,6 @@ def _fork_on_request(supervisor: socket.socket) -> tuple[str, int]:
                 notice = NOTICE.pack(Notice.FAILED, 0, error.errno)
             else:
                 if pid == 0:
-                    signal.set_wakeup_fd(-1)
-                    signal.signal(signal.SIGCHLD, signal.SIG_DFL)
                     return name.decode(), channels[0]
                 nodes.add(pid)
                 notice = NOTICE.pack(Notice.STARTED, pid, 0)
@@ -106,6 +101,21 @@ def _fork_on_request(supervisor: socket.socket) -> tuple[str, int]:
             supervisor.sendall(notice)
     _kill_all(nodes)
     raise AssertionError("the server has killed itself")
+
+
+@contextlib.contextmanager
+def _child_exits() -> Iterator[socket.socket]:
+    """Yield a socket that becomes readable when a child ends."""
+    woken, wake = socket.socketpair()
+    with woken, wake:
+        wake.setblocking(False)
+        signal.set_wakeup_fd(wake.fileno(), warn_on_full_buffer=False)
+        signal.signal(signal.SIGCHLD, lambda number, frame: None)
+        try:
+            yield woken
+        finally:
+            signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            signal.set_wakeup_fd(-1)
 
 
 def _report_exits(supervisor: socket.socket, nodes: set[int]) -> None:
