@@ -13,6 +13,7 @@ from hypothesis import HealthCheck, given, settings, strategies
 from hypothesis.internal.conjecture import providers
 
 from paxos_engine import relax_collector
+from paxos_engine.distributed.init import create
 from tests.real_time import FOLDERS_OF_PROCESSES, refusing_real_time
 from tests.virtual_time import VirtualTime, current_runner, on_virtual_time
 from tests.work_budget import bounded_work
@@ -27,6 +28,8 @@ settings.register_profile(
 )
 settings.register_profile("many", settings.get_profile("few"), max_examples=100)  # make soak
 settings.load_profile("few")
+
+MAX_CLUSTER_PORTS = 48
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -68,6 +71,16 @@ def _private_environment(tmp_path_factory: pytest.TempPathFactory) -> None:
         os.environ[f"XDG_{kind}_HOME"] = str(home / kind.lower())
     for name in ("COLUMNS", "LINES"):
         os.unsetenv(name)  # pytest imports readline, which sets them behind `os.environ`
+
+
+@pytest.fixture(autouse=True, scope="session")
+def _own_ports() -> None:
+    """Give each worker its own ports: those of a node that is down look free to the others."""
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+    share = len(create.FREE_PORT_RANGE) // workers
+    first = worker % workers * share  # a worker that replaces a crashed one has a higher number
+    create.FREE_PORT_RANGE = create.FREE_PORT_RANGE[first : first + share - MAX_CLUSTER_PORTS]
 
 
 @pytest.fixture(autouse=True, scope="session")

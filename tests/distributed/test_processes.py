@@ -206,8 +206,9 @@ def check_every_socket_needs_the_key_and_bounds_messages(cluster: LocalCluster) 
             socket.send_multipart([b"", b"\xc1 not a message"])
             socket.send(bytes(MAX_MESSAGE_BYTES + 1))
             assert recv_monitor_message(monitor)["event"] == zmq.EVENT_DISCONNECTED
-    for node in map(cluster.status, spec.nodes):
-        assert (node.status, node.incarnation) == ("up", 1)
+    for name in spec.nodes:
+        wait_for(lambda name=name: cluster.status(name).status == "up")
+        assert cluster.status(name).incarnation == 1
 
 
 def check_mistakes_beside_a_running_cluster(cluster: LocalCluster) -> None:
@@ -262,16 +263,18 @@ def check_programs_and_subscribers_survive_the_primary(cluster: LocalCluster) ->
     wait_for(lambda: warning in cluster.log_file.read_text())
     assert cluster.status(primary).reason == "killed by SIGKILL"
     cluster.control(primary, "recover")
-    wait_for(lambda: cluster.status(primary).applied >= instances[-1])
+    wait_for(lambda: (cluster.status(primary).applied or 0) >= instances[-1])
 
 
 def check_a_lost_client_node_gives_outcome_unknown(cluster: LocalCluster) -> None:
     with EagerConnection(cluster.spec, cluster.key) as program:
-        node = program.submit("set m 0").result(TIMEOUT).client[:2]
+        program.submit("set m 0").result(TIMEOUT)
         cluster.control("A1", "pause")
         cluster.control("A2", "fail")
         future = program.submit("incr m")
-        wait_for(future.running)
+        # It may go to the other client node, if that is the later to miss the primary.
+        links = program._submitter._links
+        (node,) = wait_for(lambda: [link.rpc.node for link in links if link.pending])
         assert run("status", cluster.directory, "--timeout", 0.1).exit_code == 1
         os.kill(cluster.status(node).pid, signal.SIGKILL)
         assert type(future.exception(TIMEOUT)) is OutcomeUnknown
