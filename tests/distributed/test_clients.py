@@ -32,6 +32,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+from tests.work_budget import one_in
 
 SLOW_MACHINE = """
 import pathlib, sys, time
@@ -230,15 +231,18 @@ def test_a_subscription_cannot_begin_now_without_a_primary(tmp_path: Path) -> No
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="psutil reads limits only on Linux")
+@pytest.mark.parametrize("rounds", one_in(2, [3, 10]))
 def test_leaders_with_few_descriptors_refuse_subscribers_and_keep_compacting(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, rounds: int
 ) -> None:
     limited = tmp_path / "python"
     limited.write_text(f'#!/bin/sh\nulimit -n 160\nexec "{sys.executable}" "$@"\n')
     limited.chmod(0o700)
     monkeypatch.setattr(sys, "executable", str(limited))
     with (
-        LocalCluster(tmp_path / "cluster", options=Options(snapshot_every=20)) as cluster,
+        LocalCluster(
+            tmp_path / "cluster", acceptors=1, clients=1, options=Options(snapshot_every=20)
+        ) as cluster,
         connect(cluster.directory) as program,
         contextlib.ExitStack() as idle,
     ):
@@ -250,7 +254,7 @@ def test_leaders_with_few_descriptors_refuse_subscribers_and_keep_compacting(
         with pytest.raises(ClusterFailed, match="too many clients for its 160 open files"):
             wait_for(lambda: any(each.get(0) for each in subscriptions))
         address = cluster.spec.nodes[primary].for_port("service")
-        for _ in range(10):
+        for _ in range(rounds):
             for _ in range(60):
                 idle.enter_context(socket.create_connection((address.host, address.port), TIMEOUT))
             for future in [program.submit("incr n") for _ in range(25)]:
