@@ -281,7 +281,7 @@ class AgreementChecker(InvariantCheck):
         for instance in [i for i in self._decided if i <= settled_up_to]:
             del self._decided[instance]
             self._settled += 1
-        self._settled_up_to = max(self._settled_up_to, settled_up_to)
+        self._settled_up_to = settled_up_to
 
     def _remember(self, instance: int, value: Value, evidence: tuple[int, ...]) -> None:
         self._recent[instance] = (value, evidence)
