@@ -24,9 +24,9 @@ from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_engine.trace.view.cluster import ClusterView
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.why.simulated import SimulatedCluster
+from tests.work_budget import seeds
 
 HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
-SEEDS = [*range(12), *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(12, 300))]
 
 Streams = dict[str, list[TimedEvent]]
 
@@ -91,36 +91,40 @@ def check(entries: Sequence[ev.Entry]) -> SafetyChecker:
     return checker
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_any_order_and_any_clocks_give_a_complete_safe_trace(seed: int) -> None:
-    run, rng = stormy_run(seed // 3), random.Random(seed)
-    entries = merged(run[0], split(run, rng), rng)
-    checker, history = check(entries), ClientHistory()
-    for entry in entries:
-        history.observe(entry)
-    assert (checker.violation, checker.unchecked, history.check()) == (None, "", None)
-    lacking = Counter(e.event.name for e in run)
-    lacking.subtract(e.event.name for e in entries)
-    assert {name for name, count in lacking.items() if count} == {"faults_changed"}
+@seeds(12, many=300)
+def test_any_order_and_any_clocks_give_a_complete_safe_trace(seeds: range) -> None:
+    for seed in seeds:
+        print("seed", seed)  # shown if it fails
+        run, rng = stormy_run(seed // 3), random.Random(seed)
+        entries = merged(run[0], split(run, rng), rng)
+        checker, history = check(entries), ClientHistory()
+        for entry in entries:
+            history.observe(entry)
+        assert (checker.violation, checker.unchecked, history.check()) == (None, "", None)
+        lacking = Counter(e.event.name for e in run)
+        lacking.subtract(e.event.name for e in entries)
+        assert {name for name, count in lacking.items() if count} == {"faults_changed"}
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_holes_and_late_starts_are_not_checked_but_never_unsafe(seed: int) -> None:
-    run, rng = stormy_run(seed // 3), random.Random(seed)
-    streams = split(run, rng)
-    for name in rng.choices(sorted(streams), k=rng.choice([1, 4, 30])):
-        events, length = streams[name], rng.choice([1, 5, 50, 5000])
-        first = rng.choice([0, *rng.choices(range(len(events)), k=2)])
-        events[first : first + length] = [(events[first][0], "trace", ev.Skipped(length))]
-    entries = merged(run[0], streams, rng)
-    checker, view, ladder = check(entries), ClusterView(), Ladder()
-    for entry in entries:
-        view.apply(entry)
-        ladder.apply(entry)
-    assert checker.violation is None
-    assert checker.unchecked
-    assert view.skipped
-    assert not [row for row in ladder.rungs if row.wrong or row.second]
+@seeds(12, many=300)
+def test_holes_and_late_starts_are_not_checked_but_never_unsafe(seeds: range) -> None:
+    for seed in seeds:
+        print("seed", seed)  # shown if it fails
+        run, rng = stormy_run(seed // 3), random.Random(seed)
+        streams = split(run, rng)
+        for name in rng.choices(sorted(streams), k=rng.choice([1, 4, 30])):
+            events, length = streams[name], rng.choice([1, 5, 50, 5000])
+            first = rng.choice([0, *rng.choices(range(len(events)), k=2)])
+            events[first : first + length] = [(events[first][0], "trace", ev.Skipped(length))]
+        entries = merged(run[0], streams, rng)
+        checker, view, ladder = check(entries), ClusterView(), Ladder()
+        for entry in entries:
+            view.apply(entry)
+            ladder.apply(entry)
+        assert checker.violation is None
+        assert checker.unchecked
+        assert view.skipped
+        assert not [row for row in ladder.rungs if row.wrong or row.second]
 
 
 @pytest.mark.parametrize("is_late", [False, True])
