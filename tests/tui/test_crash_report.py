@@ -117,12 +117,3 @@ def test_an_unwritable_state_directory_falls_back_to_the_temporary_one_and_then_
     text = report_crash(ValueError("\x1b[2J"), labs)
     assert re.search("ValueError.*run-on.*No error log", text, re.DOTALL)
     assert "\x1b" not in text
-
-
-@pytest.mark.real_time
-def test_the_console_does_not_switch_on_kittys_keyboard_protocol() -> None:
-    with Terminal([sys.executable, "-m", "paxos_tui", "lab"]) as terminal:
-        terminal.expect("move 0")
-        terminal.type("\x03")
-        assert terminal.read_until_exit() == 0
-        assert not re.search(rb"\x1b\[[<>=][\d;]*u", terminal.raw)

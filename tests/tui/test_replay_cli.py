@@ -84,10 +84,10 @@ def test_a_recording_opens_on_a_terminal_at_its_violation_and_q_leaves(tmp_path:
 
 
 @pytest.mark.real_time
-def test_a_scenario_opens_on_a_terminal_and_is_told() -> None:
+def test_a_scenario_opens_on_a_terminal_and_ctrl_c_leaves() -> None:
     with Terminal([*PROGRAM, "play", "s07", "--wrong", "--theme", "paxos-light"]) as terminal:
         terminal.expect("no-op-at-once")
-        terminal.type("q")
+        terminal.type("\x03")
         assert terminal.read_until_exit() == 0
 
 

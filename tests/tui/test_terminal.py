@@ -53,6 +53,7 @@ def test_a_signal_ends_the_console_in_order_and_gives_the_terminal_back(
         terminal.child.send_signal(number)
         assert terminal.read_until_exit() == 128 + number
         assert b"\x1b[?1049l\x1b[?25h" in terminal.raw
+        assert not re.search(rb"\x1b\[[<>=][\d;]*u", terminal.raw), "kitty's keyboard protocol"
         assert "Traceback" not in terminal.text
         assert terminal.is_restored
 
