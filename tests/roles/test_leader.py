@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from paxos_engine.roles.effects import ChosenRecord
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import BecamePrimary
@@ -10,7 +12,9 @@ from paxos_engine.roles.messages import (
     AcceptedReport,
     CatchUpReply,
     CatchUpRequest,
+    Envelope,
     Heartbeat,
+    HeartbeatReply,
     Nack,
     Prepare,
     Promise,
@@ -21,6 +25,7 @@ from paxos_engine.roles.values import NOOP, ProposalNumber
 from tests.roles.by_hand import (
     NEW_A1,
     ONE,
+    THREE,
     TWO,
     claiming,
     complete,
@@ -99,3 +104,25 @@ def test_another_phase_one_proposes_the_open_instances_again_under_its_number() 
     give(leader, "A1", Rejoin(2))
     assert not sent(leader.tick(0.4), Accept), "the old number is given up"
     assert sent(complete(leader, NEW_A1, voted=1), Accept)["A2"] == Accept(TWO, 1, NOOP, 0)
+
+
+@pytest.mark.parametrize("number", [EARLIER, TWO], ids=str)
+def test_a_refusal_of_another_number_does_not_end_a_claim(number: ProposalNumber) -> None:
+    leader = claiming()
+    give(leader, "A1", Nack(number, 1, LATER))
+    assert leader.state is LeaderState.PREPARING
+
+
+def test_a_leader_that_meets_a_forgotten_number_of_its_own_prepares_above_it() -> None:
+    effects = give(claiming(), "A1", Nack(ONE, 1, TWO))
+    assert sent(effects, Prepare)["A1"].number == THREE
+
+
+@pytest.mark.parametrize(("answered", "hearers"), [(ONE, 4), (EARLIER, 3), (TWO, 3)], ids=str)
+def test_the_other_leaders_hear_a_primary_only_while_acceptors_answer_its_number(
+    answered: ProposalNumber, hearers: int
+) -> None:
+    leader = primary()
+    for acceptor in ("A1", "A2"):
+        leader.receive(Envelope("x", acceptor, "L1", HeartbeatReply(answered, answered)), 10.0)
+    assert len(sent(leader.tick(10.0), Heartbeat)) == hearers

@@ -1,0 +1,91 @@
+"""A leader's log stays the same through checkpoints, compaction and catching up."""
+
+from __future__ import annotations
+
+from itertools import product
+
+import pytest
+
+from paxos_engine.roles.coalesce import acknowledgements
+from paxos_engine.roles.effects import ChosenRecord
+from paxos_engine.roles.messages import (
+    Accept,
+    Accepted,
+    CatchUpReply,
+    CatchUpRequest,
+    Heartbeat,
+    SnapshotRequest,
+)
+from paxos_engine.roles.values import Command, ProposalNumber
+from tests.roles.by_hand import ONE, TWO, give, restored, sent
+
+RIVAL = ProposalNumber(1, 2)
+
+
+def value(instance: int) -> Command:
+    return Command("C1", instance, f"value {instance}")
+
+
+def compacted_leader():
+    """Return L1 with 1 to 6 and 8 chosen, a snapshot of 3, and 1 and 2 dropped."""
+    leader = restored("L1", [ChosenRecord(i, RIVAL, value(i)) for i in (1, 2, 3)])
+    leader.take_snapshot(0.0)
+    for first, last in ((4, 6), (8, 8)):
+        entries = tuple((RIVAL, value(i)) for i in range(first, last + 1))
+        give(leader, "L2", CatchUpReply(first, entries, 6))
+    give(leader, "L2", Heartbeat(RIVAL, 6, 2))
+    return leader
+
+
+def test_each_entry_keeps_its_instance_after_a_compaction() -> None:
+    log = compacted_leader().log
+    found = {i: log.chosen(i).value for i in range(10) if log.chosen(i)}
+    assert found == {i: value(i) for i in (3, 4, 5, 6, 8)}
+    assert ([*log.holes()], [each.instance for each in log.newest()]) == ([7], [8, 6, 5, 4, 3])
+
+
+def test_a_checkpoint_restores_the_snapshot_and_every_entry_after_it() -> None:
+    leader = compacted_leader()
+    again = restored("L1", leader.checkpoint())
+    assert (again.learner.snapshot_applied, again.log.state) == (3, leader.log.state)
+    assert [instance for instance, _ in again.log.all_chosen()] == [4, 5, 6, 8]
+
+
+def test_a_leader_drops_no_more_than_its_own_snapshot_covers() -> None:
+    without = restored("L1", [ChosenRecord(1, RIVAL, value(1))])
+    for leader, covered in ((compacted_leader(), 3), (without, 0)):
+        give(leader, "L2", Heartbeat(RIVAL, 6, 5))
+        assert leader.log.compacted == covered
+
+
+@pytest.mark.parametrize(
+    ("first", "last", "expected"), [(3, 4, (3, 4)), (5, 9, (5, 6)), (7, 8, ())]
+)
+def test_a_peer_gets_the_entries_that_it_asks_for_as_far_as_they_have_no_hole(
+    first: int, last: int, expected: tuple[int, ...]
+) -> None:
+    reply = sent(give(compacted_leader(), "L2", CatchUpRequest(first, last)), CatchUpReply)["L2"]
+    assert reply == CatchUpReply(first, tuple((RIVAL, value(i)) for i in expected), 6)
+
+
+def test_a_peer_that_asks_for_a_dropped_entry_fetches_the_snapshot_instead() -> None:
+    reply = sent(give(compacted_leader(), "L2", CatchUpRequest(2, 4)), CatchUpReply)["L2"]
+    assert reply == CatchUpReply(2, (), 6, 2)
+    assert sent(give(restored("L2", []), "L1", reply), SnapshotRequest)
+
+
+def test_votes_choose_only_the_instances_that_they_name_under_their_number() -> None:
+    leader = restored("L1", [])
+    for instance in range(1, 7):
+        give(leader, "L2", Accept(RIVAL, instance, value(instance), 0))
+    give(leader, "A1", Accepted(RIVAL, ((1, 6),)))
+    give(leader, "A2", Accepted(ProposalNumber(2, 2), ((1, 6),)))
+    give(leader, "A3", Accepted(RIVAL, ((2, 3), (5, 5))))
+    assert [instance for instance, _ in leader.log.all_chosen()] == [2, 3, 5]
+
+
+def test_acknowledgements_never_move_a_vote_to_another_number_or_instance() -> None:
+    for votes in product(product((ONE, TWO), (1, 2, 4)), repeat=3):
+        packed = acknowledgements((number, at, at) for number, at in votes)
+        ranges = [(each.number, *ends) for each in packed for ends in each.intervals]
+        assert [(n, i) for n, low, high in ranges for i in range(low, high + 1)] == [*votes]
