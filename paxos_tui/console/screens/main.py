@@ -299,6 +299,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def start_with(self, timeline: Timeline) -> None:
         """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
         self._set_run_classes(timeline, update=False)
+        self.set_class(isinstance(timeline, LabTimeline), "-lab", update=False)
         if timeline.is_live:  # a recording has to find its first position in a frame
             self._timeline = timeline
 

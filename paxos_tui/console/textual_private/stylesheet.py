@@ -7,13 +7,26 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from textual.css.match import _check_selectors
-from textual.css.model import RuleSet
+from textual.css.model import RuleSet, Selector, SelectorType
 from textual.css.stylesheet import Stylesheet
 from textual.dom import DOMNode
 from textual.widget import Widget
 
 Matches = tuple[list[RuleSet], list[bool]]
 """The rules that may apply to a widget by its names, and whether each of their selectors does."""
+
+
+class _Candidates:
+    """The rules that may apply to a widget, and their selectors, each with the classes it needs."""
+
+    def __init__(self, rules: list[RuleSet]) -> None:
+        self.rules = rules
+        selectors = (each.selectors for rule in rules for each in rule.selector_set)
+        self.selectors = [(each, _classes_in(each)) for each in selectors]
+
+
+def _classes_in(selectors: list[Selector]) -> set[str]:
+    return {each.name for each in selectors if each.type is SelectorType.CLASS}
 
 
 class IncrementalStylesheet(Stylesheet):
@@ -25,7 +38,7 @@ class IncrementalStylesheet(Stylesheet):
     def __init__(self, *, variables: dict[str, str] | None = None) -> None:
         super().__init__(variables=variables)
         self._cached_for: dict[str, list[RuleSet]] | None = None
-        self._candidates: dict[frozenset[str], list[RuleSet]] = {}
+        self._candidates: dict[frozenset[str], _Candidates] = {}
         self._applied: WeakKeyDictionary[DOMNode, Matches] = WeakKeyDictionary()
         self._restyled: set[DOMNode | None] = set()  # in the current update, with descendants
 
@@ -58,11 +71,14 @@ class IncrementalStylesheet(Stylesheet):
             self._candidates.clear()
         # The keys by which Textual's `apply` looks rules up; no public property has them all.
         names = frozenset(rules_map.keys() & node._selector_names)
-        rules = self._candidates.get(names)
-        if rules is None:
+        candidates = self._candidates.get(names)
+        if candidates is None:
             found = (rule for name in sorted(names) for rule in rules_map[name])
-            rules = self._candidates[names] = [*dict.fromkeys(found)]
+            candidates = self._candidates[names] = _Candidates([*dict.fromkeys(found)])
         path = node.css_path_nodes
-        selectors = (each.selectors for rule in rules for each in rule.selector_set)
+        classes = {name for each in path for name in each.classes}
         # The public `match` only says whether any selector matches, but each has its specificity.
-        return rules, [_check_selectors(each, path) for each in selectors]
+        return candidates.rules, [
+            needed <= classes and _check_selectors(each, path)
+            for each, needed in candidates.selectors
+        ]
