@@ -40,7 +40,6 @@ def opened(monkeypatch: pytest.MonkeyPatch) -> list[LabTimeline]:
     return shown
 
 
-@pytest.mark.real_time
 def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) -> None:
     path = str(tmp_path / "mine.py")
     assert call("grade", "--new", path).returncode == 0
@@ -52,7 +51,6 @@ def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) ->
     assert "in on_timeout.\n  L1 sends nothing when it times out." in done.stdout
 
 
-@pytest.mark.real_time
 def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: Path) -> None:
     path = write(
         tmp_path, {**HALF, TIMEOUT_BODY: f"print('\\x1b[2J[b]hi')\n        {TIMEOUT_BODY}"}
@@ -71,7 +69,6 @@ def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: 
     assert "L1 before   majority=1, round=1, number=(1, 1), proposal=None" in done.stdout
 
 
-@pytest.mark.real_time
 def test_a_report_with_long_texts_fits_80_columns(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -88,7 +85,6 @@ def test_a_report_with_long_texts_fits_80_columns(
     assert "sends accepted 1000000001.L1" in "".join(lines)
 
 
-@pytest.mark.real_time
 def test_a_pass_lists_what_was_not_delivered(tmp_path: Path) -> None:
     kinds = [f"{name}, which your code ignored with 2 numbers" for name in STALE_ANSWERS.values()]
     result = Grade([Searched(stage, 123_456, True) for stage in STAGES[5:]], dropped=kinds)
@@ -98,7 +94,6 @@ def test_a_pass_lists_what_was_not_delivered(tmp_path: Path) -> None:
     assert lines[-4:-1] == [f"  - {kind}" for kind in kinds]
 
 
-@pytest.mark.real_time
 def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
     path = write(tmp_path, HALF)
     done = call("grade", str(path), "--json")
@@ -111,7 +106,6 @@ def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("max_states", "code", "word"), [(999, 0, "PASSED"), (9, 3, "INCOMPLETE")])
-@pytest.mark.real_time
 def test_without_a_fault_it_says_what_was_searched(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, max_states: int, code: int, word: str
 ) -> None:
@@ -125,7 +119,6 @@ def test_without_a_fault_it_says_what_was_searched(
     assert max(map(len, done.stdout.splitlines())) <= 80
 
 
-@pytest.mark.real_time
 def test_lab_opens_at_the_marked_step_or_at_the_start(
     tmp_path: Path, opened: list[LabTimeline]
 ) -> None:
@@ -136,7 +129,6 @@ def test_lab_opens_at_the_marked_step_or_at_the_start(
     assert "add --single" in call("lab", "--code", path).stderr
 
 
-@pytest.mark.real_time
 def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
     with loaded(tmp_path, HALF) as program:
         lab = Lab.single(USER_CODE)
@@ -153,7 +145,6 @@ def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
     assert "L1 learned X, which is not chosen" in " ".join(done.stdout.split())
 
 
-@pytest.mark.real_time
 async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: Path) -> None:
     with loaded(tmp_path, HALF) as program:
         story = grade(program, stages=STAGES[:1]).story
@@ -176,7 +167,6 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
             assert "vote='X'" in listed
 
 
-@pytest.mark.real_time
 async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
     with loaded(tmp_path, SKIPS_PHASE_ONE):
         lab = Lab.single(USER_CODE)
@@ -199,7 +189,6 @@ async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
     ],
     ids=["unsafe", "numbers without an owner", "raises"],
 )
-@pytest.mark.real_time
 @pytest.mark.parametrize("bursts", one_in(2, [4, 30]))
 async def test_the_console_survives_random_input(tmp_path: Path, edits: Edits, bursts: int) -> None:
     with loaded(tmp_path, edits):
