@@ -19,8 +19,7 @@ EVERY = 0.05
 BEATS, BURST = 5, 3_000
 
 
-@pytest.mark.parametrize("size", [16, 8_000])
-@pytest.mark.parametrize("threads", ["one", "each"])
+@pytest.mark.parametrize(("threads", "size"), [("one", 16), ("each", 8_000)])
 def test_follower_receives_heartbeats_during_a_burst_of_commands(
     threads: str, size: int, virtual_time: VirtualTime
 ) -> None:

@@ -115,6 +115,7 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
     with console("--theme", str(theme), size=(80, 24)) as terminal:
         terminal.expect(" is primary.")
         assert b"48;2;10;27;44" in terminal.raw, "the theme is the person's own"
+        assert not re.search(rb"\x1b\[[<>=][\d;]*u", terminal.raw), "no kitty keyboard protocol"
         terminal.resize(160, 48)
         terminal.expect("[node]")
         terminal.resize(40, 10)
@@ -128,7 +129,7 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
         begun = terminal.raw.count(ALTERNATE_SCREEN)
         terminal.type("\x1a")  # no shell could have it go on: it does so by itself
         terminal.expect_raw(ALTERNATE_SCREEN, begun + 1)  # what is typed before that is lost
-        terminal.type("q")
+        terminal.type("\x03")
         assert terminal.read_until_exit() == 0
         assert terminal.is_restored
 
