@@ -17,8 +17,6 @@ from tests.runtime.driving import WAIT_TIMEOUT, until
 from tests.runtime.replacing import assert_sound, incr, replace, small
 from tests.storage.devices import FullDevice
 
-soak = pytest.mark.soak
-
 
 class Counter:
     """A state machine that counts its commands."""
@@ -316,7 +314,8 @@ def test_a_replaced_disk_no_longer_counts_as_lost(tmp_path: Path) -> None:
     assert_sound(cluster)
 
 
-@soak
+@pytest.mark.soak
+@pytest.mark.real_time
 @pytest.mark.parametrize("seed", range(2))
 def test_every_real_disk_is_replaced_under_load_on_a_lossy_network(tmp_path: Path, seed) -> None:
     config = ClusterConfig(data_dir=tmp_path, threads="each", profile="lossy", seed=seed)
