@@ -89,6 +89,7 @@ def test_the_installed_program_brings_its_manual_and_nothing_else_of_docs(
     }
 
 
+@pytest.mark.real_time
 def test_the_installed_console_opens_on_a_terminal_in_a_theme_that_ships(
     installed: Path, tmp_path: Path
 ) -> None:

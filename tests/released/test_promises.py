@@ -161,6 +161,7 @@ def test_course_progress_is_kept(
 
 
 @each_release_with_lab
+@pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
 ) -> None:

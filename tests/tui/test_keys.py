@@ -254,8 +254,7 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
         await console.until(lambda: console.view.primaries not in ([first], []))
         await console.until(lambda: len(console.view.primaries) == 1)
 
-        while not any(map(console.cluster.is_failed, console.cluster.leaders)):
-            await console.press("p")  # again, where nobody was primary at that moment
+        await console.press("p")
         (failed,) = filter(console.cluster.is_failed, console.cluster.leaders)
         (other,) = {*console.cluster.leaders} - {failed}
         await console.wait_for_text(f"{other}★")

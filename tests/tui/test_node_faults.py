@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import ClusterConfig
-from paxos_tui.console.handlers import submit
 from paxos_tui.console.screens.prompt import ConfirmScreen
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import FAST_FAILOVER, TIMEOUT, open_console
@@ -23,9 +22,8 @@ from tests.tui.driving import FAST_FAILOVER, TIMEOUT, open_console
     ],
 )
 async def test_breaking_the_nodes_of_a_durable_cluster_under_load_loses_nothing(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, keys: tuple[str, ...], step: int
+    tmp_path: Path, keys: tuple[str, ...], step: int
 ) -> None:
-    monkeypatch.setattr(submit, "MAX_PENDING", 20)  # on a busy machine too, nothing piles up
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST_FAILOVER)
     async with open_console(config=config) as console:
         await console.press("w")

@@ -149,8 +149,7 @@ async def test_keys_that_act_on_a_cluster_say_in_a_recording_why_they_do_nothing
 
 
 async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> None:
-    # Tall enough to show later rows, even if both leaders claimed at the start.
-    async with open_console(size=(120, 80)) as console:
+    async with open_console(size=(120, 50)) as console:
         await console.submit("first")
         await console.wait_for_answers(1)
         await console.press("full_stop")
