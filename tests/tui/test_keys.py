@@ -332,3 +332,13 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         await console.wait_for_status("is filled with X.")
         await console.press("1", "2", "3", "G")
         await console.wait_for_status("A gap needs a quorum of acceptors: 2 up, 3 needed.")
+
+
+async def test_quitting_while_a_gap_is_made_leaves_no_fault_behind() -> None:
+    async with open_console() as console:
+        await console.press("G")
+        await console.until(lambda: console.cluster.is_failed("L2"))
+        await console.press("q")
+    assert (console.app.return_code, console.cluster.failures) == (0, ())
+    assert not console.cluster.faults.is_partitioned
+    assert not console.cluster.is_failed("L2")
