@@ -13,6 +13,7 @@ PAGE = Path(__file__).parent.parent / "docs" / "library.md"
 EXAMPLES = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
 
 
+@pytest.mark.real_time
 def test_the_examples_run_one_after_the_other_in_one_folder(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -70,7 +70,7 @@ def test_no_workload_is_beyond_what_the_console_takes() -> None:
 @pytest.mark.parametrize("events", [0, 17, 1_234_567])
 def test_events_are_read_off_what_the_console_says_of_its_workload(events: int) -> None:
     cluster = SimpleNamespace(checked_events=events, config=ClusterConfig())
-    submitting = SubmitHandler(None, Mock(), None, cluster)
+    submitting = SubmitHandler(Mock(), Mock(), None, cluster)
     submitting.workload()
     (text,) = submitting.notes()
     assert console.EVENTS.findall(text) == [f"{events:,}"]
