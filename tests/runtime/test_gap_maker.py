@@ -29,6 +29,7 @@ OPTIONS = [
     {"trace_level": TraceLevel.PROTOCOL},
     {"data_dir": True},
     {"profile": "hostile"},
+    pytest.param({"threads": "each"}, marks=pytest.mark.real_time),
 ]
 
 
