@@ -20,6 +20,7 @@ from tests.roles.by_hand import (
     ONE,
     THREE,
     TWO,
+    claiming,
     complete,
     give,
     joining,
@@ -95,3 +96,18 @@ def test_rule_9_an_admitted_leader_waits_a_full_timeout_before_it_claims() -> No
     leader = joining("L2")
     leader.receive(Envelope("L1.1", "L1", "L2", Admit(TWO, 0, NEW_L2)), 100.0)
     assert leader.tick(100.0).messages == []
+
+
+def test_rule_6_the_snapshot_of_a_second_disk_goes_when_a_phase_one_shows_the_third() -> None:
+    leader = has_admitted("L2", voted=1)
+    for acceptor in ("A2", "A3"):
+        give(leader, acceptor, Accepted(TWO, ((1, 1),)))
+    give(leader, "L2", HeartbeatReply(TWO, TWO, 1))
+    give(leader, "A1", Rejoin(2))
+    assert not sent(complete(leader, (*NEW_A1, ("L2", 3))), Admit)
+
+
+def test_rule_4_no_admission_begins_with_only_the_smaller_quorum_of_phase_one() -> None:
+    leader = claiming(ProtocolConfig(acceptors=4, phase1=2, phase2=3))
+    complete(leader, ())
+    assert give(leader, "A1", Rejoin(2)).messages == []

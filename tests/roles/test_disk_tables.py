@@ -4,12 +4,24 @@ from __future__ import annotations
 
 import pytest
 
+from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.compaction import SnapshotTracker
 from paxos_engine.roles.disks import describe_table, merge_tables
+from paxos_engine.roles.effects import AcceptRecord
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import Admitted, Dropped, Promised, Refused
-from paxos_engine.roles.messages import Admit, HeartbeatReply, Prepare, Promise, Rejoin
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.messages import (
+    Accept,
+    Admit,
+    Heartbeat,
+    HeartbeatReply,
+    Nack,
+    Prepare,
+    Promise,
+    Rejoin,
+)
+from paxos_engine.roles.rejoin import first_record
+from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
 from tests.roles.by_hand import (
     NEW_A1,
@@ -28,6 +40,7 @@ from tests.roles.by_hand import (
 )
 
 THIRD_A1 = (("A1", 3),)
+LONG_TABLE = (("A1", 2), ("A2", 3), ("A3", 2), ("L2", 4))
 
 
 def test_a_merge_keeps_the_higher_disk_of_each_node_in_the_order_of_names() -> None:
@@ -87,7 +100,7 @@ def test_rule_6_late_replies_of_a_lost_disk_never_count_again() -> None:
 def test_rule_7_an_admission_carries_the_disks_of_the_others() -> None:
     leader = primary()
     give(leader, "A1", Rejoin(2))
-    assert sent(complete(leader, NEW_A1 + NEW_L2), Admit)["A1"].disks == NEW_A1 + NEW_L2
+    assert sent(complete(leader, LONG_TABLE), Admit)["A1"].disks == LONG_TABLE
 
 
 @pytest.mark.parametrize("floor", [0, 7])
@@ -112,3 +125,33 @@ def test_rule_9_an_admitted_leader_keeps_its_disk_number_in_its_log_and_a_checkp
     leader = joining("L2")
     log = give(leader, "L1", Admit(TWO, 0, NEW_L2)).records
     assert restored("L2", log).disks == restored("L2", leader.checkpoint()).disks == NEW_L2
+
+
+@pytest.mark.parametrize("name", ["A1", "L2"])
+def test_rules_1_and_2_a_third_disk_begins_with_its_number_and_asks_under_it(name: str) -> None:
+    role = restored(name, [first_record(name, 3)])
+    assert sent(give(role, "L1", Heartbeat(ONE, 0)), Rejoin) == {"L1": Rejoin(3)}
+    assert give(role, "L1", Admit(TWO, 0, ((name, 3),))).events[0].disk == 3
+
+
+def test_rule_3_every_page_carries_the_whole_table_and_not_only_that_of_the_prepare() -> None:
+    acceptor = PaxosAcceptor("A2", ["L1"], page_bytes=1)
+    acceptor.restore([AcceptRecord(ONE, instance, NOOP) for instance in (1, 2)], 2)
+    give(acceptor, "L1", Prepare(TWO, 1, None, 1, NEW_A1 + NEW_L2))
+    for cursor in (1, 2):
+        page = sent(give(acceptor, "L1", Prepare(THREE, 1, None, cursor, THIRD_A1)), Promise)["L1"]
+        assert page.disks == THIRD_A1 + NEW_L2
+
+
+def test_rule_3_a_prepare_that_is_sent_again_still_names_the_disk() -> None:
+    leader = primary()
+    give(leader, "A1", Rejoin(2))
+    assert sent(leader.tick(0.4), Prepare)["A2"].disks == NEW_A1
+
+
+def test_rule_8_the_promise_of_an_admission_has_no_end_and_its_table_is_kept_whole() -> None:
+    acceptor = joining("A1")
+    log = give(acceptor, "L1", Admit(TWO, 7, LONG_TABLE)).records
+    for role in (acceptor, restored("A1", log)):
+        assert sent(give(role, "L1", Accept(ONE, 99, NOOP, 0)), Nack)
+        assert role.disks == LONG_TABLE

@@ -105,3 +105,13 @@ def test_rule_4_a_fresh_promise_names_every_disk_that_is_to_be_admitted() -> Non
     phase = phase_one(admits=NEW_A1 + NEW_L2)
     tables = (NEW_A1, NEW_L2, NEW_A1 + NEW_L2)
     assert [add(phase, "A2", page(disks=table)) for table in tables] == [False, False, True]
+
+
+def test_rule_5_a_proposal_cites_no_page_of_a_replaced_disk() -> None:
+    phase = phase_one(needed=2)
+    for answer in (page(1, up_to=1), page(3, cursor=2, up_to=3), page(5, cursor=4, up_to=5)):
+        add(phase, "A1", answer)
+    for acceptor in ("A2", "A1"):
+        add(phase, acceptor, page(disks=NEW_A1))
+    cited = {name for i in range(1, 7) for each in phase.promises_for(i) for name in each.messages}
+    assert cited == {"A1.1", "A2.1"}
