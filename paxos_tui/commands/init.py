@@ -123,6 +123,8 @@ def _loss_lines(loss: Loss, last: int) -> Iterator[str]:
             f"Nothing is known of instance {last + 1}, so {counted(loss.stranded, 'instance')}"
             " after it had to be left out."
         )
+    if loss.reached > last:
+        yield f"The old cluster had chosen instance {loss.reached}: all after {last} is lost."
     yield "Commands that were answered later may be missing."
 
 

@@ -139,10 +139,16 @@ def test_what_is_called_certain_is_never_another_value(phase1: int, phase2: int)
 def test_a_learned_value_beats_a_vote_and_doubtful_votes_make_no_quorum() -> None:
     ghost = AcceptRecord(NUMBER._replace(round=9), 1, NOOP)
     history = recover_prefix({"L1": ENTRIES[:1], "A3": [ghost, votes()[1]]}, THREE, votes()[1:2])
-    assert (history.entries, history.loss) == (ENTRIES[:2], Loss(certain=1, stranded=0))
+    assert (history.entries, history.loss) == (ENTRIES[:2], Loss(certain=1, stranded=0, reached=1))
 
 
 def test_a_gap_is_never_filled_with_a_no_op() -> None:
     wals = {"A1": [CompactedRecord(2)], "A2": [], "L1": [ChosenRecord(3, NUMBER, NOOP), ENTRIES[0]]}
     history = recover_prefix(wals, THREE)
-    assert (history.entries, history.loss) == (ENTRIES[:1], Loss(certain=1, stranded=1))
+    assert (history.entries, history.loss) == (ENTRIES[:1], Loss(certain=1, stranded=1, reached=3))
+
+
+def test_what_the_acceptors_have_dropped_is_named_as_lost(tmp_path: Path) -> None:
+    old = survivors(tmp_path, L1=learned(2), A1=[CompactedRecord(40)]).directory
+    output = run("init", tmp_path / "new", "--from", old, "--accept-loss").output
+    assert "The old cluster had chosen instance 40: all after 2 is lost." in output

@@ -47,10 +47,12 @@ class Loss:
         certain: the last instance up to which the history is the old cluster's. Later entries
             begin with a vote that may not have been chosen.
         stranded: how many instances were found behind a gap, and left out.
+        reached: the last instance that the old cluster is known to have chosen.
     """
 
     certain: int
     stranded: int
+    reached: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -202,7 +204,8 @@ def recover_prefix(
     if has_quorum and certain >= found.dropped:
         return found.history(last)
     stranded = sum(instance > last for instance in found.known)
-    return replace(found.history(last), loss=Loss(certain, stranded))
+    reached = max([found.compacted, certain, *chosen])
+    return replace(found.history(last), loss=Loss(certain, stranded, reached))
 
 
 class _Findings:
@@ -221,6 +224,7 @@ class _Findings:
         self.base = self.snapshot.applied if self.snapshot else 0
         self.learned = {each.instance: each for each in records if isinstance(each, ChosenRecord)}
         self.dropped = dropped_up_to(map(_compacted_up_to, self.acceptors), quorums)
+        self.compacted = _compacted_up_to(records)
         self.known = _highest_votes(records) | self.learned
         self.last = max([self.base, *self.known])
 
