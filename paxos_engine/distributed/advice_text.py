@@ -48,16 +48,19 @@ def one_line(steps: Iterable[Step]) -> str:
 def advice_line(spec: ClusterSpec, advice: Advice) -> str:
     """Return the obstacle, if there is one, and the steps, in one line."""
     steps = one_line(advice_steps(spec, advice))
-    return f"{_obstacle_text(advice.obstacle)}: {steps}" if advice.obstacle else steps
+    return (
+        f"{_obstacle_text(advice.obstacle, advice.is_final)}: {steps}" if advice.obstacle else steps
+    )
 
 
-def _obstacle_text(obstacle: Obstacle) -> str:
+def _obstacle_text(obstacle: Obstacle, is_final: bool) -> str:
     """Say what keeps a new disk from being admitted."""
     kind, needed, found = obstacle
+    leader = "other leader" if is_final else "running leader"
     return {
         "acceptors": f"a new disk needs {needed} other admitted acceptors, and has {found}",
         "leader": "a new disk needs another admitted leader, and has none",
-        "history": f"no other leader has the history{f' up to instance {needed}' * bool(needed)}",
+        "history": f"no {leader} has the history{f' up to instance {needed}' * bool(needed)}",
         "snapshots": f"a new acceptor needs the snapshots of {needed} leaders, and gets {found}",
     }[kind]
 
@@ -81,7 +84,13 @@ def advice_steps(spec: ClusterSpec, advice: Advice, *, put_back: bool = True) ->
         case "start":
             return [*_start(spec, advice, f" {restore}, or else" * put_back)]
     way_out = _way_out(spec, advice)
-    return [Step(f"{restore} if you can"), way_out.after("otherwise")] if put_back else [way_out]
+    steps = [Step(f"{restore} if you can"), way_out.after("otherwise")] if put_back else [way_out]
+    leaders = [node for node in running if node.name in spec.leaders and node.applied]
+    if leaders and advice.kind != "successor":
+        # It cannot admit a peer instead: it breaks when it next needs its directory.
+        warning = f"read out your data now: it is complete only in the memory of {_names(leaders)}"
+        steps.insert(0, Step(warning))
+    return steps
 
 
 def end_process(spec: ClusterSpec, node: NodeStatus) -> Step:

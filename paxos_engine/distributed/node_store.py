@@ -184,6 +184,14 @@ class NodeStore:
         return True
 
     @property
+    def has_lost_wal(self) -> bool:
+        """Whether the WAL of a leader or acceptor is gone, even while the node writes it."""
+        with contextlib.suppress(StorageError, OSError):
+            # One listing can miss both the old file and the one that replaces it.
+            return self.name not in self._spec.clients and not any(self.has_wal for _ in range(2))
+        return False
+
+    @property
     def has_files(self) -> bool:
         """Whether the node has its WAL or its state in this directory."""
         with contextlib.suppress(StorageError, OSError):

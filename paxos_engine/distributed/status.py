@@ -169,7 +169,9 @@ def node_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str
         return node.reason or "its disk is lost" * is_lost
     if is_fetching(status, node):
         total = max(compaction_point(status.nodes), *(each.applied or 0 for each in status.nodes))
-        note = f"still fetches the history (at {node.applied or 0:,} of {total:,})"
+        obstacle = status.advice.obstacle
+        verb = "lacks" if obstacle and obstacle.kind == "history" else "still fetches"
+        note = f"{verb} the history (at {node.applied or 0:,} of {total:,})"
         return f"{note}; it refused {node.refusal}" if node.refusal else note
     if node.joining:
         return f"waits for {_awaited(spec, status, node)}"
@@ -245,6 +247,11 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
     reason = ""
     if large := next((node for node in up.values() if node.size_error), None):
         warning = warning or f"{large.name} cannot take a snapshot: {large.size_error}"
+    if primary and quorums.phase2 <= acceptors < quorums.phase1:
+        warning = warning or (
+            f"do not stop {primary.name}: a takeover needs {quorums.phase1} acceptors,"
+            f" and has {acceptors}"
+        )
     if not answered:
         reason = "no node answers; is paxos-tui up running, with the same key?"
     elif all(node.status == "refused" for node in answered):

@@ -12,7 +12,7 @@ import pytest
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.extent import extent_of
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
-from paxos_engine.distributed.init.salvage import read_wal
+from paxos_engine.distributed.init.salvage import StoredWal, read_wal
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.roles.effects import Effects, Role
@@ -23,6 +23,8 @@ from tests.distributed.disks import LAST, learned, votes
 BEHIND = 2
 """The last instance that a lagging leader has."""
 
+RUNNING = ("up", "lagging", "waiting", "diskless")
+
 
 class StagedCluster:
     """Each leader and acceptor is in one of these states.
@@ -31,6 +33,7 @@ class StagedCluster:
     - lagging: a leader that runs, and has only the beginning.
     - waiting: it runs with a new disk, on which there is nothing yet.
     - lost: it does not run, and its log is gone.
+    - diskless: it runs with the whole history, but its log has been deleted.
     - stopped: it does not run, and its disk is in the directory.
     - silent: it does not run, and its disk is elsewhere until it is started.
     - gone: it looks silent, but has no disk anywhere.
@@ -49,7 +52,8 @@ class StagedCluster:
         self.spec = spec = plan_cluster(root / "c", clients=1, base_port=7400, **counts, **quorums)
         names = (*spec.leaders, *spec.acceptors)
         self.states = dict(zip(names, f"{leaders} {acceptors}".split(), strict=True))
-        self.running = {n for n in names if self.states[n] in ("up", "lagging", "waiting")}
+        self.running = {n for n in names if self.states[n] in RUNNING}
+        self._memory: dict[str, StoredWal] = {}  # of the diskless nodes
         self._compacted = compacted
         write_cluster(spec)
         for name, state in self.states.items():
@@ -87,7 +91,7 @@ class StagedCluster:
             mail.extend(Envelope("m", name, each.to, each.message) for each in effects.messages)
 
         for name in sorted(self.running):
-            wal = read_wal(self.spec.data_dir(name), self.spec.id, name)
+            wal = self._wal(name)
             roles[name] = role = self.spec.protocol.make(name, 1)
             role.restore(wal.records, wal.mark)
             apply(name, role.start(0.0))
@@ -112,11 +116,16 @@ class StagedCluster:
             store.replace_disk(2)
         else:
             store.create(records)
-        if state == "lost":
+        if state == "diskless":
+            self._memory[name] = self._wal(name)
+        if state in ("lost", "diskless"):
             shutil.rmtree(self.spec.data_dir(name))
 
+    def _wal(self, name: str) -> StoredWal:
+        return self._memory.get(name) or read_wal(self.spec.data_dir(name), self.spec.id, name)
+
     def _status(self, name: str) -> NodeStatus:
-        records = read_wal(self.spec.data_dir(name), self.spec.id, name).records
+        records, is_diskless = self._wal(name).records, name in self._memory
         disk, extent = disk_record(records), extent_of(records)
         return NodeStatus(
             name,
@@ -126,7 +135,8 @@ class StagedCluster:
             disks=disk.disks,
             joining=disk.is_joining,
             directory=bytes(self.spec.directory.resolve()),
-            extent=extent,
+            extent=None if is_diskless else extent,
+            disk_lost=is_diskless,
         )
 
 

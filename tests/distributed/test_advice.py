@@ -16,6 +16,7 @@ from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.local_disks import find_advice
+from paxos_engine.distributed.status import assess
 from paxos_engine.distributed.supervisor import preflight, replace
 from paxos_tui.commands.status import step_lines
 from tests.distributed.commands import mistake, run
@@ -115,6 +116,8 @@ def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
         ("stopped stopped", "stopped lost lost", 4, "accept loss"),
         ("up up", "up gone gone", 4, "start, accept loss"),
         ("up stopped", "up up waiting", 4, "start, wait"),
+        ("diskless lost", "up up up", 0, "successor"),
+        ("diskless", "up up up", 4, "backup"),
     ],
 )
 def test_what_helps(tmp_path, monkeypatch, leaders, acceptors, compacted, steps) -> None:
@@ -165,6 +168,28 @@ def test_replace_keeps_the_last_copy(tmp_path, monkeypatch, leaders: str, names:
         assert "no other leader has the history up to instance 4" in refusal
         assert f"put the old log and state of {names} back" in refusal
         assert not cluster.spec.data_dir("L2").exists()
+
+
+@pytest.mark.parametrize(
+    ("leaders", "said"),
+    [
+        ("diskless lost", "read out your data now: it is complete only in the memory of L1"),
+        ("stopped stopped", "no running leader has the history up to instance 4: start L1 L2"),
+    ],
+)
+def test_a_history_is_not_given_up_while_it_exists(tmp_path, monkeypatch, leaders, said) -> None:
+    acceptors = "up up lost" if "stopped" in leaders else "up up up"
+    assert said in advice_for(StagedCluster(tmp_path, monkeypatch, leaders, acceptors, 4))
+
+
+def test_status_warns_that_no_takeover_is_possible(tmp_path: Path) -> None:
+    spec = plan_cluster(tmp_path, base_port=7400, acceptors=5, phase1=4, phase2=2)
+    nodes = [NodeStatus(name, "up", leading=name == "L1") for name in spec.nodes]
+    warnings = [
+        assess(spec, [node for node in nodes if node.name not in down]).warning
+        for down in (["A1"], ["A1", "A2"])
+    ]
+    assert warnings == ["", "do not stop L1: a takeover needs 4 acceptors, and has 3"]
 
 
 def test_a_leader_that_has_not_synced_the_history_is_no_copy(tmp_path, monkeypatch) -> None:

@@ -151,7 +151,7 @@ def test_the_only_leader_with_the_history_is_missed_and_kept(tmp_path: Path, fat
         assert found["reason"] == "no leader that is up has the history; it needs L2"
         assert found["L1"]["status"] == ("joining" if fate == "a new disk" else "up")
         assert found["L1"]["lagging"]
-        assert found["L1"]["reason"].startswith("still fetches the history")
+        assert found["L1"]["reason"].startswith("lacks the history")
 
         away = cluster.spec.data_dir("L2").rename(tmp_path / "away")
         assert "put the old log and state of L2 back" in mistake("replace", directory, "L2")

@@ -47,6 +47,10 @@ def test_a_running_supervisor_starts_its_nodes_with_new_disks(tmp_path: Path) ->
         assert program.submit("incr n").result(TIMEOUT).result == "1"
         assert "looks intact, and it still runs" in mistake("replace", cluster.directory, "A1")
         (follower,) = {"L1", "L2"} - {cluster.wait_until_ready()}
+        away = cluster.spec.data_dir("A1").rename(tmp_path / "away")
+        diskless = cluster.status("A1")  # its process has not noticed
+        assert (diskless.status, diskless.disk_lost, diskless.extent) == ("up", True, None)
+        away.rename(cluster.spec.data_dir("A1"))
         lose(cluster, follower)
         lose(cluster, "A1")
         output = run("replace", cluster.directory, "a1").output

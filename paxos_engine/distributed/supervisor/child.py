@@ -96,6 +96,8 @@ class Child:
         status = replace(self.status, directory=self._directory)
         if status.pid is None and self._store.is_missing:
             status = replace(status, disk_lost=True)
+        elif status.is_running and self._store.has_lost_wal:
+            status = replace(status, disk_lost=True, extent=None)  # it writes to a deleted file
         try:
             state = self._store.require_state()
         except StorageError as error:

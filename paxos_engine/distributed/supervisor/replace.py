@@ -209,8 +209,8 @@ def _sound_disk_text(spec: ClusterSpec, name: str, nodes: Nodes, lost: Collectio
         steps.append(Step(f"keep {spec.data_dir(name)} until another leader has the history"))
     steps += advice_steps(spec, advice, put_back=False)
     return (
-        f"the disk of {name} looks intact{', and it still runs' * node.is_running}: leave it out;"
-        f" but if it was restored from a backup, it must not run: {one_line(steps)}"
+        f"the disk of {name} looks intact{', and it still runs' * node.is_running}: do not replace"
+        f" it; but if it was restored from a backup, it must not run: {one_line(steps)}"
     )
 
 
