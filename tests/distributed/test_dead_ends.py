@@ -104,7 +104,6 @@ def test_a_takeover_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
         assert "--accept-loss" in found["advice"]
 
 
-@pytest.mark.soak
 def test_an_admission_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
     sizes = {"leaders": 1, "acceptors": 5, "clients": 1, "phase1": 4, "phase2": 2}
     cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), **sizes)
@@ -121,9 +120,7 @@ def test_an_admission_that_lacks_disks_fails_the_commands(tmp_path: Path) -> Non
         assert status(cluster)["reason"].startswith("no leader can complete phase 1")
 
 
-@pytest.mark.parametrize(
-    "fate", ["a new disk", pytest.param("written off", marks=pytest.mark.soak)]
-)
+@pytest.mark.parametrize("fate", ["a new disk", "written off"])
 def test_the_only_leader_with_the_history_is_missed_and_kept(tmp_path: Path, fate: str) -> None:
     directory = tmp_path / "c"
     directory.mkdir()
