@@ -1,0 +1,45 @@
+"""The size of the search, which shows a step that is left out or that cannot happen."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import Edits
+from paxos_engine.grader.exhaustive import Bounds
+from paxos_engine.grader.stages import STALE_ANSWERS, Stage, grade
+from tests.grader.files import loaded
+
+NEEDS_A3 = {"len(self.reports) >= self.majority": 'len(self.reports) > 1 and "A3" in self.reports'}
+READS_NACKS = {"def on_accepted": "def on_nack(self, *_): self.round = 5\n\n    def on_accepted"}
+
+
+@pytest.mark.parametrize(
+    ("edits", "sizes"),
+    [
+        pytest.param(
+            {},
+            {Bounds(3, 1): 65, Bounds(2, 2): 210, Bounds(2, 2, drops_stale=True): 176},
+            id="the example",
+        ),
+        pytest.param(NEEDS_A3, {Bounds(3, 1): 79}, id="without symmetry"),
+        pytest.param(
+            READS_NACKS, {Bounds(2, 2): 317, Bounds(2, 2, drops_stale=True): 257}, id="with nacks"
+        ),
+    ],
+)
+def test_the_search_visits_as_many_states_as_before(
+    tmp_path: Path, edits: Edits, sizes: dict[Bounds, int]
+) -> None:
+    """The numbers are measured. Change them only with a reduction that is meant to change them."""
+    with loaded(tmp_path, edits) as program:
+        result = grade(program, stages=[Stage(2, bounds) for bounds in sizes])
+    assert {each.stage.bounds: each.size for each in result.searched} == sizes
+
+
+def test_a_pass_names_every_kind_of_answer_that_was_left_out(tmp_path: Path) -> None:
+    with loaded(tmp_path, READS_NACKS) as program:
+        result = grade(program, stages=[Stage(4, Bounds(2, 1, drops_stale=True))])
+    named = [kind.partition(",")[0] for kind in result.dropped]
+    assert named == [*STALE_ANSWERS.values(), "nacks that an acceptor would no longer send"]
