@@ -9,7 +9,7 @@ from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.applied import result_matches
 from paxos_engine.checks.deliveries import SENT_FIRST, DeliveryCheck
-from paxos_engine.checks.durability import DURABLE_FIRST, WriteAheadCheck
+from paxos_engine.checks.durability import DURABLE_FIRST, RECORDED, WriteAheadCheck
 from paxos_engine.checks.history import (
     ANSWER_IS_TRUE,
     IN_ORDER,
@@ -27,7 +27,7 @@ from paxos_engine.checks.restarts import SURVIVES, RestartCheck
 from paxos_engine.checks.validity import SUBMITTED_FIRST, ValidityCheck
 from paxos_engine.roles.events import Crashed, Delivered, Sent, SnapshotMade
 from paxos_engine.roles.messages import Heartbeat
-from paxos_engine.roles.values import ZERO
+from paxos_engine.roles.values import ZERO, Batch
 from tests.checks.histories import QUORUMS, History, check_all, cmd, n, report, rules
 
 X, Y = cmd("x"), cmd("y")
@@ -185,3 +185,70 @@ def test_the_first_violation_of_agreement_is_kept_and_every_event_counted() -> N
     checker = check_all(history)
     assert checker.agreement.violation.text.startswith("instance 1:")
     assert checker.events == len(history.entries)
+
+
+@pytest.mark.parametrize("stale", ["a", "b"])
+def test_every_key_must_be_linearizable(stale: str) -> None:
+    history = History()
+    for sequence, key in ((1, "a"), (3, "b")):
+        write, read = cmd(f"set {key} 1", sequence), cmd(f"get {key}", sequence + 1)
+        history.submit(write).answer(write, sequence).submit(read)
+        history.answer(read, sequence + 1, "(none)" if key == stale else "1")
+    assert f"on {stale} explains" in check_linearizable(history.entries).text
+
+
+def test_every_command_of_a_batch_was_submitted() -> None:
+    agreement = AgreementChecker(QUORUMS)
+    history = History().submit(X).choose(1, Batch((X, cmd("y", 2))))
+    checks = [ValidityCheck(agreement, AcceptorTracker()), agreement]
+    assert rules(checks, history) == {SUBMITTED_FIRST}
+
+
+def test_every_command_of_a_batch_reaches_the_reference_store() -> None:
+    commands = [cmd(text, at) for at, text in enumerate(("set a 1", "set b 2", "get b"), 1)]
+    history = History().apply("L1", 1, commands[0], more=True).apply("L1", 1, commands[1])
+    history.apply("L1", 2, commands[2], result="2").submit(commands[2]).answer(commands[2], 2, "2")
+    assert check_linearizable(history.entries) is None
+
+
+def test_what_a_restart_has_found_survives_the_next_one() -> None:
+    history = (
+        History().restart("L1", None, applied=3, mark=5).restart("L1", None, applied=2, mark=5)
+    )
+    assert rules([RestartCheck(AcceptorTracker())], history) == {SURVIVES}
+
+
+@pytest.mark.parametrize(
+    ("last", "mark", "expected"), [(1, 1, {SURVIVES}), (None, 1, {SURVIVES}), (None, 0, set())]
+)
+def test_a_promise_binds_after_a_restart_if_its_record_is_there(last, mark: int, expected) -> None:
+    history = History().promise("A1", n(2), last=last, sync=False).restart("A1", ZERO, mark=mark)
+    tracker = AcceptorTracker()
+    assert rules([RestartCheck(tracker), tracker], history) == expected
+
+
+def test_a_restart_takes_back_the_unsynced_votes_of_every_instance() -> None:
+    history = History().vote("A1", n(1), 1, X, sync=False).vote("A1", n(1), 2, Y, sync=False)
+    history.restart("A1", ZERO).promise("A1", n(2))
+    tracker = AcceptorTracker()
+    assert rules([tracker, PromiseReportCheck(tracker)], history) == set()
+
+
+def test_an_acceptor_that_has_never_written_acknowledges_nothing() -> None:
+    history = History().acknowledge("A1", n(1), 1)
+    assert rules([WriteAheadCheck(AcceptorTracker())], history) == {RECORDED}
+
+
+def test_an_uncited_promise_for_other_instances_neither_counts_nor_hides_a_later_one() -> None:
+    history = History().page("A1", n(1)).page("A2", n(1), first=2, last=2).page("A2", n(1))
+    assert (
+        rules([ProposalValueCheck(QUORUMS)], history.propose("L1", n(1), 1, X, ["A1.1"])) == set()
+    )
+
+
+def test_a_copy_of_the_checker_goes_on_by_itself() -> None:
+    checker = check_all(History().submit(X))
+    other = checker.copy()
+    for entry in History().propose("L1", n(1), 1, X).choose(1, X).entries:
+        other.observe(entry)
+    assert (checker.agreed, other.agreed) == (0, 1)

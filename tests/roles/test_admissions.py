@@ -7,13 +7,15 @@ from paxos_engine.roles.events import Admitted, Refused
 from paxos_engine.roles.messages import (
     Accepted,
     Admit,
+    CatchUpReply,
     Envelope,
     HeartbeatReply,
     Nack,
     Prepare,
     Rejoin,
+    TakeSnapshot,
 )
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.values import NOOP, ProposalNumber
 from tests.roles.by_hand import (
     NEW_A1,
     NEW_L2,
@@ -25,6 +27,7 @@ from tests.roles.by_hand import (
     give,
     joining,
     primary,
+    restored,
     sent,
 )
 
@@ -111,3 +114,12 @@ def test_rule_4_no_admission_begins_with_only_the_smaller_quorum_of_phase_one() 
     leader = claiming(ProtocolConfig(acceptors=4, phase1=2, phase2=3))
     complete(leader, ())
     assert give(leader, "A1", Rejoin(2)).messages == []
+
+
+def test_rule_6_a_request_for_a_snapshot_is_met_once_and_not_before_it_can_be() -> None:
+    leader, covered = restored("L2", []), []
+    for instance in (1, 2, 3):
+        give(leader, "L1", CatchUpReply(instance, ((ONE, NOOP),), instance))
+        give(leader, "L1", TakeSnapshot(2))
+        covered.append(leader.learner.snapshot_applied)
+    assert covered == [0, 2, 2]

@@ -101,3 +101,9 @@ def test_an_attribute_with_a_default_in_the_class_is_copied() -> None:
     original = Counter()
     original.count = 3
     assert clone(original).count == 3
+
+
+def test_a_list_within_tuples_is_not_shared() -> None:
+    original = [(1, ([2],))]
+    clone(original)[0][1][0].append(3)
+    assert original == [(1, ([2],))]

@@ -6,12 +6,13 @@ import pytest
 
 from paxos_engine.roles.effects import ChosenRecord
 from paxos_engine.roles.election import LeaderState
-from paxos_engine.roles.events import BecamePrimary
+from paxos_engine.roles.events import BecamePrimary, Proposed, Refused
 from paxos_engine.roles.messages import (
     Accept,
     AcceptedReport,
     CatchUpReply,
     CatchUpRequest,
+    Compacted,
     Envelope,
     Heartbeat,
     HeartbeatReply,
@@ -19,9 +20,10 @@ from paxos_engine.roles.messages import (
     Prepare,
     Promise,
     Rejoin,
+    Requests,
 )
 from paxos_engine.roles.phase_one import MAX_UNANSWERED_ATTEMPTS
-from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.roles.values import NOOP, Command, ProposalNumber
 from tests.roles.by_hand import (
     NEW_A1,
     ONE,
@@ -126,3 +128,37 @@ def test_the_other_leaders_hear_a_primary_only_while_acceptors_answer_its_number
     for acceptor in ("A1", "A2"):
         leader.receive(Envelope("x", acceptor, "L1", HeartbeatReply(answered, answered)), 10.0)
     assert len(sent(leader.tick(10.0), Heartbeat)) == hearers
+
+
+def test_a_primary_steps_down_when_a_heartbeat_is_answered_with_a_higher_promise() -> None:
+    leader = primary()
+    give(leader, "A1", HeartbeatReply(ONE, LATER))
+    assert leader.state is LeaderState.FOLLOWING
+
+
+def test_a_primary_whose_instance_is_compacted_fetches_it() -> None:
+    leader = primary()
+    give(leader, "A1", Compacted(ONE, 1, 5))
+    assert sent(leader.tick(0.4), CatchUpRequest) == {"L2": CatchUpRequest(1, 5)}
+
+
+def test_a_primary_proposes_every_command_of_one_message() -> None:
+    commands = tuple(Command(client, 0, "open session") for client in ("C1", "C2"))
+    effects = give(primary(), "C1", Requests(commands))
+    assert tuple(event.value for event in effects.events if type(event) is Proposed) == commands
+
+
+@pytest.mark.parametrize(
+    ("sender", "message"),
+    [
+        ("L2", Nack(ONE, 1, LATER)),
+        ("C1", HeartbeatReply(ONE, LATER)),
+        ("C1", Rejoin(2)),
+        ("A1", Heartbeat(LATER, 0)),
+        ("L2", Prepare(LATER, 1, None, 1)),
+    ],
+    ids=lambda each: each if type(each) is str else type(each).__name__,
+)
+def test_a_message_from_the_wrong_kind_of_node_is_refused(sender: str, message) -> None:
+    effects = give(primary(), sender, message)
+    assert ([*map(type, effects.events)], effects.messages) == ([Refused], [])

@@ -7,7 +7,7 @@ from itertools import product
 import pytest
 
 from paxos_engine.roles.coalesce import acknowledgements
-from paxos_engine.roles.effects import ChosenRecord
+from paxos_engine.roles.effects import ChosenRecord, SnapshotRecord
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -89,3 +89,14 @@ def test_acknowledgements_never_move_a_vote_to_another_number_or_instance() -> N
         packed = acknowledgements((number, at, at) for number, at in votes)
         ranges = [(each.number, *ends) for each in packed for ends in each.intervals]
         assert [(n, i) for n, low, high in ranges for i in range(low, high + 1)] == [*votes]
+
+
+def test_a_restart_from_two_snapshots_keeps_each_later_entry_in_its_instance() -> None:
+    leader, log, snapshots = restored("L1", []), [], []
+    for instance in range(1, 6):
+        log += give(leader, "L2", CatchUpReply(instance, ((RIVAL, value(instance)),), 0)).records
+        if instance <= 2:
+            leader.take_snapshot(0.0)
+            snapshots.append(SnapshotRecord(leader.log.snapshot))
+    again = restored("L1", [*log, *snapshots])
+    assert [*again.log.all_chosen()] == [(i, (RIVAL, value(i))) for i in (3, 4, 5)]

@@ -24,7 +24,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.messages import AcceptedReport as Report
 from paxos_engine.roles.values import MAX_INSTANCE, MAX_ROUND, NOOP, Command, ProposalNumber
-from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP, BoundedWatermark
 from tests.roles.stage import Stage
 
 N = ProposalNumber(1, 1)
@@ -352,3 +352,9 @@ def test_a_leader_accepts_each_message_kind_only_from_the_right_role(
     stage.inject(sender, "L2", message)
     assert len(refusals(stage, "L2")) == 1
     assert stage.leader("L2").state is LeaderState.PRIMARY
+
+
+def test_a_low_number_does_not_lower_a_watermark() -> None:
+    watermark = BoundedWatermark(step=10)
+    watermark.raise_to(100)
+    assert (watermark.advance(5), watermark.admit(110)) == (5, True)
