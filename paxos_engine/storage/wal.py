@@ -219,7 +219,7 @@ class DurableDisk:
         A failure to seal is logged. The next start then treats the tail as after a crash.
         """
         try:
-            if self._file >= 0 and not self.refusal and not self.wiped:
+            if self._file >= 0 and not self.refusal:
                 with self._fail_stop("seal"):
                     self.sync()
                     self._write([SEAL])

@@ -255,7 +255,7 @@ def _classify_tail(
     rest = data[offset:].rstrip(b"\0")
     if not valid_frames and _is_empty(rest):
         return
-    if len(rest) < _FRAME_HEADER_BYTES or not _is_complete(data, offset):
+    if not _is_complete(data, offset):
         contents.torn, contents.dropped = True, valid_frames + (1 if rest else 0)
     elif accept:
         contents.corrupt, contents.dropped = True, valid_frames + 1
