@@ -52,6 +52,7 @@ def test_a_batch_that_ends_early_is_torn_and_dropped_as_a_whole(tail: bytes, dro
         pytest.param(flipped(SECOND, len(SECOND) - 1), id="the last byte"),
         pytest.param(SECOND[: FRAME - 1] + b"\xff" + SECOND[FRAME:], id="an end mark"),
         pytest.param(FIRST, id="an earlier batch again"),
+        pytest.param(b"\x01" + SECOND[1:], id="a first byte of one bit"),
         pytest.param(SECOND[FRAME:], id="a missing frame"),
     ],
 )

@@ -12,9 +12,11 @@ from paxos_engine.roles.effects import ChosenRecord, SnapshotRecord
 from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
 from paxos_engine.roles.values import Command
 from paxos_engine.storage.device import SystemDevice, write_atomically
-from paxos_engine.storage.disk import DiskFailure
+from paxos_engine.storage.disk import DamagedLog, DiskFailure
 from paxos_engine.storage.high_water import HighWaterMarks
+from paxos_engine.storage.record_codec import pack
 from paxos_engine.storage.wal import DurableDisk, log_files
+from paxos_engine.storage.wal_format import pack_batch
 from tests.storage.logs import RECORDS, N, open_disk, write
 
 
@@ -92,3 +94,30 @@ def test_a_high_water_mark_is_reset_for_one_node_and_synced_at_the_end(
     marks.close()
     marks.close()
     assert len(synced) == 1
+
+
+def test_a_wipe_leaves_no_log_and_no_pending_record_and_takes_no_more(tmp_path: Path) -> None:
+    with closing(open_disk(tmp_path)) as disk:
+        (tmp_path / "log-00000000").touch()
+        disk.append(RECORDS[:1])
+        disk.wipe()
+        assert (log_files(tmp_path), disk.sync()) == ([], 0)
+        disk.append(RECORDS[:1])
+        with pytest.raises(DiskFailure, match="was wiped"):
+            disk.sync()
+
+
+def test_a_clean_stop_syncs_what_is_pending(tmp_path: Path) -> None:
+    with closing(open_disk(tmp_path)) as disk:
+        assert (disk.accepts_loss, disk.notice) == (False, "")
+        disk.append(RECORDS[:2])
+    with closing(open_disk(tmp_path)) as disk:
+        assert disk.records() == RECORDS[:2]
+
+
+def test_records_that_someone_else_has_appended_are_damage(tmp_path: Path) -> None:
+    with closing(open_disk(tmp_path)) as disk:
+        (file,) = log_files(tmp_path)
+        file.write_bytes(file.read_bytes() + pack_batch([pack(RECORDS[0])], 0, 1))
+        with pytest.raises(DamagedLog, match="has changed while it was in use"):
+            disk.records()
