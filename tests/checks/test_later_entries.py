@@ -1,0 +1,108 @@
+"""The checks look at the second vote, interval or number as closely as at the first."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine.checks import agreement as agreement_module
+from paxos_engine.checks import proposals
+from paxos_engine.checks.acceptor_state import AcceptorTracker
+from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
+from paxos_engine.checks.compaction import COVERED, CompactionCheck
+from paxos_engine.checks.durability import RECORDED, WriteAheadCheck
+from paxos_engine.checks.history import ReplyOnceCheck
+from paxos_engine.checks.linearizability import check_linearizable
+from paxos_engine.checks.outcomes import OutcomeCheck
+from paxos_engine.checks.promises import NOT_BELOW, PromiseCheck
+from paxos_engine.checks.proposals import NUMBERS_KEPT, QUORUM_PROMISED, ProposalValueCheck
+from paxos_engine.roles.events import Dropped, Header
+from paxos_engine.roles.messages import Accepted
+from tests.checks.histories import (
+    QUORUMS,
+    History,
+    check_all,
+    cmd,
+    find_violations,
+    n,
+    report,
+    rules,
+)
+
+X, Y = cmd("x"), cmd("y", 2)
+
+
+def test_votes_from_before_a_decision_still_count_towards_a_second_value() -> None:
+    history = History().vote("A3", n(2), 1, Y).choose(1, X).vote("A2", n(2), 1, Y)
+    assert rules([AgreementChecker(QUORUMS)], history) == {ONE_VALUE}
+
+
+def test_every_vote_of_one_sync_counts_in_the_textbook_case() -> None:
+    history = History()
+    for acceptor in ("A1", "A2"):
+        history.vote(acceptor, n(1), 1, X, sync=False).vote(acceptor, n(2), 1, Y)
+    assert rules([OutcomeCheck(AgreementChecker(QUORUMS), 2)], history) == {ONE_VALUE}
+
+
+def test_every_promise_of_one_sync_binds_after_a_restart() -> None:
+    history = (
+        History().promise("A1", n(1), sync=False).promise("A1", n(3)).restart("A1", n(3), mark=2)
+    )
+    assert rules([PromiseCheck()], history.vote("A1", n(2), 1, X)) == {NOT_BELOW}
+
+
+def test_a_vote_below_the_range_of_its_promise_is_a_promise_of_its_own() -> None:
+    history = History().promise("A1", n(3), first=5).vote("A1", n(3), 1, X).vote("A1", n(2), 1, X)
+    assert rules([PromiseCheck()], history) == {NOT_BELOW}
+
+
+@pytest.mark.parametrize(("second", "expected"), [(3, set()), (4, {RECORDED})])
+def test_every_interval_of_an_acknowledgement_rests_on_votes(second: int, expected) -> None:
+    history = History().vote("A1", n(1), 1, X).vote("A1", n(1), 3, Y).vote("A1", n(2), 3, Y)
+    history.send("A1", "L1", Accepted(n(1), ((1, 1), (second, second))), after=2)
+    tracker = AcceptorTracker()
+    assert rules([tracker, WriteAheadCheck(tracker)], history) == expected
+
+
+def test_every_vote_from_before_the_trace_is_inherited() -> None:
+    votes, tracker = (report(1, n(1), X), report(2, n(1), Y)), AcceptorTracker()
+    find_violations(
+        [tracker], History().restart("A1", n(1), 2, mark=2).promise("A1", n(2), reported=votes)
+    )
+    assert (tracker.is_inherited(Y), tracker.inherited_up_to) == (True, 2)
+
+
+def test_not_even_the_first_instance_is_dropped_without_a_snapshot() -> None:
+    history = History().emit("cluster", Header(QUORUMS.acceptors, ("L1",), (2, 2), "multi", 0, {}))
+    assert rules([CompactionCheck()], history.emit("A1", Dropped(1))) == {COVERED}
+
+
+@pytest.mark.parametrize(("rank", "expected"), [(1, set()), (2, {QUORUM_PROMISED})])
+def test_a_number_goes_unchecked_only_after_later_ones_of_its_own_leader(
+    rank: int, expected
+) -> None:
+    history = History().prepare("L1", n(1))
+    for round_ in range(2, 2 + NUMBERS_KEPT):
+        history.prepare(f"L{rank}", n(round_, rank))
+    assert rules([ProposalValueCheck(QUORUMS)], history.propose("L1", n(1), 1, X)) == expected
+
+
+def test_what_a_check_has_evicted_is_not_held_against_a_run(monkeypatch) -> None:
+    monkeypatch.setattr(proposals, "MESSAGES_KEPT", 1)
+    monkeypatch.setattr(agreement_module, "MAX_RECENT_DECISIONS", 1)
+    history = History().submit(X).lead(n(1)).propose("L1", n(1), 1, X).choose(1, X).choose(2, Y)
+    agreement = AgreementChecker(QUORUMS)
+    checks = [ProposalValueCheck(QUORUMS), agreement, ReplyOnceCheck(agreement)]
+    assert rules(checks, history.answer(X, 1)) == set()
+
+
+def test_a_command_whose_number_is_used_again_may_still_take_effect() -> None:
+    read = cmd("get k", 1)
+    history = History().submit(cmd("set k 1", 1)).submit(read).answer(read, 2, "1")
+    assert check_linearizable(history.entries) is None
+
+
+def test_the_first_violation_is_explained_with_its_rule_and_all_its_events() -> None:
+    history = History().prepare("L1", n(1)).prepare("L1", n(2)).prepare("L1", n(1))
+    lines = check_all(history).explanation
+    assert "Paxos Made Simple" in lines[0]
+    assert [line.split(",")[0] for line in lines[3:]] == ["Event 1", "Event 3"]
