@@ -39,7 +39,7 @@ HISTORY: Final = Path(".pytest_cache/mutants.pickle")
 @click.option(
     "--seconds",
     type=click.FloatRange(0, min_open=True),
-    default=2.0,
+    default=5.0,
     show_default=True,
     help="CPU time of the tests that a survivor must pass; inf for all that reach it.",
 )
