@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import select
 import socket
 import time
 from collections.abc import Callable, Iterator
@@ -68,7 +69,7 @@ class FileReserve:
     def _sweep(self, grace: float) -> None:
         now, seen_at, self._seen_at = time.monotonic(), self._seen_at, {}
         upper_half = self.descriptors[len(self.descriptors) // 2 :]
-        for descriptor in self.descriptors:
+        for descriptor in _open_descriptors(self.descriptors):
             with contextlib.suppress(OSError), _borrow(descriptor) as connection:
                 is_tcp = connection.family in (socket.AF_INET, socket.AF_INET6)
                 if is_tcp and connection.getsockname()[1] in self.client_ports:
@@ -111,6 +112,15 @@ class ClientLimit:
                 for connection, (descriptor, address) in self._admitted.items()
                 if _peer_address(descriptor) == address
             }
+
+
+def _open_descriptors(descriptors: range) -> list[int]:
+    """Return those of `descriptors` that are open, with one system call: usually there are none."""
+    poll = select.poll()
+    for descriptor in descriptors:
+        poll.register(descriptor, select.POLLIN)
+    closed = {descriptor for descriptor, events in poll.poll(0) if events & select.POLLNVAL}
+    return [descriptor for descriptor in descriptors if descriptor not in closed]
 
 
 def _peer_address(descriptor: int) -> object:
