@@ -22,9 +22,12 @@ TIMEOUT = 120.0
 _ESCAPES = re.compile(rb"\x1b(?:\[[0-9;?<>=]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-Z\\-_])")
 
 
-def _set_controlling_terminal() -> None:
-    """Make standard input the controlling terminal, whose death is a SIGHUP."""
-    fcntl.ioctl(0, termios.TIOCSCTTY, 0)
+def _controlled_by(terminal: int, command: Sequence[str]) -> list[str]:
+    """Return a command that gives `command` a controlling terminal, whose death is a SIGHUP.
+
+    A session leader gets one by opening it. A `preexec_fn` would fork the whole test process.
+    """
+    return ["/bin/sh", "-c", 'exec "$@" <>"$0"', os.ttyname(terminal), *command]
 
 
 class Terminal:
@@ -55,10 +58,12 @@ class Terminal:
         self.modes = self._modes()
         self.raw = b""
         self._hung_up = False
+        if controls:
+            command = _controlled_by(self._theirs, command)
         self.child = subprocess.Popen(
             command, stdin=self._theirs, stderr=self._theirs,
             stdout=self._theirs if output is None else output, env=variables, cwd=cwd,
-            start_new_session=True, preexec_fn=_set_controlling_terminal if controls else None,
+            start_new_session=True,
         )  # fmt: skip
 
     def __enter__(self) -> Terminal:
