@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -15,6 +17,7 @@ from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.rpc import RpcClient
 from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
 from paxos_engine.distributed.status import cluster_status
+from paxos_engine.distributed.supervisor.supervisor import Supervisor
 
 T = TypeVar("T")
 
@@ -31,17 +34,23 @@ def wait_for(condition: Callable[[], T]) -> T:
 
 
 class LocalCluster:
-    """Runs `paxos-tui up`. The options are for `plan_cluster`, unless the cluster exists."""
+    """Runs `paxos-tui up`. The options are for `plan_cluster`, unless the cluster exists.
+
+    With `on_thread`, the supervisor runs on a thread of the test, which saves an interpreter start.
+    The nodes are still processes, but there is no `process` and nothing in `log_file`.
+    """
 
     program = ("-m", "paxos_tui")  # the arguments of the interpreter
 
-    def __init__(self, directory: Path, **options: Any) -> None:
+    def __init__(self, directory: Path, *, on_thread: bool = False, **options: Any) -> None:
         self.directory = directory
         if not (directory / CLUSTER_FILE).exists():
             write_cluster(plan_cluster(directory, **options))
         self.spec, self.key = load_spec(directory), load_key(directory)
         self.log_file = directory.with_suffix(".log")
         self.process: subprocess.Popen[str] | None = None
+        self._on_thread = on_thread
+        self._thread: tuple[Supervisor, Future[None]] | None = None
 
     def __enter__(self) -> LocalCluster:
         try:
@@ -58,6 +67,9 @@ class LocalCluster:
     def start(self, *names: str) -> None:
         """Start the supervisor, with `--new` the first time, and wait for its ready line."""
         new = [] if (self.directory / "data").exists() else ["--new"]
+        if self._on_thread:
+            self._start_thread(names, new=bool(new))
+            return
         with self.log_file.open("a") as log:
             self.process = subprocess.Popen(
                 [sys.executable, *self.program, "up", self.directory, *names, *new],
@@ -67,8 +79,23 @@ class LocalCluster:
             )
         assert self.process.stdout.readline().startswith("ready:"), self.log_file.read_text()
 
+    def _start_thread(self, names: tuple[str, ...], *, new: bool) -> None:
+        self.log_file.touch()
+        supervisor = Supervisor(load_spec(self.directory), self.key, names)
+        ready_or_ended, pool = threading.Event(), ThreadPoolExecutor(1)
+        run = pool.submit(supervisor.run, ready_or_ended.set, new=new)
+        pool.shutdown(wait=False)
+        run.add_done_callback(lambda _: ready_or_ended.set())
+        self._thread = supervisor, run
+        ready_or_ended.wait()
+        assert not run.done(), run.result()
+
     def stop(self) -> int | None:
-        """Send SIGTERM to the supervisor, and return its exit code."""
+        """Stop the supervisor. A process gets SIGTERM, and its exit code is returned."""
+        if self._thread is not None:
+            (supervisor, run), self._thread = self._thread, None
+            supervisor.stop()
+            run.result(TIMEOUT)
         process, self.process = self.process, None
         if process is None:
             return None

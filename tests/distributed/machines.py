@@ -23,8 +23,8 @@ NODE_FILES = ("data", "state", "events")
 class Machine(LocalCluster):
     """A directory with a supervisor for `names`."""
 
-    def __init__(self, directory: Path, names: Sequence[str]) -> None:
-        super().__init__(directory)
+    def __init__(self, directory: Path, names: Sequence[str], *, on_thread: bool = False) -> None:
+        super().__init__(directory, on_thread=on_thread)
         self.names = names
 
     def up(self) -> None:
@@ -44,13 +44,15 @@ class Machine(LocalCluster):
         wait_for(lambda: all(self.status(name).takes_part for name in names))
 
 
-def start_machines(root: Path, stack: ExitStack, *groups: str, **options: Any) -> list[Machine]:
+def start_machines(
+    root: Path, stack: ExitStack, *groups: str, on_thread: bool = False, **options: Any
+) -> list[Machine]:
     """Start a machine for each group of names, such as "L1 A1". They end with `stack`."""
     operator = LocalCluster(root / "operator", **options)
-    machines = [
-        stack.push(Machine(shutil.copytree(operator.directory, root / f"m{n}"), group.split()))
-        for n, group in enumerate(groups, 1)
-    ]
+    machines = []
+    for number, group in enumerate(groups, 1):
+        directory = shutil.copytree(operator.directory, root / f"m{number}")
+        machines.append(stack.push(Machine(directory, group.split(), on_thread=on_thread)))
     with ThreadPoolExecutor(len(machines)) as pool:
         list(pool.map(Machine.up, machines))
     operator.wait_until_ready()

@@ -63,7 +63,7 @@ def test_a_stuck_or_late_console_skips_but_learns_the_faults_and_finds_a_violati
 
 
 def test_a_silent_machine_is_unreachable_not_crashed_and_comes_back(tmp_path: Path) -> None:
-    here = LocalCluster(tmp_path / "here", **SMALLEST)
+    here = LocalCluster(tmp_path / "here", on_thread=True, **SMALLEST)
     there = LocalCluster(shutil.copytree(here.directory, tmp_path / "there"))
     with contextlib.ExitStack() as stack:
         stack.push(here).start("L1", "C1")

@@ -170,7 +170,10 @@ def test_subscriptions_to_a_cluster_of_processes(tmp_path: Path) -> None:
     (directory / "slow_machine.py").write_text(SLOW_MACHINE)
     options = Options(snapshot_every=5)
     sizes = {"leaders": 2, "acceptors": 1, "clients": 1}
-    with LocalCluster(directory, machine="slow_machine:Slow", options=options, **sizes) as cluster:
+    machine = "slow_machine:Slow"
+    with LocalCluster(
+        directory, on_thread=True, machine=machine, options=options, **sizes
+    ) as cluster:
         check_a_subscription_begins_in_the_present(cluster)
         check_a_dropped_subscription_ends(cluster)
         check_a_slow_snapshot_causes_no_takeover(cluster)
@@ -222,7 +225,7 @@ def test_a_state_beyond_the_limit_is_reported_and_commands_continue(tmp_path: Pa
 
 def test_a_subscription_cannot_begin_now_without_a_primary(tmp_path: Path) -> None:
     with (
-        LocalCluster(tmp_path / "cluster", leaders=1, acceptors=1, clients=1) as cluster,
+        LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, on_thread=True) as cluster,
         connect(cluster.directory, timeout=3) as program,
     ):
         cluster.control("L1", "kill")

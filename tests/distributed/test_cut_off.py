@@ -18,7 +18,8 @@ from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
-    with LocalCluster(tmp_path_factory.mktemp("cut") / "c", acceptors=1) as running:
+    directory = tmp_path_factory.mktemp("cut") / "c"
+    with LocalCluster(directory, acceptors=1, on_thread=True) as running:
         yield running
 
 

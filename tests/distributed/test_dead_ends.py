@@ -84,7 +84,7 @@ def test_the_history_is_lost_with_the_last_disk_that_had_it(applied, other, is_l
 
 def test_a_takeover_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
     sizes = {"leaders": 1, "acceptors": 2, "clients": 1, "phase1": 2, "phase2": 1}
-    cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), **sizes)
+    cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), on_thread=True, **sizes)
     with cluster, connect(cluster.directory, TIMEOUT) as program:
         cluster.control("A1", "kill")
         shutil.rmtree(cluster.spec.data_dir("A1"))
@@ -106,7 +106,7 @@ def test_a_takeover_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
 
 def test_an_admission_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
     sizes = {"leaders": 1, "acceptors": 5, "clients": 1, "phase1": 4, "phase2": 2}
-    cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), **sizes)
+    cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), on_thread=True, **sizes)
     with cluster, connect(cluster.directory, TIMEOUT) as program:
         cluster.control("A1", "kill")
         shutil.rmtree(cluster.spec.data_dir("A1"))
@@ -127,7 +127,9 @@ def test_the_only_leader_with_the_history_is_missed_and_kept(tmp_path: Path, fat
     (directory / "counter.py").write_text(MACHINE)
     options = Options(snapshot_every=5, written_off=("L1",) * (fate == "written off"), **FAST)
     sizes = {"acceptors": 1, "clients": 1}
-    cluster = LocalCluster(directory, machine="counter:Counter", options=options, **sizes)
+    cluster = LocalCluster(
+        directory, machine="counter:Counter", options=options, on_thread=True, **sizes
+    )
     with cluster, connect(directory, TIMEOUT) as program:
         if fate == "written off":
             cluster.control("L1", "kill")

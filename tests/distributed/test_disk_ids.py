@@ -110,7 +110,7 @@ def test_clients_do_not_spread_ids() -> None:
 def test_a_disk_that_was_created_while_the_peers_were_down(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster = LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1)
+    cluster = LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, on_thread=True)
     with cluster, connect(cluster.directory, TIMEOUT) as program:
         program.submit("incr n").result(TIMEOUT)
         wait_for(lambda: "A1" in cluster.status("L1").seen)

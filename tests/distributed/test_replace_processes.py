@@ -32,17 +32,17 @@ def shown(cluster: LocalCluster, name: str) -> dict[str, object]:
     return next(node for node in nodes if node["name"] == name)
 
 
-def machine(cluster: LocalCluster, name: str) -> LocalCluster:
+def machine(cluster: LocalCluster, name: str, *, on_thread: bool = False) -> LocalCluster:
     """Return another directory of the cluster, with only its two files."""
     directory = cluster.directory.with_name(name)
     directory.mkdir()
     for path in cluster.directory.glob("cluster.*"):
         shutil.copy(path, directory)
-    return LocalCluster(directory)
+    return LocalCluster(directory, on_thread=on_thread)
 
 
 def test_a_running_supervisor_starts_its_nodes_with_new_disks(tmp_path: Path) -> None:
-    cluster = LocalCluster(tmp_path / "c", leaders=2, acceptors=3, clients=1)
+    cluster = LocalCluster(tmp_path / "c", leaders=2, acceptors=3, clients=1, on_thread=True)
     with cluster, connect(cluster.directory, TIMEOUT) as program:
         assert program.submit("incr n").result(TIMEOUT).result == "1"
         assert "looks intact, and it still runs" in mistake("replace", cluster.directory, "A1")
@@ -77,8 +77,9 @@ def test_a_machine_that_comes_back_with_the_old_disk_is_refused(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(replace, "POLL_SECONDS", 1.0)
-    rest = LocalCluster(tmp_path / "c", leaders=1, acceptors=3, clients=1)
-    old, new = machine(rest, "old"), machine(rest, "new")
+    monkeypatch.setattr("paxos_engine.distributed.supervisor.supervisor.LINGER_SECONDS", 0.0)
+    rest = LocalCluster(tmp_path / "c", leaders=1, acceptors=3, clients=1, on_thread=True)
+    old, new = machine(rest, "old"), machine(rest, "new", on_thread=True)
     try:
         old.start("A1")
         rest.start("L1", "A2", "A3", "C1")

@@ -16,7 +16,7 @@ from tests.distributed.harness import LocalCluster
 @pytest.fixture(scope="module")
 def directory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     path = tmp_path_factory.mktemp("submit") / "c"
-    with LocalCluster(path, leaders=1, acceptors=1, clients=1):
+    with LocalCluster(path, leaders=1, acceptors=1, clients=1, on_thread=True):
         yield path
 
 

@@ -61,7 +61,7 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
     first = increment(tmp_path / "first", 25, snapshot_every=10)
     second, third = tmp_path / "second", tmp_path / "third"
     create_successor(second, first, leaders=1, acceptors=2, clients=1)
-    with LocalCluster(second), connect(second, TIMEOUT) as connection:
+    with LocalCluster(second, on_thread=True), connect(second, TIMEOUT) as connection:
         assert connection.submit("incr n").result(TIMEOUT).result == "26"
         assert "already running" in refusal(third, second)
         with monkeypatch.context() as patch:

@@ -22,17 +22,23 @@ from paxos_tui.commands.reports.check import check_file
 from paxos_tui.timeline.attached import AttachedTimeline
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.inspection import follow, stored
-from tests.distributed.machines import NODE_FILES, Program, start_machines
+from tests.distributed.machines import NODE_FILES, Machine, Program, start_machines
 
 soak = pytest.mark.soak
 
 FAST = Options(heartbeat_every=0.05, election_timeout=0.3)
-ONE_MACHINE = "L1 L2 A1 A2 A3 C1"
+
+
+def one_machine(root: Path, stack: ExitStack, leaders: int = 2) -> Machine:
+    """Start a machine that has all the nodes."""
+    every_node = ""  # a supervisor without names runs them all
+    sizes = {"leaders": leaders, "acceptors": 3, "clients": 1}
+    return start_machines(root, stack, every_node, on_thread=True, options=FAST, **sizes)[0]
 
 
 def test_a_program_goes_on_while_its_nodes_get_new_disks(tmp_path: Path) -> None:
     with ExitStack() as stack:
-        (machine,) = start_machines(tmp_path, stack, ONE_MACHINE, clients=1, options=FAST)
+        machine = one_machine(tmp_path, stack)
         connection = stack.enter_context(connect(tmp_path / "operator", TIMEOUT))
         program = stack.enter_context(closing(Program(connection)))
         program.wait_for_answers()
@@ -80,7 +86,7 @@ def test_a_waiting_disk_does_not_make_up_for_a_broken_one(tmp_path: Path) -> Non
 
 def test_a_program_learns_that_the_only_sound_leader_waits(tmp_path: Path) -> None:
     with ExitStack() as stack:
-        (machine,) = start_machines(tmp_path, stack, ONE_MACHINE, clients=1, options=FAST)
+        machine = one_machine(tmp_path, stack)
         for name in ("L1", "L2"):
             machine.control(name, "kill")
             machine.lose(name, kinds=["data"])
@@ -100,7 +106,7 @@ def test_a_program_learns_that_the_only_sound_leader_waits(tmp_path: Path) -> No
 def test_consoles_follow_a_replacement(tmp_path: Path, node: str, kinds: list[str]) -> None:
     """One console stays, one comes while the node waits, and one afterwards."""
     with ExitStack() as stack:
-        (machine,) = start_machines(tmp_path, stack, ONE_MACHINE, clients=1, options=FAST)
+        machine = one_machine(tmp_path, stack)
         consoles, views = [], []
 
         def attach() -> None:
@@ -153,8 +159,7 @@ def test_a_successor_tells_new_disks_from_waiting_and_replaced_ones(
     monkeypatch.setattr(predecessor, "PROBE_SECONDS", 0.0)
     no_events = shutil.ignore_patterns("events", "*.new")
     with ExitStack() as stack:
-        groups = (ONE_MACHINE + " L3",)
-        (machine,) = start_machines(tmp_path, stack, *groups, leaders=3, clients=1, options=FAST)
+        machine = one_machine(tmp_path, stack, leaders=3)
         connection = stack.enter_context(connect(machine.directory, TIMEOUT))
         connection.submit("incr n").result(TIMEOUT)
         for name in ("L3", "A1"):  # L3 will never hear of the new disk
