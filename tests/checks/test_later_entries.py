@@ -106,3 +106,15 @@ def test_the_first_violation_is_explained_with_its_rule_and_all_its_events() -> 
     lines = check_all(history).explanation
     assert "Paxos Made Simple" in lines[0]
     assert [line.split(",")[0] for line in lines[3:]] == ["Event 1", "Event 3"]
+
+
+def test_a_compacted_value_that_is_evicted_is_taken_to_match_and_a_kept_one_compared(
+    monkeypatch,
+) -> None:
+    monkeypatch.setattr(agreement_module, "MAX_RECENT_DECISIONS", 1)
+    history, agreement = History().choose(1, X).choose(2, Y), AgreementChecker(QUORUMS)
+    for acceptor in QUORUMS.acceptors:
+        history.emit(acceptor, Dropped(2))
+    find_violations([agreement], history)
+    assert [agreement.is_chosen(instance, X) for instance in (1, 2, 3)] == [True, False, None]
+    assert agreement.agreed == 2

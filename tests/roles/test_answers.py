@@ -173,3 +173,11 @@ def test_replies_that_do_not_fit_one_message_all_arrive_in_order(count: int, res
     parts = [out.message.replies for out in coalesce([Outgoing("C1", r, 0) for r in replies])]
     assert len(parts) > 1
     assert [reply for part in parts for reply in part] == replies
+
+
+@pytest.mark.parametrize(("idle", "result"), [(1, "1"), (2, EXPIRED)])
+def test_the_log_expires_a_session_that_has_been_idle_for_too_many_instances(
+    monkeypatch, idle: int, result: str
+) -> None:
+    monkeypatch.setattr("paxos_engine.roles.sessions.SESSION_TTL", 3)
+    assert applied(ReplicatedLog(), OPEN, *[NOOP] * idle, INCR)[-1].result == result

@@ -100,3 +100,9 @@ def test_a_restart_from_two_snapshots_keeps_each_later_entry_in_its_instance() -
             snapshots.append(SnapshotRecord(leader.log.snapshot))
     again = restored("L1", [*log, *snapshots])
     assert [*again.log.all_chosen()] == [(i, (RIVAL, value(i))) for i in (3, 4, 5)]
+
+
+def test_a_snapshot_replaces_the_entries_that_it_covers_and_keeps_those_after_a_hole() -> None:
+    log = restored("L2", [ChosenRecord(i, RIVAL, value(i)) for i in (2, 3, 4, 6)]).log
+    log.install(compacted_leader().log.snapshot)
+    assert ([instance for instance, _ in log.all_chosen()], log.chosen_up_to) == ([4, 6], 4)
