@@ -7,7 +7,7 @@ import pytest
 from paxos_engine.checks import agreement as agreement_module
 from paxos_engine.checks import proposals
 from paxos_engine.checks.acceptor_state import AcceptorTracker
-from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
+from paxos_engine.checks.agreement import ONE_PER_NUMBER, ONE_VALUE, AgreementChecker
 from paxos_engine.checks.compaction import COVERED, CompactionCheck
 from paxos_engine.checks.durability import RECORDED, WriteAheadCheck
 from paxos_engine.checks.history import ReplyOnceCheck
@@ -118,3 +118,24 @@ def test_a_compacted_value_that_is_evicted_is_taken_to_match_and_a_kept_one_comp
     find_violations([agreement], history)
     assert [agreement.is_chosen(instance, X) for instance in (1, 2, 3)] == [True, False, None]
     assert agreement.agreed == 2
+
+
+@pytest.mark.parametrize(("chosen", "other"), [(X, Y), (Y, X)], ids=str)
+def test_a_late_vote_for_another_value_is_found_also_if_its_sync_has_more_votes(
+    chosen, other
+) -> None:
+    history = History().vote("A1", n(2), 1, chosen).vote("A2", n(2), 1, chosen)
+    history.vote("A3", n(2), 1, other, sync=False).vote("A3", n(2), 2, X)
+    agreement = AgreementChecker(QUORUMS)
+    assert rules([agreement], history) == {ONE_PER_NUMBER}
+    assert (agreement.is_chosen(1, other), agreement.chosen_number(1)) == (False, n(2))
+
+
+def test_an_instance_is_settled_once_too_few_acceptors_can_vote_in_it() -> None:
+    history = History().choose(1, X).choose(2, Y).vote("A3", n(2), 1, Y).vote("A3", n(2), 2, X)
+    undecided = []
+    for acceptor in ("A1", "A2"):
+        agreement = AgreementChecker(QUORUMS)
+        find_violations([agreement], history.emit(acceptor, Dropped(2)))
+        undecided.append((agreement.undecided, agreement.chosen_number(2)))
+    assert undecided == [(2, n(1)), (0, None)]

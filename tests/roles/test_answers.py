@@ -12,7 +12,7 @@ from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import ChosenRecord, Effects, Outgoing
 from paxos_engine.roles.events import Answered, Applied, SessionOpened
 from paxos_engine.roles.log import MAX_RESULT_BYTES, ReplicatedLog, clipped
-from paxos_engine.roles.machine import Outcome, as_outcome
+from paxos_engine.roles.machine import KeyValueStore, Outcome, as_outcome
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -181,3 +181,41 @@ def test_the_log_expires_a_session_that_has_been_idle_for_too_many_instances(
 ) -> None:
     monkeypatch.setattr("paxos_engine.roles.sessions.SESSION_TTL", 3)
     assert applied(ReplicatedLog(), OPEN, *[NOOP] * idle, INCR)[-1].result == result
+
+
+def test_a_client_that_skips_numbers_keeps_the_replies_that_it_still_waits_for() -> None:
+    log, waited_for = ReplicatedLog(), Command("C1", 8, "incr k", 1, 1)
+    applied(log, OPEN, INCR, waited_for, Command("C1", 9, "incr k", 8, 1))
+    assert (log.reply(INCR), log.reply(waited_for)) == (None, (3, "2"))
+
+
+def test_each_reply_or_redirect_goes_to_the_node_that_asked_last_and_none_to_a_follower() -> None:
+    commands = [Command(client, 0, "open session") for client in ("C1", "C2", "C3")]
+    for kind in (Reply, Redirect):
+        pending, effects = PendingReplies(), Effects()
+        assert [pending.add("", commands[0]) for _ in range(2)] == [True, False]
+        for node, command in (("old", commands[1]), ("C2", commands[1]), ("C3", commands[2])):
+            pending.add(node, command)
+        if kind is Reply:
+            pending.send_replies(applied(ReplicatedLog(), *commands), effects)
+        else:
+            pending.redirect_all(None, effects)
+        assert [*sent(effects, kind)] == ["C2", "C3"]
+
+
+def test_a_users_machine_has_its_own_snapshot_and_may_return_plain_text() -> None:
+    class Shouter:
+        def apply(self, value: str) -> str:
+            return value.upper()
+
+        def snapshot(self) -> bytearray:
+            return bytearray(b"mine")
+
+    log = ReplicatedLog(Shouter)
+    assert applied(log, OPEN, INCR)[-1].result == "INCR K"
+    assert log.take_snapshot().machine == b"mine"
+
+
+def test_bytes_are_never_a_command_of_the_store() -> None:
+    store = KeyValueStore()
+    assert (store.apply(b"set k 1"), store.items) == (Outcome("ok"), {})

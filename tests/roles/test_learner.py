@@ -8,14 +8,22 @@ import pytest
 
 from paxos_engine.roles.coalesce import acknowledgements
 from paxos_engine.roles.effects import ChosenRecord, SnapshotRecord
+from paxos_engine.roles.leader_protocol import (
+    AcceptSeen,
+    PaxosLeaderProtocol,
+    PromiseReceived,
+    ProposalState,
+)
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
+    AcceptedReport,
     CatchUpReply,
     CatchUpRequest,
     Heartbeat,
     SnapshotRequest,
 )
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import Command, ProposalNumber
 from tests.roles.by_hand import ONE, TWO, give, restored, sent
 
@@ -106,3 +114,35 @@ def test_a_snapshot_replaces_the_entries_that_it_covers_and_keeps_those_after_a_
     log = restored("L2", [ChosenRecord(i, RIVAL, value(i)) for i in (2, 3, 4, 6)]).log
     log.install(compacted_leader().log.snapshot)
     assert ([instance for instance, _ in log.all_chosen()], log.chosen_up_to) == ([4, 6], 4)
+
+
+def test_a_log_knows_exactly_its_chosen_instances_and_every_hole() -> None:
+    log = restored("L1", [ChosenRecord(i, RIVAL, value(i)) for i in (1, 2, 7, 5)]).log
+    assert [instance for instance in range(1, 9) if log.knows(instance)] == [1, 2, 5, 7]
+    assert ([*log.holes()], log.highest_chosen) == ([3, 4, 6], 7)
+
+
+def test_a_second_compaction_keeps_each_entry_and_what_was_skipped_in_its_instance() -> None:
+    log = compacted_leader().log  # no command has a session, so all are skipped
+    log.compact(3)
+    assert [row.value for row in log.rows] == [value(i) for i in (4, 5, 6)]
+    assert log.tail.skipped == {(4, 0), (5, 0), (6, 0)}
+
+
+def test_only_a_newer_snapshot_is_installed_and_its_instances_count_as_chosen() -> None:
+    ahead, empty = compacted_leader().log, restored("L2", []).log
+    assert [log.install(ahead.snapshot) for log in (ahead, empty, empty)] == [False, True, False]
+    assert (ahead.applied_up_to, empty.highest_chosen) == (6, 3)
+
+
+def test_a_proposal_keeps_its_first_value_and_the_promises_of_its_quorum() -> None:
+    proposal = PaxosLeaderProtocol(1, TWO, Quorums.majorities(["A1", "A2", "A3"]))
+    for acceptor, number in (("A1", RIVAL), ("A2", ONE)):
+        assert proposal.awaits(acceptor)
+        proposal.transition(
+            PromiseReceived(acceptor, AcceptedReport(1, number, value(number.rank)))
+        )
+    assert (proposal.propose(value(9)), proposal.highest_report.number) == (value(2), RIVAL)
+    for late in (AcceptSeen(value(9)), PromiseReceived("A3", None)):
+        assert proposal.transition(late) is ProposalState.ACCEPTING
+    assert (proposal.value, [*proposal.promises]) == (value(2), ["A1", "A2"])
