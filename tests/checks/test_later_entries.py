@@ -15,7 +15,8 @@ from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.outcomes import OutcomeCheck
 from paxos_engine.checks.promises import NOT_BELOW, PromiseCheck
 from paxos_engine.checks.proposals import NUMBERS_KEPT, QUORUM_PROMISED, ProposalValueCheck
-from paxos_engine.roles.events import Dropped, Header
+from paxos_engine.checks.restarts import RestartCheck
+from paxos_engine.roles.events import Dropped, Header, Synced
 from paxos_engine.roles.messages import Accepted
 from tests.checks.histories import (
     QUORUMS,
@@ -139,3 +140,17 @@ def test_an_instance_is_settled_once_too_few_acceptors_can_vote_in_it() -> None:
         find_violations([agreement], history.emit(acceptor, Dropped(2)))
         undecided.append((agreement.undecided, agreement.chosen_number(2)))
     assert undecided == [(2, n(1)), (0, None)]
+
+
+def test_a_promise_that_is_repeated_for_a_wider_range_binds_all_of_it() -> None:
+    history = (
+        History().promise("A1", n(1)).promise("A1", n(3), first=5).promise("A1", n(3), first=2)
+    )
+    assert rules([PromiseCheck()], history.vote("A1", n(2), 3, X)) == {NOT_BELOW}
+
+
+def test_a_restart_may_find_a_record_that_the_last_sync_did_not_cover() -> None:
+    history = History().promise("A1", n(1), sync=False).promise("A1", n(2), sync=False)
+    history.emit("A1", Synced(1, 1, 0)).restart("A1", n(2), mark=2)
+    tracker = AcceptorTracker()
+    assert rules([RestartCheck(tracker), tracker], history) == set()

@@ -134,6 +134,7 @@ def test_states_are_compared_from_the_first_instance_of_the_trace_on(
 def test_ok_is_no_result_of_a_command_on_a_key_that_should_fail() -> None:
     assert not result_matches("cas k 1 2", "ok", "error: k is 3, not 1")
     assert result_matches("cas k", "ok", "error")  # as earlier versions answered
+    assert not any(result_matches("cas k", other, "error") for other in ("no", "yes"))
 
 
 @pytest.mark.parametrize(("accepted", "applied"), [(0, 0), (1, 0), (0, 1)])

@@ -9,7 +9,7 @@ import pytest
 from benchmarks.paxos_variants import Edits
 from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.stages import STALE_ANSWERS, Stage, grade
-from tests.grader.files import loaded
+from tests.grader.files import line_with, loaded
 
 NEEDS_A3 = {"len(self.reports) >= self.majority": 'len(self.reports) > 1 and "A3" in self.reports'}
 READS_NACKS = {"def on_accepted": "def on_nack(self, *_): self.round = 5\n\n    def on_accepted"}
@@ -43,3 +43,11 @@ def test_a_pass_names_every_kind_of_answer_that_was_left_out(tmp_path: Path) -> 
         result = grade(program, stages=[Stage(4, Bounds(2, 1, drops_stale=True))])
     named = [kind.partition(",")[0] for kind in result.dropped]
     assert named == [*STALE_ANSWERS.values(), "nacks that an acceptor would no longer send"]
+
+
+def test_a_proposer_that_learns_when_it_first_starts_is_broken_at_that_line(tmp_path: Path) -> None:
+    edits = {"self.begin(None)": "self.begin(None)\n        node.learn(node.value)"}
+    with loaded(tmp_path, edits) as program:
+        result = grade(program)
+        assert result.verdict == "broken"
+        assert result.error.error_line == line_with(program.path, "node.learn(node.value)")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.acceptor import PAGE_BYTES, PaxosAcceptor
 from paxos_engine.roles.effects import AcceptRecord, CompactedRecord, PromiseRecord
 from paxos_engine.roles.events import Refused
 from paxos_engine.roles.messages import (
@@ -15,7 +15,7 @@ from paxos_engine.roles.messages import (
     Promise,
     TakeSnapshot,
 )
-from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, MAX_ROUND_JUMP
 from tests.roles.by_hand import ONE, TWO, give, restored, sent
 
@@ -45,3 +45,9 @@ def test_a_restart_keeps_the_numbers_of_an_old_cluster_plausible(has_voted: bool
     record = AcceptRecord(number, last, NOOP) if has_voted else CompactedRecord(last)
     acceptor = restored("A1", [record, PromiseRecord(number, last + 1, None)])
     assert sent(give(acceptor, "L1", Accept(number, last + 1, NOOP, last)), Accepted)
+
+
+def test_every_command_of_a_batch_counts_towards_the_size_of_a_page() -> None:
+    batch = Batch((Command("C1", 1, "x"), Command("C1", 2, "x" * PAGE_BYTES)))
+    acceptor = restored("A1", [AcceptRecord(ONE, instance, batch) for instance in (1, 2)])
+    assert sent(give(acceptor, "L1", Prepare(TWO, 1, None, 1)), Promise)["L1"].covers_to == 1

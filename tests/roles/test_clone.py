@@ -107,3 +107,13 @@ def test_a_list_within_tuples_is_not_shared() -> None:
     original = [(1, ([2],))]
     clone(original)[0][1][0].append(3)
     assert original == [(1, ([2],))]
+
+
+def test_every_attribute_that_a_class_only_annotates_is_copied() -> None:
+    class Annotated:
+        first: int
+        second: int
+
+    original = Annotated()
+    original.first, original.second = 1, 2
+    assert vars(clone(original)) == {"first": 1, "second": 2}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import ChosenRecord
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import BecamePrimary, Proposed, Refused
@@ -162,3 +163,14 @@ def test_a_primary_proposes_every_command_of_one_message() -> None:
 def test_a_message_from_the_wrong_kind_of_node_is_refused(sender: str, message) -> None:
     effects = give(primary(), sender, message)
     assert ([*map(type, effects.events)], effects.messages) == ([Refused], [])
+
+
+def test_a_primary_that_is_behind_its_peers_compacts_only_what_it_knows() -> None:
+    leader = primary(ProtocolConfig(leaders=3, acceptors=3))
+    for peer in ("L2", "L3"):
+        give(leader, peer, HeartbeatReply(ONE, ONE, 5))
+    assert sent(leader.tick(0.3), Heartbeat)["A1"].compacted == 0
+
+
+def test_a_primary_without_gaps_runs_no_phase_one_to_fill_them() -> None:
+    assert primary().fill_gaps(0.0).messages == []

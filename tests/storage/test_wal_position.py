@@ -121,3 +121,19 @@ def test_records_that_someone_else_has_appended_are_damage(tmp_path: Path) -> No
         file.write_bytes(file.read_bytes() + pack_batch([pack(RECORDS[0])], 0, 1))
         with pytest.raises(DamagedLog, match="has changed while it was in use"):
             disk.records()
+
+
+def test_the_name_of_an_empty_log_is_durable_before_its_predecessor_goes(tmp_path: Path) -> None:
+    calls: list[str] = []
+
+    class Watched(SystemDevice):
+        def sync_directory(self, path: Path) -> None:
+            calls.append("sync")
+
+        def unlink(self, path: Path) -> None:
+            calls.append(path.name)
+
+    write(tmp_path)
+    (tmp_path / "log-00000000").touch()  # as if killed in a replacement, right after the rename
+    open_disk(tmp_path, device=Watched()).close()
+    assert calls == ["sync", "log-00000000"]
