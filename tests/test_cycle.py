@@ -8,8 +8,9 @@ import pytest
 
 from paxos_engine.node.cycle import LAZY_SYNC_DELAY, NodeCycle
 from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import ChosenRecord, Effects, Outgoing, Record, Role, RoundRecord
-from paxos_engine.roles.events import Event, Synced
+from paxos_engine.roles.events import Event, Synced, TimerRanOut
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -242,3 +243,17 @@ def test_a_turn_that_is_resumed_holds_back_its_answers_until_the_sync_and_loses_
         each.run(now=0.5)
     assert resumed.lines == book.lines
     assert resumed.events == [Synced(3, 3, 1, "notebook")]
+
+
+def test_a_tick_that_does_something_names_its_timer_and_causes_its_messages() -> None:
+    leader = ProtocolConfig().make("L1", 1)
+    leader.start(0.0)
+    book, due = RecordingIo(role=leader), leader.timers["suspicion"]
+    for now in (0.0, due):
+        book.cycle.tick(now)
+        book.run(now=now)
+    assert [each for each in book.events if type(each) is TimerRanOut] == [
+        TimerRanOut(("suspicion",))
+    ]
+    assert {outgoing.cause for outgoing in book.sent} == {"timer"}
+    assert book.cycle.sync_at is None

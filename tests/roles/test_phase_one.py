@@ -11,6 +11,7 @@ from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.phase_one import MAX_UNANSWERED_ATTEMPTS, PhaseOne
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 from tests.roles.by_hand import NEW_A1, NEW_L2, ONE, THREE, TWO, promise
 
 ACCEPTORS = ("A1", "A2", "A3", "A4", "A5")
@@ -115,3 +116,10 @@ def test_rule_5_a_proposal_cites_no_page_of_a_replaced_disk() -> None:
         add(phase, acceptor, page(disks=NEW_A1))
     cited = {name for i in range(1, 7) for each in phase.promises_for(i) for name in each.messages}
     assert cited == {"A1.1", "A2.1"}
+
+
+def test_a_vote_far_into_a_log_that_was_never_compacted_is_reported() -> None:
+    first = 5 * MAX_INSTANCE_JUMP
+    phase = PhaseOne(TWO, first, Quorums.majorities(["A1"]), "takeover")
+    add(phase, "A1", promise(TWO, voted=first + MAX_INSTANCE_JUMP - 1, first=first))
+    assert phase.highest_reported == first + MAX_INSTANCE_JUMP - 1
