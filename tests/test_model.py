@@ -210,17 +210,14 @@ def unoptimized(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(model, "COMPLETE", (*model.COMPLETE, "-O0"))
 
 
+@pytest.mark.soak
 @needs_spin
-@pytest.mark.parametrize("numbers", one_in(2, [2, 3]))
-def test_the_right_rules_never_decide_two_values(
-    numbers: int, request: pytest.FixtureRequest
-) -> None:
-    if numbers == 2:
-        request.getfixturevalue("unoptimized")
-    (case,) = (c for c in model.RIGHT if (c.acceptors, c.numbers) == (3, numbers))
+def test_the_right_rules_never_decide_two_values() -> None:
+    """The test of the table searches with two numbers."""
+    (case,) = (c for c in model.RIGHT if (c.acceptors, c.numbers) == (3, 3))
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == "safe"
-    assert f"| 3 acceptors, {numbers} numbers | {verdict.states:,} |" in DOCUMENT
+    assert f"| 3 acceptors, 3 numbers | {verdict.states:,} |" in DOCUMENT
 
 
 @needs_spin
@@ -303,6 +300,7 @@ def test_the_table_says_what_was_expected_found_and_visited(
         "steps",
     ]  # fmt: skip
     assert lines[1].split()[:6] == ["right", "3", "2", "2+2", "safe", "safe"]
+    assert f"| 3 acceptors, 2 numbers | {lines[1].split()[6]} |" in DOCUMENT
     assert lines[2].split()[:6] == ["QuorumsDoNotMeet", "3", "2", "2+2", "broken", "broken"]
     assert {"    = y is decided after x", "    = x is decided after y"} & set(lines)
     assert lines[-1] == "2 of 2 verdicts are as expected."
