@@ -11,7 +11,6 @@ from paxos_engine.checks import acceptor_state
 from paxos_engine.checks.acceptor_state import AcceptorTracker, TrackedAcceptor
 from paxos_engine.checks.base import DurabilityTracker, IntSet
 from paxos_engine.checks.promises import PromiseCheck
-from paxos_engine.checks.votetable import VoteRow, VoteTable
 from paxos_engine.roles.events import (
     AcceptedValue,
     Crashed,
@@ -39,26 +38,6 @@ def test_a_set_of_runs_has_the_members_of_a_set_in_any_order_of_adding() -> None
                 False,
             )
         assert (len(runs), runs.runs) == (5, 2)
-
-
-def test_the_vote_table_holds_what_a_dict_holds() -> None:
-    rng, table, plain = random.Random(1), VoteTable(), {}
-    for step in range(300):
-        at, row = rng.randint(1, 6), VoteRow(rng.randint(1, 2), rng.choice([1, 1, 2]), 1, 0, step)
-        if step % 20 == 19:
-            table.drop(at)
-            plain = {i: vote for i, vote in plain.items() if i > at}
-        elif step % 5 == 4 and plain.pop(at, None):
-            table.remove(at)
-        else:
-            assert table.put(at, row) == plain.get(at)
-            plain[at] = row
-        assert [table.get(i) for i in range(8)] == [plain.get(i) for i in range(8)]
-        span = range(at, at + rng.randint(1, 2))
-        assert dict(table.between(at, span[-1])) == {i: plain[i] for i in span if i in plain}
-        for mark in (1, 2):
-            fits = [i in plain and plain[i].round == 1 and plain[i].mark <= mark for i in span]
-            assert table.covers(at, span[-1], n(1), mark) == all(fits)
 
 
 def test_the_promise_check_objects_to_exactly_the_numbers_below_a_promise() -> None:

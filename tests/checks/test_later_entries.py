@@ -16,6 +16,7 @@ from paxos_engine.checks.outcomes import OutcomeCheck
 from paxos_engine.checks.promises import NOT_BELOW, PromiseCheck
 from paxos_engine.checks.proposals import NUMBERS_KEPT, QUORUM_PROMISED, ProposalValueCheck
 from paxos_engine.checks.restarts import RestartCheck
+from paxos_engine.checks.results import ReplyResultCheck
 from paxos_engine.roles.events import Dropped, Header, Synced
 from paxos_engine.roles.messages import Accepted
 from tests.checks.histories import (
@@ -154,3 +155,16 @@ def test_a_restart_may_find_a_record_that_the_last_sync_did_not_cover() -> None:
     history.emit("A1", Synced(1, 1, 0)).restart("A1", n(2), mark=2)
     tracker = AcceptorTracker()
     assert rules([RestartCheck(tracker), tracker], history) == set()
+
+
+def test_an_answer_from_before_the_trace_stays_right_after_another_node_restarts() -> None:
+    history = History().restart("L1", None, applied=3).restart("A1", n(1)).answer(X, 3)
+    assert rules([ReplyResultCheck()], history) == set()
+
+
+def test_the_first_answer_that_cannot_be_explained_is_blamed_and_not_a_slow_one() -> None:
+    slow, write, read = cmd("get k", 1), cmd("set k 1", 2), cmd("get k", 3)
+    history = (
+        History().submit(slow).submit(write).answer(write, 1).submit(read).answer(read, 2, "1")
+    )
+    assert "C1#1" in check_linearizable(history.answer(slow, 3, "never set").entries).text

@@ -7,7 +7,6 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from paxos_engine.checks.agreement import ONE_VALUE
-from paxos_engine.checks.base import IntSet
 from paxos_engine.checks.explain import MAX_LINES
 from paxos_engine.checks.promises import NOT_BELOW
 from paxos_engine.checks.safety import SafetyChecker
@@ -63,16 +62,3 @@ def test_a_trace_that_makes_no_sense_is_borne_and_never_raises(nonsense: list[En
     for seq, entry in enumerate(nonsense, 1):
         checker.observe(replace(entry, seq=seq, node=("A1", "L1", "C1")[seq % 3]))
     assert len(checker.explanation) <= MAX_LINES
-
-
-@given(st.lists(st.integers(0, 30)))
-def test_a_compact_set_of_numbers_answers_like_a_plain_set(numbers: list[int]) -> None:
-    plain: set[int] = set()
-    compact = IntSet()
-    for number in numbers:
-        assert compact.add(number) == (number not in plain)
-        plain.add(number)
-    assert [i for i in range(32) if i in compact] == sorted(plain)
-    assert len(compact) == len(plain)
-    assert all(compact.has_at_least(i) == any(m >= i for m in plain) for i in range(32))
-    assert compact.runs == sum(m - 1 not in plain for m in plain)

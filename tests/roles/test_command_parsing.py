@@ -83,6 +83,7 @@ def test_words_from_a_shell_are_read_as_the_same_line_in_the_console() -> None:
     [
         (["set k", "a  b"], "set k a  b"),
         (["set", "k", "a b", "c"], "set k a b c"),
+        (["set k", "a b", "c"], "set k a b c"),
         (["set", "k", '"a b"'], "set k a b"),
         (["get", "k\r"], "get k"),
         (["hello", "big world"], "hello big world"),
