@@ -32,10 +32,14 @@ def in_fork(work: Callable[[], object]) -> int:
     if not child:
         _work_and_exit(work)
     try:
+        with suppress(OSError):
+            os.setpgid(child, child)  # the fork does so too, but perhaps not yet
         code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
     finally:
         with suppress(ProcessLookupError, PermissionError):
             os.killpg(child, signal.SIGKILL)
+        with suppress(ChildProcessError):
+            os.waitpid(child, 0)  # after Ctrl-C, before its temporary files are removed
     if code > 0:
         raise HarnessError("a fork has failed; its traceback is above")
     return code
