@@ -12,12 +12,13 @@ from paxos_engine.checks.compaction import COVERED, CompactionCheck
 from paxos_engine.checks.durability import RECORDED, WriteAheadCheck
 from paxos_engine.checks.history import ReplyOnceCheck
 from paxos_engine.checks.linearizability import check_linearizable
+from paxos_engine.checks.numbers import ONE_USE, ProposalNumberCheck
 from paxos_engine.checks.outcomes import OutcomeCheck
 from paxos_engine.checks.promises import NOT_BELOW, PromiseCheck
 from paxos_engine.checks.proposals import NUMBERS_KEPT, QUORUM_PROMISED, ProposalValueCheck
 from paxos_engine.checks.restarts import RestartCheck
-from paxos_engine.checks.results import ReplyResultCheck
-from paxos_engine.roles.events import Dropped, Header, Synced
+from paxos_engine.checks.results import RIGHT_RESULT, ReplyResultCheck
+from paxos_engine.roles.events import Crashed, Dropped, Header, NewDisk, SnapshotMade, Synced
 from paxos_engine.roles.messages import Accepted
 from tests.checks.histories import (
     QUORUMS,
@@ -168,3 +169,36 @@ def test_the_first_answer_that_cannot_be_explained_is_blamed_and_not_a_slow_one(
         History().submit(slow).submit(write).answer(write, 1).submit(read).answer(read, 2, "1")
     )
     assert "C1#1" in check_linearizable(history.answer(slow, 3, "never set").entries).text
+
+
+@pytest.mark.parametrize("order", [1, -1], ids=["first", "last"])
+@pytest.mark.parametrize(("result", "expected"), [("1", set()), ("2", {RIGHT_RESULT})])
+def test_each_answer_from_a_batch_is_compared_with_its_own_result(
+    order: int, result: str, expected
+) -> None:
+    history = History().apply("L1", 1, Y, result="2", more=True).apply("L1", 1, X, result="1")
+    for command, answer in [(X, result), (Y, "2")][::order]:
+        history.answer(command, 1, answer)
+    assert rules([ReplyResultCheck()], history) == expected
+
+
+def test_an_unknown_outcome_needs_no_result() -> None:
+    assert rules([ReplyResultCheck()], History().answer(X, 5, "expired", "unknown")) == set()
+
+
+def test_a_new_disk_frees_no_number_of_another_leader() -> None:
+    history = History().prepare("L1", n(1)).prepare("L1", n(2)).emit("L2", NewDisk(2))
+    assert rules([ProposalNumberCheck()], history.prepare("L1", n(2))) == {ONE_USE}
+
+
+def test_a_power_cut_frees_every_number_that_was_not_synced() -> None:
+    history = History().prepare("L1", n(1)).prepare("L1", n(2)).emit("L1", Crashed("power cut", ""))
+    assert rules([ProposalNumberCheck()], history.prepare("L1", n(2))) == set()
+
+
+def test_the_snapshot_of_one_leader_in_two_covers_not_even_the_first_instance() -> None:
+    history = History().emit(
+        "cluster", Header(QUORUMS.acceptors, ("L1", "L2"), (2, 2), "multi", 0, {})
+    )
+    history.emit("L1", SnapshotMade("taken", 5, "", 0))
+    assert rules([CompactionCheck()], history.emit("A1", Dropped(1))) == {COVERED}

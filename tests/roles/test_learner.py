@@ -14,16 +14,19 @@ from paxos_engine.roles.leader_protocol import (
     PromiseReceived,
     ProposalState,
 )
+from paxos_engine.roles.machine import StateMachineError
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
     AcceptedReport,
+    Accepts,
     CatchUpReply,
     CatchUpRequest,
     Heartbeat,
     SnapshotRequest,
 )
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.values import Command, ProposalNumber
 from tests.roles.by_hand import ONE, TWO, give, restored, sent
 
@@ -146,3 +149,16 @@ def test_a_proposal_keeps_its_first_value_and_the_promises_of_its_quorum() -> No
     for late in (AcceptSeen(value(9)), PromiseReceived("A3", None)):
         assert proposal.transition(late) is ProposalState.ACCEPTING
     assert (proposal.value, [*proposal.promises]) == (value(2), ["A1", "A2"])
+
+
+def test_a_leader_does_not_start_without_the_snapshot_that_it_cannot_read() -> None:
+    with pytest.raises(StateMachineError, match="restore"):
+        restored("L1", [SnapshotRecord(Snapshot(3, "00" * 8, b"no snapshot"))])
+
+
+def test_a_late_vote_or_accept_does_not_hide_the_new_ones_in_its_message() -> None:
+    leader = restored("L1", [ChosenRecord(1, RIVAL, value(1))])
+    give(leader, "L2", Accepts(RIVAL, 1, (value(1), value(2), value(3)), 0))
+    for acceptor in ("A1", "A2"):
+        give(leader, acceptor, Accepted(RIVAL, ((1, 1), (3, 3))))
+    assert (leader.log.knows(3), [*leader.learner.records]) == (True, [2])
