@@ -219,7 +219,8 @@ class DurableDisk:
         A failure to seal is logged. The next start then treats the tail as after a crash.
         """
         try:
-            if self._file >= 0 and not self.refusal:
+            # A wiped log has an open file if its renewal was cut short.
+            if self._file >= 0 and not self.refusal and not self.wiped:
                 with self._fail_stop("seal"):
                     self.sync()
                     self._write([SEAL])
