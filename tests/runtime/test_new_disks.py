@@ -383,3 +383,26 @@ def test_a_disk_number_is_not_repeated_while_the_nodes_that_know_it_are_crashed(
         cluster.new_disk("A1")
         until(lambda: cluster._running["A1"].node.disk_number > 1)
         assert cluster._running["A1"].node.disk_number == 3
+
+
+def test_a_leader_that_is_down_from_the_start_has_its_copy_of_the_history(tmp_path: Path) -> None:
+    with small(data_dir=tmp_path) as cluster:
+        incr(cluster)
+        compact(cluster)
+    shutil.rmtree(tmp_path / "L2")
+    cluster = small(data_dir=tmp_path)
+    cluster.fail("L1")
+    with cluster:
+        until(lambda: cluster.now > 0.1)
+        admitted = cluster.new_disk("L2")
+        cluster.recover("L1")
+        admitted.result(WAIT_TIMEOUT)
+        assert incr(cluster) == 2
+
+
+def test_the_promise_of_a_disk_that_was_wiped_since_may_still_complete_phase_one() -> None:
+    failures = Failures(ProtocolConfig(**LARGE_PHASE_ONE), lambda: None)
+    failures._claims["L1"] = _Claim(ProposalNumber(1, 1), ("A1",), 4)
+    for name in ("A1", "A2"):
+        failures.node_wiped(name)
+    assert failures.fatal is None
