@@ -65,7 +65,8 @@ class PaintingApp(App[None]):
         super().refresh_css(animate)
         self._paints.clear()
         for screen in self.screen_stack:
-            for painter in screen.query(Painter):
+            # `query` goes by CSS names, which lists inherit from another base.
+            for painter in screen.walk_children(Painter):
                 painter.notify_style_update()
                 painter.refresh()
 
