@@ -28,6 +28,7 @@ from paxos_engine.ladder.reply_labels import (
 )
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, RESPONSE_KINDS, requested_keys
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
+from paxos_engine.ladder.violation_labels import violation_label
 from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
 from paxos_engine.trace.event_text import LOSSES
@@ -55,7 +56,7 @@ def row_label(
         brevity: how tersely replies and violations are worded.
     """
     if not rung.is_round:
-        return [*(_violation(rung, brevity) if rung.what == "violation" else _event(rung))]
+        return [*(violation_label(rung, brevity) if rung.what == "violation" else _event(rung))]
     messages = [*rung.until(at)]
     match rung.what:
         case "request":
@@ -368,41 +369,6 @@ def _other(row: Row) -> Iterator[LabelPart]:
         yield LabelPart("is chosen" if instance_count(row) == 1 else "are chosen", "what")
     elif why := row.why or suffix:
         yield LabelPart(why, "why")
-
-
-_ABBREVIATIONS: Final = (
-    (r" in its promise of \d+\.L\d+| under \d+\.L\d+(?!:)| a proposal numbered| \(message .*", ""),
-    (r"(?:complete|distinct) (?=promise|acceptor)", ""),
-    (r"instance (?=\d)", "#"),
-    (r", although(?: it\b)?", " but"),
-    (r"another value (?=was|is)", "another "),
-)
-"""The details of a violation that a narrow row omits, so that the contradiction still fits."""
-
-_QUOTED: Final = re.compile(r"""(?<= )('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
-
-
-def _violation(row: Row, brevity: Brevity) -> Iterator[LabelPart]:
-    """Label a violation: in full, then without details, and at last by the name of its rule."""
-    text = text_of(row.subject)
-    if brevity is Brevity.FULL:
-        yield LabelPart(f"RULE BROKEN: {text}", "wrong")
-        return
-    yield LabelPart("RULE BROKEN:", "wrong")
-    if brevity >= Brevity.TERSE and row.violation is not None:
-        yield LabelPart(row.violation.rule, "what")
-        return
-    pieces = _QUOTED.split(text)
-    values = pieces[1::2]
-    for position, piece in enumerate(pieces):
-        if position % 2:
-            yield LabelPart(piece, "value")
-            continue
-        # Equal values differ only in the ids of their commands.
-        short = re.sub(r"C\d+#\d+ $", "", piece) if len({*values}) == len(values) else piece
-        for pattern, replacement in _ABBREVIATIONS:
-            short = re.sub(pattern, replacement, short)
-        yield LabelPart(short.strip(), "what")
 
 
 def _event(row: Row) -> Iterator[LabelPart]:
