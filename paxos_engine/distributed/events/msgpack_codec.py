@@ -18,6 +18,7 @@ from paxos_engine.roles.events import ALL_EVENTS, Entry, Event, Sent
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber, Value
 from paxos_engine.trace.recording.json_codec import TraceFormatError, from_line, to_line
+from paxos_engine.trace.recording.released_text import translate
 
 TimedEvent: TypeAlias = tuple[float, str, Event]
 """An event with its time and its node, but without a sequence number."""
@@ -58,7 +59,7 @@ def _decode_row(row: Any) -> TimedEvent:
         return entry.t, entry.node, entry.event
     t, node, name, message_kind, fields = row
     if message_kind is None:
-        return t, node, _converter(_EVENTS[name])(fields)
+        return t, node, translate(_converter(_EVENTS[name])(fields))
     fields["body"] = _converter(_MESSAGES[message_kind])(fields["body"])
     return t, node, Sent(**fields)
 
@@ -100,7 +101,8 @@ def _build_converter(hint: Any) -> _Converter:
 
     def to_struct(raw: dict[str, Any]) -> Any:
         for name, convert in nested:
-            raw[name] = convert(raw[name])
+            if name in raw:  # an earlier version may not have written it
+                raw[name] = convert(raw[name])
         return hint(**raw)
 
     return to_struct

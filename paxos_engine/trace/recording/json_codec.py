@@ -22,6 +22,7 @@ from paxos_engine.roles.events import ALL_EVENTS, Entry, Event, Restarted, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Prepare, Promise, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.recording.json_schema import decode_usual
+from paxos_engine.trace.recording.released_text import translate
 
 Coder: TypeAlias = Callable[[Any], Any]
 
@@ -143,7 +144,7 @@ def from_json(raw: dict[str, Any]) -> Entry:
     if kind is Sent:
         values["body"] = _message(raw, _integer(seq))
     try:
-        return Entry(_integer(seq), _seconds(t), _text(node), kind(**values))
+        return Entry(_integer(seq), _seconds(t), _text(node), translate(kind(**values)))
     except TraceFormatError as error:
         raise TraceFormatError(f"{name}: {error}") from error
 

@@ -20,6 +20,7 @@ from msgspec.structs import FieldInfo, astuple, fields
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Sent
 from paxos_engine.roles.messages import KINDS, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber, Value
+from paxos_engine.trace.recording.released_text import translate
 
 _Int: TypeAlias = Annotated[int, Meta(ge=-(2**63), le=2**63 - 1)]
 _Seconds: TypeAlias = Annotated[float, Meta(gt=-(2**53), lt=2**53)]
@@ -83,7 +84,7 @@ def _event_line(kind: type[Any]) -> tuple[type, Callable[[Any], Entry]]:
         seq, t, node, *values = astuple(raw)
         for index, convert in conversions:
             values[index] = convert(values[index])
-        return Entry(seq, t, node, kind(*values))
+        return Entry(seq, t, node, translate(kind(*values)))
 
     return _struct(own, _ENTRY_FIELDS, tag_field="event", tag=kind.name), build
 

@@ -1,0 +1,21 @@
+"""Derives kinds and fields from the sentences in recordings and event files of 0.3.0 and earlier.
+
+No other code may parse an event's text. The patterns here match what was released, so they stay
+as they are when a message is reworded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Final
+
+from paxos_engine.roles import events as ev
+
+_TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {}
+"""Each returns its event unchanged if it has the fields already, or if the text is unknown."""
+
+
+def translate(event: ev.Event) -> ev.Event:
+    """Return an event that was read from a file, with the fields that its text implies."""
+    translator = _TRANSLATORS.get(type(event))
+    return translator(event) if translator else event
