@@ -8,6 +8,7 @@ import re
 import subprocess
 import sys
 from functools import cache
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 import pytest
@@ -174,6 +175,23 @@ def test_a_subfolder_imports_only_those_before_it(package: str) -> None:
                 name = module.split(".")[2]
                 folder = name if name in order else ""
                 assert order.index(folder) <= order.index(own), f"{path.name} imports {module}"
+
+
+def test_no_modules_import_each_other_in_a_circle_even_for_types() -> None:
+    graph: dict[str, set[str]] = {}
+    for path in [*ENGINE.rglob("*.py"), *TUI.rglob("*.py")]:
+        module = ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
+        source = path.read_text(encoding="utf-8")
+        names = {
+            f"{node.module}.{alias.name}"  # any of them may be a module
+            for node in statements(source)
+            if isinstance(node, ast.ImportFrom)
+            for alias in node.names
+        }
+        graph[module] = (imports(source) | names) - {module}
+    assert "paxos_tui.console.viewer" in graph["paxos_tui.console.app"]
+    assert "paxos_engine.why.wait_causes" in graph["paxos_engine.why.waits"]
+    TopologicalSorter(graph).prepare()  # raises CycleError, which names the modules
 
 
 def test_every_package_has_an_import_rule() -> None:

@@ -11,10 +11,10 @@ from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.takeovers import Takeover
+from paxos_engine.why.cause import Cause, recovery_remedy, status_reasons
 from paxos_engine.why.reachability import Reachability, required_quorum
 from paxos_engine.why.reason import Reason, because
 from paxos_engine.why.sentences import IN_SHORT
-from paxos_engine.why.wait_causes import Cause, recovery_remedy, status_reasons
 
 SNAPSHOT_SECONDS: Final = 2.0
 """A primary that has applied the floor takes its snapshot well within this time."""

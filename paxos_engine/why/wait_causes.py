@@ -6,8 +6,8 @@ grouped by topic: unavailable nodes, then network, disks and gaps, then leader e
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, Final, NamedTuple
+from collections.abc import Iterable, Sequence
+from typing import Any, Final
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.quorum import majority
@@ -15,6 +15,8 @@ from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView, PendingCommand
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.why.admission_causes import admission_cause, never_admitted
+from paxos_engine.why.cause import Cause, recovery_remedy, status_entries, status_reasons
 from paxos_engine.why.reachability import LOSSY, Reachability, required_quorum
 from paxos_engine.why.reason import Reason, because
 from paxos_engine.why.retention import awaited_snapshots, retained_instances
@@ -33,28 +35,6 @@ DUEL_WINDOW: Final = 3.0
 
 DUEL_ROUNDS: Final = 4
 """A rise of this many rounds within `DUEL_WINDOW` indicates duelling leaders."""
-
-
-class Cause(NamedTuple):
-    """The reason why a command is still pending, with its remedy.
-
-    Args:
-        reason: the sentence that states the cause.
-        remedy: see `Explanation`; None if the cluster cannot recover.
-        details: further sentences about the cause.
-    """
-
-    reason: Reason
-    remedy: tuple[str, ...] | None = ()
-    details: tuple[Reason, ...] = ()
-
-    @property
-    def lines(self) -> tuple[Reason, ...]:
-        """All sentences: the cause, the details, then the remedy."""
-        if self.remedy is None:
-            return (self.reason, *self.details, because("no help"))
-        kind, *nodes = self.remedy or ("wait",)
-        return (self.reason, *self.details, because(f"help: {kind}", nodes=tuple(nodes)))
 
 
 class WaitContext:
@@ -83,19 +63,6 @@ class WaitContext:
         return reason._replace(events=tuple(sorted({*reason.events, self.view.faults_at})))
 
 
-def recovery_remedy(nodes: Iterable[NodeView], count: int) -> tuple[str, ...] | None:
-    """Return the remedy that recovers `count` of `nodes`; None if too few can recover."""
-    recoverable = [node for node in nodes if _can_recover(node)][:count]
-    if len(recoverable) < count:
-        return None
-    paused = all(node.status == "paused" for node in recoverable)
-    return ("resume" if paused else "recover", *(node.name for node in recoverable))
-
-
-def _can_recover(node: NodeView) -> bool:
-    return node.status != "broken" and not node.has_lost_its_disk
-
-
 def few_acceptors(wait: WaitContext) -> Cause | None:
     """Return a cause if fewer than a quorum of acceptors are up."""
     view = wait.view
@@ -106,7 +73,7 @@ def few_acceptors(wait: WaitContext) -> Cause | None:
     if count >= enough:
         return None
     reason = because(
-        "few acceptors", _status_entries(unavailable), count=count, total=total, needed=enough
+        "few acceptors", status_entries(unavailable), count=count, total=total, needed=enough
     )
     more = [*status_reasons(unavailable)]
     if leader is not None:
@@ -121,11 +88,9 @@ def _remedy_or_admission(
     """Return how to get `count` of `nodes` back, also by an admission that is under way."""
     if remedy := recovery_remedy(nodes, count):
         return remedy
-    from paxos_engine.why import admission_causes as causes  # noqa: PLC0415 - it imports this
-
     for node in nodes:
-        if node.is_joining and node.status == "up" and not causes.never_admitted(view, node):
-            return causes.admission_cause(view, node).remedy
+        if node.is_joining and node.status == "up" and not never_admitted(view, node):
+            return admission_cause(view, node).remedy
     return None
 
 
@@ -135,7 +100,7 @@ def no_leader(wait: WaitContext) -> Cause | None:
         return None
     leaders = sorted(wait.view.leaders, key=lambda node: -node.applied_up_to)
     kind = "no admitted leader" if any(node.status == "up" for node in leaders) else "no leader"
-    reason = because(kind, _status_entries(leaders))
+    reason = because(kind, status_entries(leaders))
     return Cause(reason, _remedy_or_admission(wait.view, leaders, 1), (*status_reasons(leaders),))
 
 
@@ -152,7 +117,7 @@ def full_logs(wait: WaitContext) -> Cause | None:
     counted = len(view.leaders) - len(view.written_off)
     lacking = majority(counted) - (counted - len(awaited))
     remedy = recovery_remedy(unavailable, min(lacking, len(unavailable))) or ("write off", *names)
-    return Cause(wait_for_snapshots(names, _status_entries(unavailable)), remedy)
+    return Cause(wait_for_snapshots(names, status_entries(unavailable)), remedy)
 
 
 def wait_for_snapshots(leaders: Sequence[str], entries: Iterable[Entry | None] = ()) -> Reason:
@@ -196,27 +161,11 @@ def lost_history(wait: WaitContext) -> Cause | None:
         had = [n for n in wait.view.leaders if max(n.once_applied, n.applied_up_to) >= dropped]
         names = tuple(node.name for node in had or unavailable)  # the wipe may predate this trace
         return Cause(
-            because("lost", _status_entries(unavailable), last=dropped, leaders=names), None
+            because("lost", status_entries(unavailable), last=dropped, leaders=names), None
         )
     changed = [node for node in unavailable if node.name == remedy[1]]
-    reason = because("one may have", _status_entries(changed), leader=remedy[1], last=dropped)
+    reason = because("one may have", status_entries(changed), leader=remedy[1], last=dropped)
     return Cause(reason, remedy)
-
-
-def status_reasons(nodes: Iterable[NodeView]) -> Iterator[Reason]:
-    """Yield one sentence per status, naming the unavailable nodes that have it."""
-    found: dict[str, list[NodeView]] = {}
-    for node in nodes:
-        found.setdefault(
-            "joining" if node.status == "up" and node.is_joining else node.standing, []
-        ).append(node)
-    for status, group in found.items():
-        names = tuple(node.name for node in group)
-        yield because("away", _status_entries(group), nodes=names, standing=status)
-
-
-def _status_entries(nodes: Iterable[NodeView]) -> Iterator[Entry | None]:
-    return (node.changed for node in nodes)
 
 
 def cut_off(wait: WaitContext) -> Cause | None:

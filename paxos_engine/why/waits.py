@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.view.cluster import NOT_SEEN, AnswerLine, ClusterView, PendingCommand
 from paxos_engine.why import wait_causes
+from paxos_engine.why.cause import Cause
 from paxos_engine.why.reason import Explanation, Reason, because, worded
-from paxos_engine.why.wait_causes import Cause, WaitContext
+from paxos_engine.why.wait_causes import WaitContext
 from paxos_engine.why.wording import Wording
 
 if TYPE_CHECKING:

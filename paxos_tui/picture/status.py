@@ -8,6 +8,7 @@ from typing import Final
 
 from paxos_engine import ClusterView, NodeView, why_kept, why_pending
 from paxos_engine.ladder.network import count_links
+from paxos_engine.why.admission_causes import why_joining
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted, visible
@@ -175,8 +176,6 @@ def _joining(view: ClusterView) -> Iterator[Part]:
     nodes = _joining_nodes(view)
     if not nodes:
         return
-    from paxos_engine.why.admission_causes import why_joining  # noqa: PLC0415 - seldom needed
-
     listed, made = [node.name for node in nodes], nodes[0].new_disk
     is_late = len(nodes) == 1 and made is not None and view.now - made.t >= GRACE_SECONDS
     if is_late and (why := why_joining(view, nodes[0])):
