@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
     from paxos_engine.runtime.cluster import Cluster
     from paxos_engine.runtime.config import ClusterConfig, ConfigError
-    from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
+    from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown
     from paxos_engine.runtime.process import relax_collector
     from paxos_engine.runtime.subscription import ChosenCommand, StateReached, Subscription
     from paxos_engine.storage.disk import StorageError
@@ -103,7 +103,7 @@ else:
             "roles.values": ["NOOP", "Batch", "Command", "NoOp", "ProposalNumber", "Value"],
             "runtime.cluster": ["Cluster"],
             "runtime.config": ["ClusterConfig", "ConfigError"],
-            "runtime.failures": ["ClusterFailed", "OutcomeUnknown"],
+            "runtime.failures": ["ClusterFailed", "NotSent", "OutcomeUnknown"],
             "runtime.process": ["relax_collector"],
             "runtime.subscription": ["ChosenCommand", "StateReached", "Subscription"],
             "storage.disk": ["StorageError"],
@@ -171,6 +171,7 @@ __all__ = [
     "NoOp",
     "NodeView",
     "NotDecided",
+    "NotSent",
     "Outcome",
     "OutcomeUnknown",
     "Past",

@@ -28,6 +28,21 @@ class ClusterFailed(OutcomeUnknown):
     """Too many nodes are lost for the cluster to answer again. `__cause__` is what broke one."""
 
 
+class NotSent(OutcomeUnknown):
+    """No leader has seen the command, so it is safe to submit it again."""
+
+
+class NotSentToFailedCluster(NotSent, ClusterFailed):
+    """The command was not sent, because too many nodes are lost."""
+
+
+def not_sent(error: OutcomeUnknown) -> NotSent:
+    """Return `error` as it applies to a command that was never sent."""
+    unsent = (NotSentToFailedCluster if isinstance(error, ClusterFailed) else NotSent)(*error.args)
+    unsent.__cause__ = error.__cause__
+    return unsent
+
+
 def _cluster_failed(cause: BaseException | None, message: str) -> ClusterFailed:
     """Return a new exception. Waiters must not share one: each raise adds to its traceback."""
     error = ClusterFailed(message)

@@ -18,7 +18,7 @@ from paxos_engine.roles.client import check_value
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
-from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.failures import NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.node import MAX_PER_TURN
 
 CLIENT: Final = "C1"
@@ -110,7 +110,7 @@ class Submissions:
                 self._queued.append((value, callback))
             is_first = len(self._queued) == 1
         if refusal is not None:
-            deliver_outcome(callback, refusal())
+            deliver_outcome(callback, not_sent(refusal()))
         elif is_first:
             self._wake()
 
@@ -144,13 +144,13 @@ class Submissions:
         self._publish(Waiting(CLIENT, count, reason if count else ""))
 
     def give_up(self) -> None:
-        """Complete every queued command with `OutcomeUnknown`.
+        """Complete every queued command with `NotSent`.
 
         Only the client's loop may call this. The caller must also make the client role give up the
         commands already passed to it.
         """
         for callback in self._drain_queued():
-            deliver_outcome(callback, OutcomeUnknown("given up before it was asked for"))
+            deliver_outcome(callback, NotSent("given up before it was asked for"))
 
     def on_answered(self, event: Answered) -> None:
         """Deliver a command's outcome to its callback."""
@@ -173,8 +173,10 @@ class Submissions:
             self._refusal = make_error or partial(OutcomeUnknown, "the cluster has stopped")
             waiting, self._callbacks = self._callbacks, {}  # so that no callback runs twice
         make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
-        for callback in [*waiting.values(), *self._drain_queued()]:
+        for callback in waiting.values():
             deliver_outcome(callback, make_error())
+        for callback in self._drain_queued():
+            deliver_outcome(callback, not_sent(make_error()))
 
     def _drain_queued(self) -> list[OutcomeCallback]:
         """Empty the queue, and return the callbacks of the removed commands."""

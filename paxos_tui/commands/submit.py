@@ -116,8 +116,7 @@ class _Session:
             click.echo("paxos-tui: nothing was submitted, because the input is empty", err=True)
 
     def submit(self, value: str) -> None:
-        from paxos_engine import OutcomeUnknown
-        from paxos_engine.distributed.client.submitter import NotSent
+        from paxos_engine import NotSent, OutcomeUnknown
 
         with one_line_errors(ValueError):
             try:
@@ -143,7 +142,7 @@ class _Session:
         return line
 
     def _request(self, value: str) -> Reply:
-        from paxos_engine import ClusterFailed, OutcomeUnknown, connect
+        from paxos_engine import ClusterFailed, NotSent, connect
 
         deadline = time.monotonic() + self._timeout
         if self._connection is None:
@@ -152,7 +151,7 @@ class _Session:
         if not wait([future], deadline - time.monotonic()).done:
             self.close()  # this decides whether the command was sent
             if (error := future.exception()) and not isinstance(error, ClusterFailed):
-                fate = "may still take effect" if type(error) is OutcomeUnknown else "was not sent"
+                fate = "was not sent" if isinstance(error, NotSent) else "may still take effect"
                 raise type(error)(
                     f"no answer within {self._timeout:g} s, and the command {fate}:"
                     f" see paxos-tui status {self._directory}"

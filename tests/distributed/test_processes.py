@@ -22,6 +22,7 @@ from paxos_engine import (
     ConfigError,
     Connection,
     FaultPlan,
+    NotSent,
     OutcomeUnknown,
     StateReached,
     connect,
@@ -242,7 +243,7 @@ def check_values_arrive_unchanged(cluster: LocalCluster) -> None:
         unread = program.subscribe(from_instance=first)
         chosen = [ChosenCommand(program.submit(v).result(TIMEOUT).instance, v) for v in values]
     assert seen == [*unread] == chosen
-    assert isinstance(program.submit("late").exception(0), OutcomeUnknown)
+    assert isinstance(program.submit("late").exception(0), NotSent)
 
 
 def check_programs_and_subscribers_survive_the_primary(cluster: LocalCluster) -> None:

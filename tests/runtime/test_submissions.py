@@ -7,13 +7,14 @@ from concurrent.futures import CancelledError, wait
 
 import pytest
 
+from paxos_engine import ClusterFailed, NotSent, OutcomeUnknown
 from paxos_engine.node.inputs import Call, dispatch_call
 from paxos_engine.roles.client import PaxosClient
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Answered, Submitted
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.node import MAX_PER_TURN
-from paxos_engine.runtime.submissions import OutcomeUnknown, Submissions
+from paxos_engine.runtime.submissions import Submissions
 
 
 class SubmissionHarness:
@@ -135,7 +136,27 @@ def test_a_callback_also_gets_an_unknown_outcome() -> None:
     harness.submissions.submit_then("late", outcomes.append)
     harness.submissions.on_answered(answer(1))
     harness.submissions.close()
-    assert [type(outcome) for outcome in outcomes] == [OutcomeUnknown] * 3
+    assert [type(outcome) for outcome in outcomes] == [OutcomeUnknown, NotSent, NotSent]
+
+
+def test_a_failed_cluster_tells_which_commands_it_never_sent() -> None:
+    harness, cause = SubmissionHarness(), OSError("disk")
+
+    def failure() -> ClusterFailed:
+        error = ClusterFailed("no leader is left")
+        error.__cause__ = cause
+        return error
+
+    futures = [harness.submissions.submit("asked")]
+    harness.ask()
+    futures.append(harness.submissions.submit("queued"))
+    harness.submissions.close(failure)
+    futures.append(harness.submissions.submit("late"))
+    errors = [future.exception(0) for future in futures]
+    assert [isinstance(error, NotSent) for error in errors] == [False, True, True]
+    for error in errors:
+        assert isinstance(error, ClusterFailed)
+        assert (str(error), error.__cause__) == ("no leader is left", cause)
 
 
 def test_a_failing_callback_does_not_block_other_outcomes(
@@ -170,7 +191,8 @@ def test_giving_up_includes_submissions_still_queued() -> None:
     for event in harness.client.give_up(2.0).events:
         assert isinstance(event, Answered)
         harness.submissions.on_answered(event)
-    assert all(isinstance(future.exception(0), OutcomeUnknown) for future in [*seen, *not_seen])
+    assert {type(future.exception(0)) for future in seen} == {OutcomeUnknown}
+    assert {type(future.exception(0)) for future in not_seen} == {NotSent}
     assert harness.ask() == []
 
 

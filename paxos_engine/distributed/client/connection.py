@@ -83,7 +83,7 @@ class Connection:
         client node which took it is lost, or is cut off for `timeout` seconds; later
         commands go to another. Without a quorum of acceptors, the command waits. If every leader
         is broken or lacks the history, or too many acceptors are broken or have lost their disks,
-        the error is a `ClusterFailed` that names the cause.
+        the error is a `ClusterFailed` that names the cause. Only a `NotSent` is safe to repeat.
 
         `cancel` succeeds only until the command is sent. Commands that are in flight together may
         be reordered.

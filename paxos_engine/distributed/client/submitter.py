@@ -35,7 +35,7 @@ from paxos_engine.roles.client import check_value
 from paxos_engine.roles.flow import MAX_WINDOW
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.runtime.failures import ClusterFailed, OutcomeUnknown
+from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.submissions import (
     OutcomeCallback,
     deliver_outcome,
@@ -59,14 +59,6 @@ MAX_UNCONFIRMED: Final = 128
 """Requests between two pings; this keeps ZeroMQ's queue from filling up behind a slow node."""
 
 _log = logging.getLogger(__name__)
-
-
-class NotSent(OutcomeUnknown):
-    """No client node took the command, so it is safe to submit it again."""
-
-
-class NotSentToFailedCluster(NotSent, ClusterFailed):
-    """The command never left this process, because too many nodes are broken."""
 
 
 @dataclass(slots=True, eq=False)
@@ -241,8 +233,7 @@ class Submitter:
             self._waiting_since = link.progress_at = link.heard_at
             result = str(unpack_value(each.result))
             if each.instance is None:
-                failure = NotSent if result.startswith("not sent") else OutcomeUnknown
-                deliver_outcome(callback, failure(result))
+                deliver_outcome(callback, (OutcomeUnknown if each.was_sent else NotSent)(result))
             else:
                 self.last_instance = max(self.last_instance, each.instance)
                 deliver_outcome(callback, Reply(reply.client, each.sequence, each.instance, result))
@@ -264,7 +255,7 @@ class Submitter:
             for link in self._links:
                 self._abandon(link, failure, ClusterFailed)
             for _ in range(len(self._queue)):  # a callback may submit again
-                self._drop_oldest(failure, NotSentToFailedCluster)
+                self._drop_oldest(failure, ClusterFailed)
 
     def _ping(self, link: _Link) -> None:
         if link.pinged_at is None and link.rpc.send(Submit()):
@@ -324,6 +315,6 @@ class Submitter:
         link.unconfirmed += 1
         self._next_number += len(batch)
 
-    def _drop_oldest(self, reason: str, error: type[NotSent] = NotSent) -> None:
+    def _drop_oldest(self, reason: str, error: type[OutcomeUnknown] = NotSent) -> None:
         _, callback, _ = self._queue.popleft()
-        deliver_outcome(callback, error(f"not sent: {reason}"))
+        deliver_outcome(callback, not_sent(error(f"not sent: {reason}")))

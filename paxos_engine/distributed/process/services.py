@@ -15,7 +15,7 @@ from paxos_engine.distributed.rpc import Caller, RpcClient, RpcServer
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.values import MAX_COMMAND_BYTES
-from paxos_engine.runtime.failures import OutcomeUnknown
+from paxos_engine.runtime.failures import NotSent, OutcomeUnknown
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.submissions import Submissions
 
@@ -61,6 +61,7 @@ class CommandOutcome(Struct, array_like=True, gc=False):
     result: bytes
     sequence: int = 0
     instance: int | None = None
+    was_sent: bool = True  # False if no leader can have seen the command
 
 
 class Outcomes(Struct, array_like=True):
@@ -112,7 +113,7 @@ class SubmitService:
             if self.submissions.unanswered < MAX_BACKLOG:
                 self.submissions.submit_then(value, done)
             else:
-                done(OutcomeUnknown(f"not sent: {self._client.name} has too many commands waiting"))
+                done(NotSent(f"not sent: {self._client.name} has too many commands waiting"))
         return None
 
     def send_replies(self) -> None:
@@ -138,5 +139,6 @@ class SubmitService:
             result = pack_value(reply.result)
             outcome = CommandOutcome(number, result, reply.sequence, reply.instance)
         else:
-            outcome = CommandOutcome(number, pack_value(str(reply)))
+            was_sent = not isinstance(reply, NotSent)
+            outcome = CommandOutcome(number, pack_value(str(reply)), was_sent=was_sent)
         self._outcomes[connection].append(outcome)

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 
-from paxos_engine import ClusterFailed, OutcomeUnknown, Reply, check_value
+from paxos_engine import ClusterFailed, NotSent, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.typed import is_store_command, parse_value
 from paxos_tui.console.dialogs import Dialogs
@@ -105,7 +105,7 @@ class SubmitHandler(ClusterHandler):
                 )
             except OutcomeUnknown as error:
                 unknown = "the outcome is unknown. It may or may not be chosen."
-                if str(error).startswith("not sent"):
+                if isinstance(error, NotSent):
                     unknown = f"{visible(str(error), full=True)}."
                 self.dialogs.show_status(f"{visible(value, 30)}: {unknown}", background=True)
             else:
