@@ -23,6 +23,8 @@ class PastEntries(Protocol):
 class ObservedCluster(Protocol):
     """The read-only interface for timelines: a running cluster's trace and safety verdict."""
 
+    ui_priority: UiPriority
+
     @property
     def trace(self) -> Trace:
         """The stream of events."""
@@ -68,7 +70,6 @@ class LiveCluster(ObservedCluster, Protocol):
     nodes: list[str]
     quorums: Quorums
     faults: FaultPlan
-    ui_priority: UiPriority
 
     @property
     def unanswered(self) -> int:

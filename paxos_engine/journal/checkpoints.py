@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import threading
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Final, Generic, TypeVar
 
 from paxos_engine.journal.throttle import Throttle
@@ -121,6 +121,7 @@ class PackedCheckpoints(Checkpoints[P]):
 
     def __init__(self, spacing: int, max_unpacked: int, time_ratio: int) -> None:
         super().__init__(spacing)
+        self.yield_cpu: Callable[[], None] = lambda: None  # may block, so that a UI comes first
         self._min_gap = PACKED_SPACING_RATIO * spacing
         self._max_unpacked = max_unpacked
         self._unpacked: list[int] = []  # positions, in the order in which they were added
@@ -161,7 +162,7 @@ class PackedCheckpoints(Checkpoints[P]):
         self._throttle.begin()
         try:
             with _packing:
-                checkpoint.pack()
+                checkpoint.pack(self.yield_cpu)
         except Exception:  # it stays usable, and a traceback would land on the screen
             _log.exception("a checkpoint could not be packed")
         self._throttle.end()

@@ -7,7 +7,7 @@ import logging
 import threading
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final
 
@@ -95,6 +95,10 @@ class Past:
         self._lock = threading.Lock()
         self._grown = threading.Condition(self._lock)
         self._starts.add(0, _ReplayStart(self._latest))
+
+    def set_yield_cpu(self, yield_cpu: Callable[[], None]) -> None:
+        """Call `yield_cpu` between the pieces of work that pack this journal's checkpoints."""
+        self._starts.yield_cpu = self._states.yield_cpu = yield_cpu
 
     # --- writing -------------------------------------------------------------------------
 

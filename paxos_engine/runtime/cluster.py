@@ -121,6 +121,8 @@ class Cluster:
             scheduler = TurnScheduler([*self._running.values()], self._protocol)
             self.ui_priority = UiPriority(runner)  # lets a UI pause the nodes briefly
             self._observers.watch.yield_cpu = self.ui_priority.wait
+            if self.past is not None:
+                self.past.set_yield_cpu(self.ui_priority.wait)
             self._loops = loops_for(
                 scheduler,
                 self._clock,

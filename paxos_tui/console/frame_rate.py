@@ -8,7 +8,6 @@ from typing import Final
 
 from paxos_engine import ClusterView
 from paxos_engine.runtime.ui_priority import UiPriority
-from paxos_engine.trace.store.packed import yield_packing_to
 
 IDLE_INTERVAL: Final = 0.5
 """Seconds between repaints of the whole screen while there are only heartbeats."""
@@ -141,8 +140,6 @@ class FrameScheduler:
         call_later: Callable[[Callable[[], None]], object],
     ) -> None:
         self._ui_priority = ui_priority
-        if ui_priority is not None:
-            yield_packing_to(ui_priority.wait)
         self._run_frame = run_frame
         self._index_slice = index_slice
         self._is_index_behind = is_index_behind

@@ -246,6 +246,7 @@ class LiveIndex(TraceIndex):
         self.postpones_checkpoints = False  # a checkpoint would delay a key
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
         super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT), PACKING_TIME_RATIO)
+        self.checkpoints.yield_cpu = cluster.ui_priority.wait
 
     @property
     def unchecked(self) -> str:

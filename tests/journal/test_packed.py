@@ -16,7 +16,7 @@ from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.simulation.swarm import generate_plan
-from paxos_engine.trace.store.packed import Packable, Shared, yield_packing_to
+from paxos_engine.trace.store.packed import Packable, Shared
 from tests.journal.journaled_runs import simulate
 
 
@@ -93,9 +93,8 @@ def test_copies_of_nodes_and_checkers_are_freed_without_the_collector(name: str)
 
 def test_packing_yields_to_the_ui_between_its_pieces() -> None:
     waits: list[None] = []
-    yield_packing_to(lambda: waits.append(None))
-    try:
-        Packable([str(number) for number in range(100_000)]).pack()
-    finally:
-        yield_packing_to(lambda: None)
+    checkpoints = PackedCheckpoints(1, 0, 1)
+    checkpoints.yield_cpu = lambda: waits.append(None)
+    checkpoints.add(0, Packable([str(number) for number in range(100_000)]))
+    checkpoints.wait()
     assert len(waits) > 5

@@ -54,11 +54,11 @@ class Packable(Generic[T]):
         value: T = _Unpickler(content).load()
         return value
 
-    def pack(self) -> None:
-        """Replace the objects with compressed bytes; idempotent."""
+    def pack(self, yield_cpu: Callable[[], None] = lambda: None) -> None:
+        """Replace the objects with compressed bytes, calling `yield_cpu` after each piece."""
         value = self._content
         if not isinstance(value, _Pickle):
-            output = _Compressor()
+            output = _Compressor(yield_cpu)
             pickler = _Pickler(output)
             pickler.dump(value)
             self._content = _Pickle(SpilledBytes(output.finish()), pickler.shared)
@@ -67,23 +67,17 @@ class Packable(Generic[T]):
 class _Compressor:
     """A file for `pickle`, which writes 64 KiB at a time. Other threads run in between."""
 
-    yield_cpu: Callable[[], None] = staticmethod(lambda: None)
-
-    def __init__(self) -> None:
+    def __init__(self, yield_cpu: Callable[[], None]) -> None:
+        self._yield_cpu = yield_cpu
         self._stream = zlib.compressobj(COMPRESSION_LEVEL)
         self._parts: list[bytes] = []
 
     def write(self, data: bytes) -> None:
         self._parts.append(self._stream.compress(data))
-        _Compressor.yield_cpu()
+        self._yield_cpu()
 
     def finish(self) -> bytes:
         return b"".join([*self._parts, self._stream.flush()])
-
-
-def yield_packing_to(wait: Callable[[], None]) -> None:
-    """Let all packing in this process call `wait` between two pieces, so that a UI comes first."""
-    _Compressor.yield_cpu = wait
 
 
 class _Reference:
