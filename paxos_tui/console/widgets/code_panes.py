@@ -39,11 +39,15 @@ class CodePane(LineTable):
     _title = ""
     _rows: Sequence[list[Part]] = ()
 
-    def fingerprint(self, view: ClusterView) -> object:
-        """Return the rows, which are few."""
+    def load(self, view: ClusterView) -> None:
+        """Read the lines from the lab."""
+        super().load(view)
         if code := self.timeline and self.timeline.code:
             width = self.size.width - 1  # the same with and without a scroll bar
             self._title, self._rows = code.title, code.all_lines(width)
+
+    def fingerprint(self, view: ClusterView) -> object:
+        """Return the rows, which are few."""
         return self._title, self._rows
 
     def row_count(self) -> int:

@@ -92,8 +92,9 @@ class BranchPane(LineTable):
         """The name of the branch under the cursor."""
         return self._rows[self.cursor][0] if self._rows else ""
 
-    def fingerprint(self, view: ClusterView) -> object:
-        """Return the rows, which are few."""
+    def load(self, view: ClusterView) -> None:
+        """Read the branches from the lab."""
+        super().load(view)
         branches = self.timeline.branches if self.timeline else ()
         if self.timeline and self.timeline.has_fixed_rules and self.timeline.wrong_rule:
             branches = [replace(each, wrong_rule=self.timeline.rule_name) for each in branches]
@@ -104,6 +105,9 @@ class BranchPane(LineTable):
         elif branches and not branches[0].differences:
             hint = Part("  The branches do not differ in what is chosen.", "dim")
             self._rows.append((branches[-1].name, [hint]))
+
+    def fingerprint(self, view: ClusterView) -> object:
+        """Return the rows, which are few."""
         return self._rows
 
     def row_count(self) -> int:

@@ -74,7 +74,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
     def show(self, view: ClusterView) -> Self:
         """Paint `view` if its fingerprint has changed."""
-        self.view = view
+        self.load(view)
         stamp = self.fingerprint(view)
         if stamp != self._painted:
             self._painted = stamp
@@ -83,9 +83,8 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         return self
 
     def load(self, view: ClusterView) -> None:
-        """Read the rows of `view`, without painting or scrolling."""
+        """Take `view` without painting or scrolling. A table that keeps rows reads them here."""
         self.view = view
-        self.fingerprint(view)
 
     def invalidate(self) -> None:
         """Force an update at the next `show`."""

@@ -28,18 +28,18 @@ class MessageLogPane(LineTable):
     filter = ""
     _rows: list[LogLine]
 
-    def fingerprint(self, view: ClusterView) -> object:
-        """Return the log's version and the filter; refilter the rows if either changed."""
-        stamp = (view.messages.version, self.filter)
-        if stamp != self._painted:
+    def load(self, view: ClusterView) -> None:
+        """Filter the rows again, if the log or the filter has changed."""
+        super().load(view)
+        if self.fingerprint(view) != self._painted:
             words = self.filter.lower().split()
-            newest_first = reversed(view.log)
-            self._rows = (
-                [line for line in newest_first if all(word in line.text for word in words)]
-                if words
-                else list(newest_first)
-            )
-        return stamp
+            self._rows = [*reversed(view.log)]
+            if words:
+                self._rows = [row for row in self._rows if all(word in row.text for word in words)]
+
+    def fingerprint(self, view: ClusterView) -> object:
+        """Return the log's version and the filter."""
+        return view.messages.version, self.filter
 
     def row_count(self) -> int:
         """Return how many messages are shown."""
