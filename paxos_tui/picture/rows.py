@@ -11,12 +11,10 @@ from rich.cells import cell_len, set_cell_size
 from paxos_engine.ladder.label_parts import Brevity, LabelPart
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
-from paxos_engine.ladder.rows import Row, RowMessage
+from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.text import fit, visible
-
-NOW: Final = 1 << 62
 
 PAINTS: Final = {
     "request": "primary",

@@ -33,7 +33,7 @@ from paxos_engine.simulation.exhaustive.rolestate import (
     without_empty_promises,
 )
 
-NOW: Final = 0.0
+FROZEN_TIME: Final = 0.0
 """The time of every step: only order matters, and the search fires timers explicitly."""
 
 ACCEPTORS: Final = "acceptors"
@@ -162,7 +162,7 @@ class RoleSteps:
         self._symmetric_cache: dict[int, bool] = {}
         self._steps: dict[tuple[int, SearchInput], tuple[int, int]] = {}
         role = config.make(name, 1)
-        effects = role.start(NOW)
+        effects = role.start(FROZEN_TIME)
         self.start = self._intern(role, tuple(effects.records))
 
     def __len__(self) -> int:
@@ -217,11 +217,11 @@ class RoleSteps:
     def _apply_input(self, role: Role, item: SearchInput) -> Effects:
         match item:
             case Deliver(sender=sender, message=message):
-                return role.receive(Envelope("", sender, role.name, message), NOW)
+                return role.receive(Envelope("", sender, role.name, message), FROZEN_TIME)
             case _:
                 assert isinstance(role, PaxosLeader), "only leaders have timers"
-                role.election.suspect_at = NOW
-                return role.tick(NOW)
+                role.election.suspect_at = FROZEN_TIME
+                return role.tick(FROZEN_TIME)
 
     def _to_packet(self, to: str, message: Message) -> Packet | None:
         """Convert an outgoing message to a `Packet`, or None if the search ignores it."""
@@ -239,7 +239,7 @@ class RoleSteps:
     def _restored(self, disk: tuple[Record, ...]) -> Role:
         role = self._config.make(self.name, 2)
         role.restore(disk, len(disk))
-        role.start(NOW)
+        role.start(FROZEN_TIME)
         return role
 
     def _intern(self, role: Role, disk: tuple[Record, ...]) -> int:

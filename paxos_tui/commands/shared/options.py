@@ -139,19 +139,22 @@ def known_rule(name: str) -> str:
     return name
 
 
+_mode_option: Final = click.option(
+    "--mode",
+    type=click.Choice(["multi", "classic"]),
+    default="multi",
+    show_default=True,
+    help="Run phase 1 once for each primary, or for each command.",
+)
+
+
 def cluster_options(command: F) -> F:
     """Add the cluster options that the console and `run` share."""
     options = [
         click.option("--leaders", default=2, show_default=True, help="How many leaders."),
         click.option("--acceptors", default=5, show_default=True, help="How many acceptors."),
         *quorum_options(),
-        click.option(
-            "--mode",
-            type=click.Choice(["multi", "classic"]),
-            default="multi",
-            show_default=True,
-            help="Run phase 1 once for each primary, or for each command.",
-        ),
+        _mode_option,
         click.option(
             "--election",
             type=click.Choice(["number", "port"]),
@@ -274,13 +277,7 @@ def exhaustive_options(command: F) -> F:
             type=click.IntRange(1, 4),
             help="Proposal numbers that each leader may use.",
         ),
-        click.option(
-            "--mode",
-            type=click.Choice(["multi", "classic"]),
-            default="multi",
-            show_default=True,
-            help="Run phase 1 once for each primary, or for each command.",
-        ),
+        _mode_option,
         click.option(
             "--crashes/--no-crashes",
             default=None,
