@@ -9,7 +9,7 @@ from paxos_engine.roles.events import Entry
 from paxos_engine.roles.values import Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.value_text import words
 from paxos_engine.trace.wording import listed
-from paxos_engine.why.sentences import IN_SHORT
+from paxos_engine.why.sentences import IN_SHORT, breaches
 from paxos_engine.why.wording import Wording
 
 MAX_VALUE_CHARS: Final = 40
@@ -17,6 +17,11 @@ MAX_VALUE_CHARS: Final = 40
 
 IDENTIFIERS: Final = frozenset({"instance", "first", "last", "again", "earlier", "sequence"})
 """Fields whose numbers name something, as in #3774. Only counts get thousands separators."""
+
+_BREACHES: Final = {
+    *breaches.SENTENCES,
+    *("two values", "leaders differ", "both are chosen", "rule broken"),
+}
 
 
 class Reason(NamedTuple):
@@ -90,17 +95,12 @@ def because(kind: str, events: Iterable[Entry | None] = (), /, **fields: Any) ->
 
 def worded(explanation: Explanation, wording: Wording) -> Explanation:
     """Return `explanation` in `wording`. One that names a breach guarantees nothing."""
-    if any(_names_a_breach(line) for line in explanation.lines):
+    if any(line.kind in _BREACHES for line in explanation.lines):
         wording = wording._replace(has_wrong_rule=True)
     if wording == Wording():
         return explanation
     title, *reasons = (r._replace(given={**r.given, "wording": wording}) for r in explanation.lines)
     return Explanation(title, tuple(reasons), explanation.remedy)
-
-
-def _names_a_breach(reason: Reason) -> bool:
-    is_violation = reason.kind in ("two values", "leaders differ", "rule broken")
-    return is_violation or "WRONG: " in Wording().template(reason.kind)
 
 
 class UserText(str):

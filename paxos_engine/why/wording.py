@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
+from string import Template
 from typing import NamedTuple
 
 from paxos_engine.why.glossary import GLOSSARY
-from paxos_engine.why.sentences import SENTENCES, textbook, user_code, wrong_rule
+from paxos_engine.why.sentences import SENTENCES, breaches, textbook, user_code, wrong_rule
 
 
 class Wording(NamedTuple):
@@ -30,8 +32,12 @@ class Wording(NamedTuple):
             (textbook.SENTENCES, self.is_textbook),
         )
         found = next((t[kind] for t, applies in tables if applies and kind in t), SENTENCES[kind])
-        found = user_code.without_verdict(found) if self.has_user_code else found
-        return textbook.without_place_and_time(found) if self.is_textbook else found
+        found = self._with_terms("${verdict}" + found if kind in breaches.SENTENCES else found)
+        return re.sub(r"\[(.*?)\]", "" if self.is_textbook else r"\1", found)
+
+    def calls_wrong(self, kind: str) -> bool:
+        """Return whether a kind of sentence calls a step wrong."""
+        return kind in breaches.SENTENCES and not self.has_user_code
 
     def fits(self, text: str) -> bool:
         """Return whether a line of a legend speaks only of things that the run has."""
@@ -42,6 +48,8 @@ class Wording(NamedTuple):
         if self.is_textbook and term in textbook.GLOSSARY:
             return textbook.GLOSSARY[term]
         if self.has_wrong_rule and term in wrong_rule.GLOSSARY:
-            text = wrong_rule.GLOSSARY[term]
-            return user_code.without_verdict(text) if self.has_user_code else text
+            return self._with_terms(wrong_rule.GLOSSARY[term])
         return GLOSSARY[term]
+
+    def _with_terms(self, text: str) -> str:
+        return Template(text).substitute((user_code if self.has_user_code else wrong_rule).TERMS)

@@ -9,6 +9,7 @@ from paxos_engine.why.reason import because
 from paxos_engine.why.sentences import (
     SENTENCES,
     admissions,
+    breaches,
     commands,
     instances,
     nodes,
@@ -18,8 +19,8 @@ from paxos_engine.why.sentences import (
 
 
 def test_no_kind_of_sentence_stands_in_two_tables() -> None:
-    tables = [table.SENTENCES for table in (admissions, commands, instances, nodes, unseen, waits)]
-    assert sum(map(len, tables)) == len(SENTENCES)
+    modules = (admissions, breaches, commands, instances, nodes, unseen, waits)
+    assert sum(len(module.SENTENCES) for module in modules) == len(SENTENCES)
 
 
 def cmd(value: str | bytes, sequence: int = 1) -> Command:

@@ -14,6 +14,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Nack
 from paxos_engine.scenarios import WRONG_RULES, Scenario, shipped_scenarios
 from paxos_engine.why.glossary import GLOSSARY
+from paxos_engine.why.reason import Explanation, because, worded
 from paxos_engine.why.sentences import SENTENCES, textbook, wrong_rule
 from paxos_engine.why.wording import Wording
 from tests.why.oracle import unconfirmed
@@ -82,6 +83,25 @@ def test_no_template_states_a_guarantee_under_a_wrong_rule() -> None:
     for wording in (Wording(has_wrong_rule=True), Wording(is_textbook=True, has_wrong_rule=True)):
         said = [*map(wording.template, SENTENCES), *map(wording.definition, GLOSSARY)]
         assert [text for text in said if GUARANTEE.search(text) and "right rules" not in text] == []
+
+
+def test_a_breach_is_known_by_its_kind_whatever_its_words(monkeypatch) -> None:
+    monkeypatch.setitem(SENTENCES, "went back", "{acceptor} slipped[ a moment ago], $under_rules.")
+    found = Explanation(because("went back", acceptor="A1"))
+    ours = worded(found, Wording()).title
+    theirs = worded(found, Wording(is_textbook=True, has_user_code=True)).title
+    assert ours.text == "WRONG: A1 slipped a moment ago, under the right rules."
+    assert theirs.text == "Unlike in the built-in Paxos, A1 slipped, in the built-in Paxos."
+    assert ours.wording.has_wrong_rule
+    assert [it.wording.calls_wrong(it.kind) for it in (ours, theirs)] == [True, False]
+
+
+@pytest.mark.parametrize("is_textbook", [False, True])
+def test_no_template_calls_the_users_code_wrong_or_shows_its_markup(is_textbook: bool) -> None:
+    wording = Wording(is_textbook, has_wrong_rule=True, has_user_code=True)
+    said = [*map(wording.template, SENTENCES), *map(wording.definition, GLOSSARY)]
+    unfit = ("WRONG", "right rules", "[", "]", "$")
+    assert [text for text in said if any(mark in text for mark in unfit)] == []
 
 
 def test_a_kind_with_two_other_wordings_has_one_for_both() -> None:

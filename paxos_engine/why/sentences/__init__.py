@@ -1,13 +1,26 @@
-"""The `str.format` templates of all explanation sentences, by kind."""
+"""The `str.format` templates of all explanation sentences, by kind.
+
+Brackets mark a place or a time, which the textbook case leaves out. `$name` is one of the `TERMS`
+of `wrong_rule` or `user_code`.
+"""
 
 from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.why.sentences import admissions, commands, instances, nodes, unseen, waits
+from paxos_engine.why.sentences import (
+    admissions,
+    breaches,
+    commands,
+    instances,
+    nodes,
+    unseen,
+    waits,
+)
 
 SENTENCES: Final = {
     **admissions.SENTENCES,
+    **breaches.SENTENCES,
     **instances.SENTENCES,
     **nodes.SENTENCES,
     **commands.SENTENCES,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 SENTENCES: Final = {
-    "joining": "{node} got a new disk at {t}. It neither votes nor leads until it is admitted.",
+    "joining": "{node} got a new disk[ at {t}]. It neither votes nor leads until it is admitted.",
     "rejoining": "{node} has a new disk. It neither votes nor leads until it is admitted.",
     "needs a disk": "It comes back only with a new disk, which a primary must admit.",
     "nobody admits": "Plain Paxos has no rule that admits a new disk, so that never happens here.",
@@ -62,12 +62,12 @@ SENTENCES: Final = {
     "promise dropped": "{leader} dropped the promise of {acceptor}, whose disk was replaced.",
     "why dropped": "The new disk knows nothing of that promise, and might not keep it.",
     # --- after the admission -------------------------------------------------------------
-    "admitted": "The new disk of {node} was admitted at {t}, under {number}.",
+    "admitted": "The new disk of {node} was admitted[ at {t}], under {number}.",
     "floor": (
         "Its floor is #{last}. The old disk may have voted up to there, so the new one calls those"
         " instances compacted, and never says that it accepted nothing."
     ),
-    "below the floor": "{node} calls #{instance} compacted, and does not vote there.",
+    "below the floor": "{node} calls #{instance} compacted, and does not vote[ there].",
     "has the history": "It had fetched the history up to #{last} by then.",
     "fresh rounds": "It uses only higher rounds, so it cannot repeat a proposal of the old disk.",
 }

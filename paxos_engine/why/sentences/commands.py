@@ -12,27 +12,27 @@ SENTENCES: Final = {
         "It may already be chosen, or may be chosen later. Read the state before you submit it"
         " again, or it may be applied twice."
     ),
-    "was chosen after all": "It was chosen after all, in #{instance}.",
+    "was chosen after all": "It was chosen after all,[ in #{instance}].",
     "session expired": (
-        "The outcome of {value} is unknown: the session of {client} had expired when it was chosen"
-        " in #{instance}. It may have been applied earlier."
+        "The outcome of {value} is unknown: the session of {client} had expired when it was chosen["
+        " in #{instance}]. It may have been applied earlier."
     ),
     "no answer seen": "No answer to {value} was seen here.",
     "has session": "{client} has had its session since #{instance}.",
     "wants session": "{client} has asked for a session and is waiting for it.",
-    "waits": "{client} has waited for its answer to {value} since {t}.",
+    "waits": "{client} has waited for its answer to {value}[ since {t}].",
     "not seen": "No command {sequence} of {client} was seen here.",
     "only chosen": (
-        "{client} asked for {value}, which is chosen in #{instance}. The request and its answer"
+        "{client} asked for {value}, which is chosen[ in #{instance}]. The request and its answer"
         " were not seen here."
     ),
     "wants": "{leader} wants {value} to be chosen.",
-    "submitted": "It was submitted at {t}.",
+    "submitted": "It was submitted[ at {t}].",
     "asked again": "{client} had no answer yet, and retried {times}.",
-    "applied": "{leader} applied it in #{instance}, with the result {result}.",
+    "applied": "{leader} applied it[ in #{instance}], with the result {result}.",
     "answer is missing": "The answer has not reached {client} yet.",
     "applied once": (
-        "It was also chosen in #{again}, but had no effect there: it is applied only once."
+        "It was also chosen in #{again}, but had no effect[ there]: it is applied only once."
     ),
     # --- a takeover ----------------------------------------------------------------------
     "tries to lead": "{leader} tries to lead: it will ask for promises under a new number.",
@@ -53,11 +53,11 @@ SENTENCES: Final = {
         " before it can continue."
     ),
     "asks for promises": "{leader} asks for promises under {number}: it wants to lead.",
-    "asked for promises": "{leader} asked for promises under {number}, and has led since {t}.",
+    "asked for promises": "{leader} asked for promises under {number}, and has led[ since {t}].",
     "asks again": "{leader} leads, and asks for promises again, under {number}.",
     "asked in vain": "{leader} asked for promises under {number}, but did not become primary.",
     "asked anew": "{leader} was already primary, and asked for promises again under {number}.",
-    "got to lead": "{leader} asked for promises under {number}, and became primary at {t}.",
+    "got to lead": "{leader} asked for promises under {number}, and became primary[ at {t}].",
     "what a promise is": (
         "An acceptor that promises a number refuses all lower ones from then on, and reports what"
         " it has accepted."
@@ -71,13 +71,9 @@ SENTENCES: Final = {
     ),
     "promised": "{acceptors} promised, which is a quorum.",
     "promised by few": "{acceptors} promised: {count} of the {needed} that it needs.",
-    "number used before": (
-        "WRONG: {leader} had already used {number} at {t}. The old promises count again, but do"
-        " not report what was accepted since."
-    ),
     "reports": "#{instance}: {acceptors} had accepted {value} under {number}.",
     "must repeat one": (
-        "So {leader} has to propose {value} for #{instance} again. It may be chosen, and {leader}"
+        "So {leader} has to propose {value}[ for #{instance}] again. It may be chosen, and {leader}"
         " cannot rule that out: any quorum that accepted it shares an acceptor with this one."
     ),
     "must repeat": (
@@ -86,12 +82,12 @@ SENTENCES: Final = {
         " shares an acceptor with this one."
     ),
     "gaps in reports": (
-        "They had accepted nothing for {instances}. So nothing had been chosen there, and no older"
-        " proposal can be chosen now: {leader} may propose a no-op."
+        "They had accepted nothing for {instances}. So nothing had been chosen[ there], and no"
+        " older proposal can be chosen now: {leader} may propose a no-op."
     ),
     "nothing reported": (
         "From #{first} on they had accepted nothing under a lower number. So nothing had been"
-        " chosen there, and {leader} may propose any value."
+        " chosen[ there], and {leader} may propose any value."
     ),
     "dropped before": (
         "{acceptors} had dropped everything up to #{last}, which is chosen. {leader} has to learn"
@@ -100,7 +96,7 @@ SENTENCES: Final = {
     "more reports": "The list continues with {count} more.",
     # --- a nack --------------------------------------------------------------------------
     "refused": (
-        "{acceptor} answers {number} for #{instance} with a nack: it has promised {promised}."
+        "{acceptor} answers {number}[ for #{instance}] with a nack: it has promised {promised}."
     ),
     "why refuse": (
         "That promise reported what had been accepted so far, and {leader} may rely on it. A vote"

@@ -1,4 +1,4 @@
-"""Sentence templates for instances: chosen values, missing votes and rule breaches."""
+"""Sentence templates for instances: chosen values, missing votes and the effects of breaches."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final
 SENTENCES: Final = {
     # --- status --------------------------------------------------------------------------
     "holds": "#{instance} holds {value}, and can never hold anything else.",
-    "holds now": "#{instance} holds {value}, but a rule was broken there.",
+    "holds now": "#{instance} holds {value}, but a rule was broken[ there].",
     "two values": "#{instance} has two chosen values, {first} and {second}. Agreement is broken.",
     "leaders differ": (
         "{leader} believes that #{instance} holds {value}, and {other} that it holds {another}."
@@ -24,8 +24,8 @@ SENTENCES: Final = {
         "{leader} asked for promises under {number}, and heard {acceptors}: a quorum."
     ),
     "free": (
-        "They had accepted nothing for #{instance}, so nothing was chosen there: {leader} was free"
-        " to propose what {clients} asked for."
+        "They had accepted nothing[ for #{instance}], so nothing was chosen[ there]: {leader} was"
+        " free to propose what {clients} asked for."
     ),
     "highest report": "{acceptors} reported {value}, accepted under {number}.",
     "highest of several": (
@@ -44,24 +44,24 @@ SENTENCES: Final = {
         "The value reported under the highest number may already be chosen, so a leader always"
         " proposes it again."
     ),
-    "chosen indeed": "In fact it had been chosen under {number}, at {t}.",
+    "chosen indeed": "In fact it had been chosen under {number}[, at {t}].",
     "not chosen then": "In fact it got only {count} of the {needed} votes needed under {number}.",
     # --- why a no-op is safe -------------------------------------------------------------
     "no-op is safe": (
-        "They had accepted nothing for #{instance}. Every {quorum} includes one of them, so no"
-        " value had been chosen there."
+        "They had accepted nothing[ for #{instance}]. Every {quorum} includes one of them, so no"
+        " value had been chosen[ there]."
     ),
     "no older one": (
         "They have promised to refuse every number below {number}. So no older proposal can be"
-        " chosen there later, and the no-op replaces nothing."
+        " chosen[ there] later, and the no-op replaces nothing."
     ),
     "why a no-op": (
-        "Instances are applied in order: without a value for #{instance}, later ones would wait."
+        "Instances are applied in order: without a value[ for #{instance}], later ones would wait."
     ),
     # --- why it is chosen ----------------------------------------------------------------
     "voters": "{acceptors} accepted {value} under {number}: {count} of {total}, a quorum.",
     "chosen since": (
-        "{acceptors} accepted {value} under {number}. It has been chosen since {t}, when {needed}"
+        "{acceptors} accepted {value} under {number}. It has been chosen[ since {t}], when {needed}"
         " of {total} had it on disk."
     ),
     "for ever": (
@@ -87,70 +87,12 @@ SENTENCES: Final = {
     "away from it": "{acceptors} cannot vote now (down or paused).",
     "will refuse": "{acceptors} promised a higher number after that, and must refuse {value}.",
     "can still vote": "{acceptors} can still vote for {value}.",
-    # --- which rule was broken, by whom --------------------------------------------------
-    "ignored": (
-        "WRONG: {leader} proposed {value} under {higher}, though {acceptors} had reported {other}"
-        " under {number}, the highest number reported. So {other} may have been chosen, and"
-        " {leader} had to propose it again."
-    ),
-    "too few promises": (
-        "WRONG: {leader} proposed {value} under {number} with {count} of the {needed} promises that"
-        " it needs. Others may have accepted something else."
-    ),
-    "old promise": (
-        "WRONG: {leader} proposed {value} under {number}, relying on a promise that {acceptor} had"
-        " lost with its old disk."
-    ),
-    "same number": (
-        "WRONG: {leader} proposed {value} under {number}, but had already proposed {other} under"
-        " the same number. Votes for one value now count for the other."
-    ),
-    "broke promise": (
-        "WRONG: {acceptor} accepted {value} under {number}, though it had promised to refuse every"
-        " number below {promised}."
-    ),
-    "went back": (
-        "WRONG: {acceptor} accepted {value} under {number}, though it had accepted {other} under"
-        " {promised}. Accepting a number also promises it."
-    ),
-    "refused wrongly": (
-        "WRONG: {acceptor} refused {number}, though it had promised no higher number than"
-        " {promised}."
-    ),
+    # --- what a breach led to ------------------------------------------------------------
     "relied on": (
         "{leader} relied on that promise when it proposed {value}. The late vote let {other} be"
         " chosen, too."
     ),
-    "kept back": (
-        "WRONG: {acceptor} promised {promised} and did not report {value}, which it had accepted"
-        " under {number}."
-    ),
-    "had forgotten": "{node} had forgotten that when it restarted at {t}.",
+    "had forgotten": "{node} had forgotten that when it restarted[ at {t}].",
     "had dropped": "It had dropped #{instance} as decided, and did not say so.",
     "not told": "So {leader} did not know of {other}, and proposed {value}.",
-    "learned too early": (
-        "WRONG: {leader} treated {value} as chosen after votes from {acceptors}: {count} of the"
-        " {needed} that it needs."
-    ),
-    "learned of itself": (
-        "WRONG: {leader} treated {value} as chosen without a single vote. An acceptor may have"
-        " accepted another value."
-    ),
-    "answered too early": (
-        "WRONG: {acceptors} sent {leader} a vote for {value} before it was on disk. A power cut"
-        " can erase that vote."
-    ),
-    "applied too early": (
-        "WRONG: {leader} applied {value} in #{instance} without knowing what is chosen there."
-    ),
-    "applied twice": (
-        "WRONG: {leader} applied {value} again. It had already applied it in #{earlier}."
-    ),
-    "never applied": (
-        "WRONG: {leader} skipped {value} as a duplicate, though it had never been applied."
-    ),
-    "answered from here": (
-        "WRONG: {client} got an answer to {value} from the state after #{instance}, before {value}"
-        " itself was chosen. That answer ignores everything chosen after #{instance}."
-    ),
 }

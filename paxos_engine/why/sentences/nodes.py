@@ -6,54 +6,47 @@ from typing import Final
 
 SENTENCES: Final = {
     # --- a leader ------------------------------------------------------------------------
-    "leads": "{leader} has led under {number} since {t}.",
-    "leads on": "{leader} has led since {t}, now under {number}.",
+    "leads": "{leader} has led under {number}[ since {t}].",
+    "leads on": "{leader} has led[ since {t}], now under {number}.",
     "leads for long": "{leader} leads under {number}.",
     "missed": "Before that it had heard no other leader for a while.",
     "missed whom": "Before that it had received no heartbeat from {other} for {seconds}.",
     "was promised": "{leader} heard promises from {acceptors}: a quorum.",
-    "led too early": (
-        "WRONG: it became primary with promises from only {acceptors}: {count} of the {needed}"
-        " that it needs."
-    ),
     "until": "It steps down when it learns of a higher number.",
     "is silent": (
         "It has stopped its heartbeats to the other leaders: it hears {heard}, but needs {needed}"
         " acceptors. So another leader may take over."
     ),
     "prepares": (
-        "{leader} has been asking for promises under {number} since {t}. It does not lead yet."
+        "{leader} has been asking for promises under {number}[ since {t}]. It does not lead yet."
     ),
     "promised so far": (
         "{leader} heard promises from only {acceptors}: {count} of the {needed} that it needs."
     ),
-    "follows": "{leader} is a backup: it last received a heartbeat from {other} at {t}.",
+    "follows": "{leader} is a backup: it last received a heartbeat from {other}[ at {t}].",
     "follows nobody": "{leader} is a backup: it has heard no other leader yet.",
     "does not lead": "{leader} does not lead any more.",
     "would take over": "It will try to take over if it gets no heartbeat for a while.",
-    "gave way": "It stopped leading at {t}, when it heard of {number}.",
+    "gave way": "It stopped leading[ at {t}], when it heard of {number}.",
     "has applied": "It has applied the history up to #{instance}.",
     # --- an acceptor ---------------------------------------------------------------------
     "votes": (
         "{node} is an acceptor. It has promised {number} for all open instances, and must refuse"
-        " lower numbers there."
+        " lower numbers[ there]."
     ),
     "has promised": "{node} is an acceptor. The highest number that it has promised is {number}.",
     "votes first": "{node} is an acceptor. It has promised nothing yet.",
-    "forgot promise": (
-        "WRONG: {node} had promised {number}, and forgot that when it restarted at {t}."
-    ),
     # --- a client ------------------------------------------------------------------------
     "client": "{node} is a client: it submits commands, but neither votes nor stores instances.",
     "client id": "In this run, its commands carry the name {client}.",
     "client waits": "It is waiting for an answer to {commands}.",
     # --- an unavailable node -------------------------------------------------------------
-    "failed": "{node} failed at {t}: it neither receives nor sends anything. Its memory is kept.",
-    "paused": "{node} has been paused since {t}. Messages to it wait until it resumes.",
-    "crashed": "{node} crashed at {t}. What is on its disk is kept.",
-    "power cut": "{node} lost power at {t}. Only what was synced to its disk is kept.",
-    "wiped": "{node} lost its disk at {t}. Everything that it knew is gone.",
-    "broken": "{node} stopped at {t}: {reason}.",
+    "failed": "{node} failed[ at {t}]: it neither receives nor sends anything. Its memory is kept.",
+    "paused": "{node} has been paused[ since {t}]. Messages to it wait until it resumes.",
+    "crashed": "{node} crashed[ at {t}]. What is on its disk is kept.",
+    "power cut": "{node} lost power[ at {t}]. Only what was synced to its disk is kept.",
+    "wiped": "{node} lost its disk[ at {t}]. Everything that it knew is gone.",
+    "broken": "{node} stopped[ at {t}]: {reason}.",
     # --- its disk ------------------------------------------------------------------------
     "all on disk": "A power cut now would lose nothing: everything is on its disk.",
     "not on disk": (
@@ -66,8 +59,8 @@ SENTENCES: Final = {
         " chosen values again from the others."
     ),
     # --- a cell --------------------------------------------------------------------------
-    "accepted": "{node} has accepted {value} for #{instance} under {number}.",
-    "on disk": "The vote has been on disk since {t}, so it counts.",
+    "accepted": "{node} has accepted {value}[ for #{instance}] under {number}.",
+    "on disk": "The vote has been on disk[ since {t}], so it counts.",
     "not counted": "The vote does not count yet: it is not on disk, so a power cut would lose it.",
     "is chosen": "A quorum has accepted it under one number, so it is chosen.",
     "not chosen yet": (
@@ -77,23 +70,23 @@ SENTENCES: Final = {
         "A quorum has accepted it under one number, so it is chosen. WRONG: so is {other}."
     ),
     "another is chosen": "It can no longer be chosen, because {other} is chosen.",
-    "no vote": "{node} has accepted nothing for #{instance}.",
-    "promised there": "It has promised {number} there, and must refuse every lower number.",
+    "no vote": "{node} has accepted nothing[ for #{instance}].",
+    "promised there": "It has promised {number}[ there], and must refuse every lower number.",
     "was away": "{node} is down ({standing}).",
-    "not asked": "No proposal for #{instance} has reached it.",
-    "has refused": "It has refused {refused} there: it had promised {promised}.",
+    "not asked": "No proposal[ for #{instance}] has reached it.",
+    "has refused": "It has refused {refused}[ there]: it had promised {promised}.",
     "dropped there": (
-        "It has dropped everything up to #{last}, which is chosen, and no longer votes there."
+        "It has dropped everything up to #{last}, which is chosen, and no longer votes[ there]."
     ),
-    "lost its vote": "It had accepted a value there, but has lost that vote.",
+    "lost its vote": "It had accepted a value[ there], but has lost that vote.",
     "learned by votes": "{node} knows that {value} is chosen: it received votes from {acceptors}.",
     "was told": "{node} knows that {value} is chosen: {other} told it.",
     "knows it": "{node} knows that {value} is chosen.",
     "from a snapshot": "{node} has a snapshot that covers #{instance}.",
-    "proposes": "{node} proposes {value} for #{instance} under {number}, and waits for votes.",
+    "proposes": "{node} proposes {value}[ for #{instance}] under {number}, and waits for votes.",
     "proposed once": (
-        "{node} proposed {value} for #{instance} under {number}, and does not know whether it was"
+        "{node} proposed {value}[ for #{instance}] under {number}, and does not know whether it was"
         " chosen."
     ),
-    "knows nothing": "{node} does not know what is chosen for #{instance}.",
+    "knows nothing": "{node} does not know what is chosen[ for #{instance}].",
 }

@@ -33,8 +33,8 @@ SENTENCES: Final = {
     "leads on": "{leader} has finished phase 1 under {number}.",
     "leads for long": "{leader} has finished phase 1 under {number}.",
     "led too early": (
-        "WRONG: it finished phase 1 with promises from only {acceptors}: {count} of the {needed}"
-        " that it needs."
+        "it finished phase 1 with promises from only {acceptors}: {count} of the {needed} that it"
+        " needs."
     ),
     "until": "It gives up this number when it hears of a higher one.",
     "prepares": "{leader} is asking for promises under {number}. It cannot propose yet.",
@@ -74,30 +74,26 @@ SENTENCES: Final = {
 
 UNDER_A_WRONG_RULE: Final = {
     "holds": (
-        "{value} is chosen. Under the right rules that would be final, but this run does not follow"
-        " them all."
+        "{value} is chosen. $Under_rules that would be final, but this run does not follow them"
+        " all."
     ),
-    "free": (
-        "They reported no vote, so {leader} proposed its own value. Under the right rules that is"
-        " safe."
-    ),
-    "until": "Under the right rules it gives up this number when it hears of a higher one.",
+    "free": "They reported no vote, so {leader} proposed its own value. $Under_rules that is safe.",
+    "until": "$Under_rules it gives up this number when it hears of a higher one.",
     "would take over": SENTENCES["would take over"],
     "votes": (
-        "{node} is an acceptor. It has promised {number}. Under the right rules it refuses lower"
-        " numbers."
+        "{node} is an acceptor. It has promised {number}. $Under_rules it refuses lower numbers."
     ),
-    "crashed": "{node} has crashed. Under the right rules it forgets nothing that it has said.",
-    "all on disk": "Under the right rules a crash now would lose nothing.",
-    "on disk": "The vote counts. Under the right rules it survives a crash.",
+    "crashed": "{node} has crashed. $Under_rules it forgets nothing that it has said.",
+    "all on disk": "$Under_rules a crash now would lose nothing.",
+    "on disk": "The vote counts. $Under_rules it survives a crash.",
     "nothing reported": (
-        "They reported no vote. Under the right rules nothing was chosen then, and {leader} may"
-        " propose its own value."
+        "They reported no vote. $Under_rules nothing was chosen then, and {leader} may propose its"
+        " own value."
     ),
     "asks higher": SENTENCES["asks higher"],
     "cannot elect": (
-        "The side with {nodes} has {acceptors}: enough for phase 2, but under the right rules phase"
-        " 1 needs {needed}."
+        "The side with {nodes} has {acceptors}: enough for phase 2, but $under_rules phase 1 needs"
+        " {needed}."
     ),
 }
 """The sentences that differ both in the textbook case and under a wrong rule."""
@@ -114,8 +110,6 @@ GLOSSARY: Final = {
 
 ABSENT: Final = re.compile("|".join(term for term, meaning in GLOSSARY.items() if not meaning))
 
-_PLACE_OR_TIME: Final = re.compile(r" (?:for|in) #\{instance\}|,? (?:at|since) \{t\}| there\b")
-
 _CHECKER_WORDS: Final = (
     (r"^instance 1: |C1#\d+ | and instance$", ""),
     (r" (?:for|in) (?:#|instance )1(?: and later)?\b| there\b", ""),
@@ -126,11 +120,6 @@ _CHECKER_WORDS: Final = (
     (r"with votes in 0 instances, but had 1", "without its vote"),
 )
 """Patterns in the checker's texts that speak of a log, and their replacements."""
-
-
-def without_place_and_time(template: str) -> str:
-    """Remove the instance and the time from a template: neither ever changes."""
-    return _PLACE_OR_TIME.sub("", template)
 
 
 def without_log(text: str) -> str:

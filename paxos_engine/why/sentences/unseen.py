@@ -6,11 +6,11 @@ from typing import Final
 
 SENTENCES: Final = {
     "events missing": "This may be incomplete: {events} not seen.",
-    "instance unseen": "What happened to #{instance} was not seen. A value may be chosen there.",
+    "instance unseen": "What happened to #{instance} was not seen. A value may be chosen[ there].",
     "value unseen": "#{instance} is decided, but its value and its votes were not seen.",
-    "votes unseen": "{leader} learned {value} for #{instance}. The deciding votes were not seen.",
+    "votes unseen": "{leader} learned {value}[ for #{instance}]. The deciding votes were not seen.",
     "outcome unseen": "Whether it is chosen was not seen.",
-    "cell unseen": "What {node} holds for #{instance} was not seen.",
+    "cell unseen": "What {node} holds[ for #{instance}] was not seen.",
     "status unseen": "The status of {node} was not seen. It may be up or down.",
     "failure unseen": "{node} is down. When and how that happened was not seen.",
     "admission unseen": "{node} had lost its disk. Whether a new one was admitted was not seen.",

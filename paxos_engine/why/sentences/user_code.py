@@ -20,6 +20,7 @@ SENTENCES: Final = {
     "refused": "{acceptor} answers {number} with a nack that names {promised} as promised.",
     "has refused": "It has refused {refused}, and named {promised} as promised.",
     "why refuse": "The built-in Paxos refuses lower numbers, so that its reports stay true.",
+    "both are chosen": "A quorum has accepted it under one number, so it is chosen. So is {other}.",
     "knows nothing": "{node} has not called node.learn since it started.",
     "proposed once": "{node} proposed {value} under {number}, and has not called node.learn since.",
     "all on disk": "A crash keeps only what your code has saved.",
@@ -28,18 +29,9 @@ SENTENCES: Final = {
     "on disk": "The vote counts. Your code has to remember it after a crash.",
 }
 
-_PHRASES: Final = {
-    "Under the right rules": "In the built-in Paxos",
-    "under the right rules": "in the built-in Paxos",
-    "the right rules": "the built-in rules",
-    "The right rules": "The built-in rules",
-    "WRONG: so is": "So is",
-    "WRONG: ": "Unlike in the built-in Paxos, ",
+TERMS: Final = {
+    "Under_rules": "In the built-in Paxos",
+    "under_rules": "in the built-in Paxos",
+    "rules": "built-in rules",
+    "verdict": "Unlike in the built-in Paxos, ",
 }
-
-
-def without_verdict(text: str) -> str:
-    """Reword a text so that it compares with the built-in Paxos, and calls neither one right."""
-    for phrase, replacement in _PHRASES.items():
-        text = text.replace(phrase, replacement)
-    return text

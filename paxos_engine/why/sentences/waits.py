@@ -45,12 +45,12 @@ CAUSES: Final = {
         "the history up to #{last} is lost with {leaders}",
     ),
     "open gap": (
-        "Nothing is chosen for #{instance} yet. {leader} applies commands in order, so later ones"
+        "Nothing is chosen[ for #{instance}] yet. {leader} applies commands in order, so later ones"
         " wait for it.",
         "#{instance} is open, and later ones wait for it",
     ),
     "unknown gap": (
-        "{leader} does not know yet what is chosen for #{instance}. It applies commands in order,"
+        "{leader} does not know yet what is chosen[ for #{instance}]. It applies commands in order,"
         " so later ones wait for that.",
         "#{instance} is not known to {leader}, and later ones wait for it",
     ),

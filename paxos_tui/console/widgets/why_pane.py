@@ -39,7 +39,7 @@ class ReasonLine(Quoting, Painter, Static):
 
     def on_mount(self) -> None:
         """Render the sentence."""
-        wrong = self.reason.text.startswith("WRONG")
+        wrong = self.reason.wording.calls_wrong(self.reason.kind)
         style = self.paint("down" if wrong else "strong" if self.has_class("title") else "plain")
         self.update(Text(visible(self.reason.text, full=True), style))
 
