@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from paxos_engine.checks.outcomes import without_clients
@@ -15,9 +14,9 @@ from paxos_engine.grader.story import Move, Story
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.config import USER_CODE, Rules
+from paxos_engine.roles.config import Rules
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.scenarios.wrong_rules import WRONG_RULES, WrongRule
+from paxos_engine.roles.rule_set import USER_CODE, RuleSet
 from paxos_engine.why.sentences.textbook import without_log
 
 _MESSAGE_KINDS: Final = {
@@ -45,23 +44,17 @@ class BrokenRule(NamedTuple):
     kind: str
 
 
-@contextlib.contextmanager
-def as_rules(program: Program) -> Iterator[None]:
-    """Make the program the rules called `USER_CODE`, for labs and scenarios."""
+def rules_of(program: Program) -> RuleSet:
+    """Return the program as rules for a lab or a scenario."""
     acceptor = type("UserAcceptor", (UserAcceptor,), {"program": program})
     leader = type("UserProposer", (UserProposer,), {"program": program})
-    rules = Rules(acceptor=acceptor, leader=leader)
-    text = f"your code in {program.path.name}"
-    WRONG_RULES[USER_CODE] = WrongRule(USER_CODE, text, "the built-in roles", "safety", rules)
-    try:
-        yield
-    finally:
-        del WRONG_RULES[USER_CODE]
+    classes = Rules(acceptor=acceptor, leader=leader)
+    return RuleSet(USER_CODE, f"your code in {program.path.name}", classes)
 
 
-def play_story(story: Story, moves: Iterable[Move]) -> Lab:
-    """Return a lab in the story's cluster, with one move for each of `moves`. Needs `as_rules`."""
-    lab = Lab.single(USER_CODE, acceptors=story.acceptors, leaders=story.proposers)
+def play_story(program: Program, story: Story, moves: Iterable[Move]) -> Lab:
+    """Return a lab in the story's cluster, with one move for each of `moves`."""
+    lab = Lab.single(rules_of(program), acceptors=story.acceptors, leaders=story.proposers)
     for move in moves:
         lab.do(*_actions(lab, move))
     return lab

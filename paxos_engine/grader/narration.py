@@ -75,7 +75,7 @@ class Narration:
 
 
 def narrate(program: Program, story: Story) -> Narration:
-    """Play a story and describe it. Needs `as_rules`."""
+    """Play a story and describe it."""
     run = replay(program, story)
     return Narration(
         story, run.moves, [*_steps(program, run.played)], _focus(program, story, run.played)
@@ -130,7 +130,7 @@ def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:
     if story.fault is Fault.STUCK:
         number, _, detail = first_stall(story, played)
     elif story.fault is not Fault.ERROR and (
-        broken := first_broken_rule(play_story(story, story.moves))
+        broken := first_broken_rule(play_story(program, story, story.moves))
     ):
         number, rule, _, kind = broken
         detail = rule_detail(story, played, broken)

@@ -6,6 +6,7 @@ import contextlib
 import copy
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -25,16 +26,18 @@ from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.events import Duplicated, Entry, Proposed, Sent, ValueChosen, Violation
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.scenarios.actions import Action, NodeAction, PassTime, SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
-from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, LabWorld
+from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, NEEDS_CODE, LabWorld
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
 from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, read_scenario
 from paxos_engine.scenarios.runner import scenario_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
+from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import Progress
 from paxos_engine.trace.value_text import value_text
@@ -68,7 +71,7 @@ class Lab:
     `LabError` and changes nothing. Only one thread may use a lab at a time.
 
     Args:
-        wrong_rule: the name of a wrong rule to play under.
+        wrong_rule: the name of a wrong rule to play under. The grader passes the user's code.
         acceptors: the number of acceptors.
         leaders: the number of leaders.
 
@@ -79,11 +82,13 @@ class Lab:
         outcome: one line about the last move, if it did less than one may expect.
     """
 
-    def __init__(self, wrong_rule: str = "", *, acceptors: int = 3, leaders: int = 2) -> None:
+    def __init__(
+        self, wrong_rule: str | RuleSet = "", *, acceptors: int = 3, leaders: int = 2
+    ) -> None:
         self._begin(_built_in(DEFAULT_START, acceptors, leaders), wrong_rule)
 
     @classmethod
-    def single(cls, wrong_rule: str = "", *, acceptors: int = 3, leaders: int = 2) -> Lab:
+    def single(cls, wrong_rule: str | RuleSet = "", *, acceptors: int = 3, leaders: int = 2) -> Lab:
         """Return the textbook case: one instance, L1 wants X, L2 wants Y, and nothing is sent."""
         return cls._at(_built_in(SINGLE_START, acceptors, leaders), wrong_rule)
 
@@ -158,12 +163,14 @@ class Lab:
             raise LabError(str(error)) from error
 
     @classmethod
-    def _at(cls, origin: Origin, wrong_rule: str) -> Lab:
+    def _at(cls, origin: Origin, wrong_rule: str | RuleSet) -> Lab:
         lab: Lab = cls.__new__(cls)
         lab._begin(origin, wrong_rule)
         return lab
 
-    def _begin(self, origin: Origin, wrong_rule: str) -> None:
+    def _begin(self, origin: Origin, wrong_rule: str | RuleSet) -> None:
+        if isinstance(wrong_rule, RuleSet):
+            origin, wrong_rule = replace(origin, code=wrong_rule), wrong_rule.name
         self._origin = origin
         self.entries: list[Entry] = []
         self.moves: tuple[str, ...] = ()
@@ -254,7 +261,17 @@ class Lab:
     @property
     def wrong_rule(self) -> str:
         """The name of the wrong rule in force; empty under the right rules."""
-        return self._world.wrong_rule
+        return self.rules.name
+
+    @property
+    def rules(self) -> RuleSet:
+        """The rules in force."""
+        return self._world.rules
+
+    @property
+    def rule_sets(self) -> dict[str, RuleSet]:
+        """The rules that this lab can switch to, by name."""
+        return rule_sets(self._origin.code)
 
     @property
     def now(self) -> float:
@@ -547,8 +564,10 @@ class Lab:
             for move in self.moves
         )
         moves = ["\n".join(lines) for lines in kept if lines]
+        if (rules := self.rule_sets.get(switch.name)) is None:
+            raise LabError(NEEDS_CODE)
         self._store_end()
-        is_original = self._world.rules_called(switch.name) == self._origin.cut.config.rules
+        is_original = self._world.classes_of(rules) == self._origin.cut.config.rules
         self._restart_under("" if is_original else switch.name or "right")
         self._find_branch()
         return [moves[position] for position in self.replay(moves)]
@@ -574,7 +593,7 @@ class Lab:
         if base:
             self._world: LabWorld = self._snapshots[base].copy([self.entries.append])
         else:
-            self._world = LabWorld(self._origin.cut, [self.entries.append])
+            self._world = LabWorld(self._origin.cut, [self.entries.append], self._origin.code)
             switch = f"rules {self._first_rule}"
             if self._first_rule and (error := self._world.execute(parse_line(switch))):
                 raise LabError(error)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.lab.moves import actions_of, parse_line
-from paxos_engine.roles.config import USER_CODE
 from paxos_engine.roles.messages import KINDS
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.scenarios import actions
 from paxos_engine.trace.wording import counted, listed
 
@@ -41,11 +41,9 @@ def _describe(line: str) -> str:
             return _NODE_SENTENCES[action.kind].format(listed(action.nodes))
         case actions.PassTime(seconds=None):
             return "Let everything run" if action.delivers else "Wait for the next timer"
-        case actions.SwitchRules(name=name) if name == USER_CODE:
-            return "Switch to your code"
         case actions.SwitchRules(name=name):
-            rules = "right rules" if name in ("", "right") else f"wrong rule {name}"
-            return f"Switch to the {rules}"
+            rules = RuleSet(name)
+            return f"Switch to {'' if rules.is_user_code else 'the '}{rules.label}"
     return line.strip()  # the other actions read well as they are written
 
 

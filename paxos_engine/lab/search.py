@@ -12,7 +12,7 @@ from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.shrink import Finding, client_violation, shrink, violation_of
 from paxos_engine.lab.takeovers import play_random_branch
-from paxos_engine.roles.config import USER_CODE
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.scenarios.wrong_rules.search_limits import BEYOND
 from paxos_engine.simulation.cut import LabError
@@ -73,9 +73,8 @@ class SearchProgress:
     def summary(self) -> str:
         """The result so far, in a few sentences."""
         branches = f"{self.tried:,} random {'branch' if self.tried == 1 else 'branches'}"
-        rules = {"": "the right rules", USER_CODE: "your code"}.get(
-            self.wrong_rule, self.wrong_rule
-        )
+        played = RuleSet(self.wrong_rule)
+        rules = played.label if played.is_user_code else played.name or "the right rules"
         if self.best is None:
             return f"Nothing found in {branches} under {rules}. That is no proof. " + (
                 self.note
@@ -110,7 +109,7 @@ def break_it(
     if wrong_rule is not None and wrong_rule != lab.wrong_rule:
         start.do(f"rules {wrong_rule or 'right'}")
     rule = start.wrong_rule
-    if rule and WRONG_RULES[rule].breaks != "safety":
+    if start.rules.is_wrong and WRONG_RULES[rule].breaks != "safety":
         raise LabError(f"{rule} only stops progress, and the search looks for broken safety")
     if violation_of(lab, ONE_VALUE):
         raise LabError("two values are chosen already: go back to an earlier moment")
@@ -120,7 +119,7 @@ def break_it(
             raise LabError("an invariant is broken already: go back before you change the rules")
         note = "An invariant was broken already, so only two chosen values counted."
         progress = replace(progress, stage="looking for two values", note=note)
-    elif _needs_new_disks(rule):
+    elif _needs_new_disks(start.rules):
         note = "This rule needs heartbeats, and enough acceptors to replace the disk of one."
         progress = replace(progress, note=note)
     elif lab.is_single and rule in BEYOND:
@@ -161,10 +160,10 @@ def _try_branch(
 ) -> Finding | None:
     lab = start.fork()
     stop = partial(violation_of, rule=invariant)
-    play_random_branch(lab, rng, stop, like, new_disk=_needs_new_disks(lab.wrong_rule))
+    play_random_branch(lab, rng, stop, like, new_disk=_needs_new_disks(lab.rules))
     violation = violation_of(lab, invariant) or (None if invariant else client_violation(lab))
     return Finding(lab.moves[len(start.moves) :], violation) if violation else None
 
 
-def _needs_new_disks(rule: str) -> bool:
-    return bool(rule) and WRONG_RULES[rule].needs_new_disks
+def _needs_new_disks(rules: RuleSet) -> bool:
+    return rules.is_wrong and WRONG_RULES[rules.name].needs_new_disks

@@ -47,9 +47,6 @@ class Rules:
 
 RIGHT = Rules()
 
-USER_CODE = "your-code"
-"""The name of the rules that a user's own Paxos has while a command has loaded it."""
-
 
 @dataclass(frozen=True, slots=True)
 class ProtocolConfig:

@@ -10,7 +10,7 @@ from typing import Final
 
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.client import check_value
-from paxos_engine.roles.config import USER_CODE
+from paxos_engine.roles.rule_set import USER_CODE
 from paxos_engine.roles.typed import parse_value
 from paxos_engine.scenarios.durations import split_duration
 from paxos_engine.scenarios.patterns import (
@@ -303,9 +303,7 @@ def _pass_time(delivers: bool, rest: str) -> Action | None:
 
 def _rules(rest: str) -> Action | None:
     name = rest.lower()
-    if name == USER_CODE and name not in WRONG_RULES:
-        raise PatternError("these moves need your own Paxos: play them with --code FILE")
-    if name != "right" and name not in WRONG_RULES:
+    if name not in ("right", USER_CODE, *WRONG_RULES):
         raise PatternError(f"there is no wrong rule {rest!r:.80}{suggestion(name, WRONG_RULES)}")
     return SwitchRules("" if name == "right" else name)
 

@@ -15,11 +15,12 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.client import PaxosClient
-from paxos_engine.roles.config import RIGHT, USER_CODE, Rules
+from paxos_engine.roles.config import Rules
 from paxos_engine.roles.effects import RoleFailure
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.scenarios.actions import (
     Action,
     MessageAction,
@@ -33,7 +34,7 @@ from paxos_engine.scenarios.actions import (
 from paxos_engine.scenarios.patterns import NODE
 from paxos_engine.scenarios.scripted_world import NEVER, ScriptedWorld
 from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader, single_instance_rules
-from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import RunCut
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import Sink
@@ -58,6 +59,8 @@ MAX_INSTANT_DELIVERIES: Final = 10_000
 
 MAX_USER_PROPOSERS: Final = 3
 
+NEEDS_CODE: Final = "these moves need your own Paxos: play them with --code FILE"
+
 _NEWS: Final = frozenset({ev.Prepared, ev.Yielded, ev.FellSilent, ev.Learned, ev.ValueChosen})
 """The events that end a `wait`, besides a message that is not housekeeping."""
 
@@ -68,11 +71,14 @@ class LabWorld(ScriptedWorld):
     Args:
         cut: the state to begin with. It is copied.
         sinks: callbacks for each new trace entry.
+        code: the user's own Paxos, if moves may switch to it.
         checked: whether to check safety. A short look ahead saves the copy of the checker.
     """
 
-    def __init__(self, cut: RunCut, sinks: Iterable[Sink] = (), *, checked: bool = True) -> None:
-        self._cut = cut
+    def __init__(
+        self, cut: RunCut, sinks: Iterable[Sink], code: RuleSet | None, *, checked: bool = True
+    ) -> None:
+        self._cut, self._code = cut, code
         self._checked = checked
         self.checker = cut.checker.copy() if checked else SafetyChecker(cut.config.quorums)
         self.news: ev.Entry | None = None  # the event that ended the last `wait`
@@ -95,7 +101,7 @@ class LabWorld(ScriptedWorld):
 
     def copy(self, sinks: Iterable[Sink] = (), *, checked: bool = True) -> LabWorld:
         """Return an independent copy that reports to other sinks."""
-        other = LabWorld(self.cut(self.checker), sinks, checked=checked)
+        other = LabWorld(self.cut(self.checker), sinks, self._code, checked=checked)
         other._cut = self._cut  # or each copy would keep all its ancestors alive
         other._message_rules = self._message_rules.copy()
         return other
@@ -108,10 +114,10 @@ class LabWorld(ScriptedWorld):
         return issubclass(self.cluster.shape.rules.leader, SingleInstanceLeader)
 
     @property
-    def wrong_rule(self) -> str:
-        """The name of the wrong rule in force; empty under the right rules."""
-        rules = self.cluster.shape.rules
-        return next(name for name in ("", *WRONG_RULES) if self.rules_called(name) == rules)
+    def rules(self) -> RuleSet:
+        """The rules in force."""
+        known, classes = rule_sets(self._code).values(), self.cluster.shape.rules
+        return next(each for each in known if self.classes_of(each) == classes)
 
     @property
     def leaders(self) -> list[PaxosLeader]:
@@ -173,19 +179,20 @@ class LabWorld(ScriptedWorld):
         return ""
 
     def _switch_rules(self, name: str) -> str:
-        if USER_CODE in (name, self.wrong_rule):
-            if self._sent or self.wrong_rule == USER_CODE:
-                return "your code and the built-in rules cannot take over from each other"
+        if (rules := rule_sets(self._code).get(name)) is None:
+            return NEEDS_CODE
+        if self.rules.is_user_code or (rules.is_user_code and self._sent):
+            return "your code and the built-in rules cannot take over from each other"
+        if rules.is_user_code:
             if not self.is_single or len(self.cluster.shape.leader_names) > MAX_USER_PROPOSERS:
                 return f"your code needs the textbook case, with 1 to {MAX_USER_PROPOSERS} leaders"
             self.checker.check_outcomes_only(self.cluster.shape.quorums.phase2)
-        self.cluster.resume(self.cluster.states(), self.rules_called(name))
+        self.cluster.resume(self.cluster.states(), self.classes_of(rules))
         return ""
 
-    def rules_called(self, name: str) -> Rules:
-        """Return the classes for a wrong rule, or for the right rules if `name` is empty."""
-        rules = WRONG_RULES[name].rules if name else RIGHT
-        return single_instance_rules(rules) if self.is_single else rules
+    def classes_of(self, rules: RuleSet) -> Rules:
+        """Return the classes that play `rules` in this cluster."""
+        return single_instance_rules(rules.classes) if self.is_single else rules.classes
 
     def _submit(self, action: Submit) -> str:
         if self.is_single:

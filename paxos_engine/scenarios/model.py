@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final, Literal, TypeAlias
 
-from paxos_engine.scenarios.actions import Action
+from paxos_engine.roles.rule_set import USER_CODE, RuleSet
+from paxos_engine.scenarios.actions import Action, SwitchRules
 from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
 
 RuleScope: TypeAlias = Literal["both", "right", "wrong"]
@@ -237,6 +238,7 @@ class Scenario:
         right: the expectations under the right rules.
         wrong: the expectations under the wrong rule, if there is one.
         puzzle: the task for a student, if this scenario is a lesson.
+        code: the user's own Paxos. No file can name it, so the caller adds it.
     """
 
     file: str
@@ -251,3 +253,9 @@ class Scenario:
     right: Expectations
     wrong: Expectations | None
     puzzle: Puzzle | None = None
+    code: RuleSet | None = None
+
+    @property
+    def code_line(self) -> int | None:
+        """The line of the first step that switches to the user's code, if one does."""
+        return next((step.line for step in self.steps if SwitchRules(USER_CODE) in step.do), None)

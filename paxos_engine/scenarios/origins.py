@@ -19,12 +19,13 @@ from paxos_engine.journal.replay import InputPosition
 from paxos_engine.roles.config import RIGHT
 from paxos_engine.roles.events import Answered, Entry, Header, Sent, Submitted, Violation
 from paxos_engine.roles.messages import Accept
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.scenarios.actions import parse_action
 from paxos_engine.scenarios.lab_world import HOUSEKEEPING
 from paxos_engine.scenarios.model import SINGLE_START, Setup
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
 from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_instance_rules
-from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.past_cut import Progress, cut_past, network_at
 from paxos_engine.trace.recording.json_codec import TraceFormatError
@@ -47,6 +48,7 @@ class Origin:
         positions: how far the inputs of each node in `past` lie before the cut.
         note: one line for the user, if the cut is not where they may expect it.
         clients_from: the first entry that counts for linearizability.
+        code: the user's own Paxos, if moves may switch to it.
     """
 
     cut: RunCut
@@ -56,6 +58,7 @@ class Origin:
     positions: Sequence[InputPosition] = ()
     note: str = ""
     clients_from: int = 0
+    code: RuleSet | None = None
 
     def header(self, command: str = LAB_COMMAND) -> Entry:
         """Return the run's header with another command line."""
@@ -150,7 +153,7 @@ def recording_origin(path: Path, at: int | None, progress: Progress | None = Non
 
 def recorded_past(path: Path, at: int | None, progress: Progress | None = None) -> Past:
     """Load the journal of a recording, reporting progress towards `at`. Raises LabError."""
-    rules = (RIGHT, *(rule.rules for rule in WRONG_RULES.values()))
+    rules = [each.classes for each in rule_sets().values()]
     report = progress or _ignore
     try:
         stat = path.stat()

@@ -140,6 +140,7 @@ def _parse_top(top: TomlTable) -> Scenario:
         right=right,
         wrong=wrong,
         puzzle=puzzle,
+        code=None,
         **texts,
     )
 

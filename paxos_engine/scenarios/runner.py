@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
@@ -17,12 +17,12 @@ from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.roles.config import RIGHT, USER_CODE
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.scenarios.actions import MessageAction, SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
-from paxos_engine.scenarios.lab_world import LabWorld
+from paxos_engine.scenarios.lab_world import NEEDS_CODE, LabWorld
 from paxos_engine.scenarios.model import (
     BUILT_IN_STARTS,
     Aside,
@@ -38,7 +38,7 @@ from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 from paxos_engine.scenarios.patterns import EventPattern
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
 from paxos_engine.scenarios.shipped import shipped_scenario
-from paxos_engine.scenarios.wrong_rules import WRONG_RULES
+from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.trial import describe_defects
@@ -103,6 +103,11 @@ class Performance:
     wrong_rule: str = ""
 
     @property
+    def rules(self) -> RuleSet:
+        """The rules that `wrong_rule` names."""
+        return rule_sets(self.scenario.code)[self.wrong_rule]
+
+    @property
     def recording(self) -> tuple[Entry, ...]:
         """The entries plus the node inputs, which allow replaying and resuming at any point."""
         return self.entries if self.turns is None else (*self.entries, self.turns)
@@ -129,7 +134,7 @@ class Performance:
         if found is None:
             rules = len(SafetyChecker.INVARIANTS)
             safe = f"safe: {rules} invariants and linearizability over {len(self.entries):,} events"
-            if self.wrong_rule == USER_CODE:
+            if self.rules.is_user_code:
                 safe = "safe: at most one value is chosen, and no other is learned"
             stuck = f"stuck ({self.stuck}), but " if self.stuck else ""
             return f"as expected, {stuck}{safe}"
@@ -191,6 +196,7 @@ def _source_origin(scenario: Scenario, depth: int) -> Origin:
         is_scenario = path.suffix.lower() == ".toml"
         source = read_scenario(path, pipes=False) if is_scenario else shipped_scenario(start.source)
         if source is not None:
+            source = replace(source, code=scenario.code)
             return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
         if start.after is not None or start.wrong:
             raise LabError("after and wrong need a scenario, and this is none")
@@ -217,6 +223,8 @@ class _ScenarioRunner:
     def __init__(
         self, scenario: Scenario, wrong: bool, sinks: tuple[Sink, ...], depth: int = 0
     ) -> None:
+        if scenario.code is None and scenario.code_line is not None:
+            raise ScenarioError(f"{scenario.file}:{scenario.code_line}: {NEEDS_CODE}")
         self._scenario = scenario
         self._wrong = wrong
         self._under = "wrong" if wrong else "right"
@@ -228,24 +236,23 @@ class _ScenarioRunner:
         self._asides: list[Aside] = []
         self._explanation: tuple[str, ...] = ()
         self._cursor = 0  # index of the first entry that the next trigger may match
-        rules = WRONG_RULES[scenario.wrong_rule].rules if wrong else RIGHT
+        self._rules = rule_sets()[scenario.wrong_rule if wrong else ""]  # the last not to be right
         name = shlex.quote(scenario.file)
         command = f"paxos-tui play {name} --headless{' --wrong' * wrong}"
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
-        self._wrong_rule = scenario.wrong_rule if wrong else ""
         self._stop_at: int | None = None  # the entry at which to cut
         self._origin = _source_origin(scenario, depth) if scenario.start.source else None
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
-            plan = plan_of(scenario.start, rules)
+            plan = plan_of(scenario.start, self._rules.classes)
             self._world = ScriptedWorld(plan, all_sinks, command, self._input_log.write)
         else:
             self._world = self._continue(self._origin, all_sinks, command)
 
     def _continue(self, origin: Origin, sinks: tuple[Sink, ...], command: str) -> LabWorld:
         """Emit the events of the run that the scenario continues; return a world at its end."""
-        world = LabWorld(origin.cut, sinks)
+        world = LabWorld(origin.cut, sinks, self._scenario.code)
         world.interrupt = lambda: self._is_over
         self._checker = world.checker
         for entry in (origin.header(command), *origin.history(1)):
@@ -286,6 +293,7 @@ class _ScenarioRunner:
             self._entries,
             note="The lab begins where the scenario's steps begin." if is_early else "",
             clients_from=self._origin.clients_from if self._origin else 0,
+            code=scenario.code,
         )
 
     def _apply_opening_rules(self) -> None:
@@ -302,7 +310,7 @@ class _ScenarioRunner:
         stopped = stopped or self._play_steps()
         if self._is_too_long:
             stopped = f"the scenario was ended after {self._max_entries:,} events"
-        if not self._wrong_rule:
+        if not self._rules.name:
             stopped = describe_defects(self._world) or stopped
         assert self._checker is not None, "a trace begins with its header"
         violations, undecided = self._violations(self._checker)
@@ -326,7 +334,7 @@ class _ScenarioRunner:
             stopped,
             () if stopped else tuple(found),
             None if self._origin else turns,
-            self._wrong_rule,
+            self._rules.name,
         )
 
     def _play_steps(self, count: int | None = None) -> str:
@@ -380,8 +388,8 @@ class _ScenarioRunner:
             self._cursor = len(self._entries)
         actions = (action for action in step.do if not (self._is_at_cut or self._is_too_long))
         error = next(filter(None, map(self._world.execute, actions)), "")
-        if isinstance(self._world, LabWorld):
-            self._wrong_rule = self._world.wrong_rule or self._wrong_rule
+        if isinstance(self._world, LabWorld) and (rules := self._world.rules).name:
+            self._rules = rules
         if step.say:
             done = self._entries[-1].seq if step.do else seq
             self._narration.append(Told(seq, step.say, number, done))
@@ -468,7 +476,7 @@ class _ScenarioRunner:
         return (found if violation is None else (*found, violation)), ""
 
     def _reworded(self, lines: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(map(without_clients, lines)) if self._wrong_rule == USER_CODE else lines
+        return tuple(map(without_clients, lines)) if self._rules.is_user_code else lines
 
     def _explain_at_end(self, violations: tuple[Violation, ...]) -> tuple[str, ...]:
         """Explain a violation that was unexpected, or found only in the complete trace."""

@@ -40,7 +40,7 @@ def explain_joining(evidence: Evidence, node: NodeView) -> Explanation:
 
 def explain_wiped(evidence: Evidence, title: Reason, node: NodeView) -> Explanation:
     """Explain how a wiped node comes back, or why it cannot."""
-    if evidence.wording.is_textbook or evidence.has_user_code:  # nobody admits disks there
+    if evidence.wording.is_textbook or evidence.rules.is_user_code:  # nobody admits disks there
         return Explanation(title)
     if never := never_admitted(evidence.view, node):
         return Explanation(title, (never,))

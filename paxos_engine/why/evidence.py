@@ -9,6 +9,7 @@ from typing import NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
+from paxos_engine.roles.rule_set import RIGHT_RULES, SOME_WRONG_RULE
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.decisions import PROCESS_CRASH
 from paxos_engine.trace.view.cluster import ClusterView
@@ -67,8 +68,7 @@ class Evidence:
         self, view: ClusterView, entries: Iterable[ev.Entry], *, has_wrong_rule: bool = False
     ) -> None:
         self.view = view
-        self.has_wrong_rule = has_wrong_rule
-        self.has_user_code = False  # whether the nodes run the user's own Paxos
+        self.rules = SOME_WRONG_RULE if has_wrong_rule else RIGHT_RULES
         self.last: ev.Entry | None = None
         self._from_the_start = False  # whether the entries begin where the trace does
         self._count = 0
@@ -135,10 +135,15 @@ class Evidence:
         return has_all and not (self.view.before_trace or self.view.skipped)
 
     @property
+    def has_wrong_rule(self) -> bool:
+        """Whether the caller knows that the run departs from the right rules."""
+        return self.rules.is_wrong
+
+    @property
     def wording(self) -> Wording:
         """What explanations of this run have to allow for."""
-        is_unsure = self.has_wrong_rule or self.has_user_code or self._shows_a_wrong_rule
-        return Wording(self._is_textbook, is_unsure, self.has_user_code)
+        is_unsure = bool(self.rules.name) or self._shows_a_wrong_rule
+        return Wording(self._is_textbook, is_unsure, self.rules.is_user_code)
 
     @cached_property
     def _shows_a_wrong_rule(self) -> bool:

@@ -38,7 +38,6 @@ def grade(
     if new:
         _write_skeleton(file)
         return
-    from paxos_engine.grader.lab import as_rules
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
     from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
@@ -50,12 +49,12 @@ def grade(
         if as_json:
             click.echo(json.dumps({"file": str(file), "verdict": "invalid", "summary": str(error)}))
         fail(visible(f"{file}: {error}", full=True))
-    with program, as_rules(program):
+    with program:
         report = grade_with_progress(program)
         if in_lab and report.narration is not None:
             from paxos_tui.timeline.graded import story_timeline
 
-            timeline = story_timeline(report.narration, report.summary)
+            timeline = story_timeline(program, report.narration, report.summary)
             if code := open_console(prepare_console(theme, no_mouse, plain), timeline=timeline):
                 sys.exit(code)
         for line in [json.dumps(report.as_data())] if as_json else report.lines():

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import click
 
-from paxos_engine.roles.config import USER_CODE
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options, rule_option
@@ -44,12 +43,10 @@ def lab(
     from paxos_engine.lab import Lab, LabError
     from paxos_tui.timeline.lab import LabTimeline, welcome
 
-    if code:
-        load_code(code)
-        rule = USER_CODE
+    rules = load_code(code) if code else rule
     start = Lab.single if single else Lab
     try:
-        timeline = LabTimeline(start(rule, acceptors=acceptors, leaders=leaders))
+        timeline = LabTimeline(start(rules, acceptors=acceptors, leaders=leaders))
     except LabError as error:
         fail(str(error))
     timeline.remark = welcome(timeline.lab)

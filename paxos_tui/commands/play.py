@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -92,14 +93,10 @@ def play(
 
 def _find(name: str, code: Path | None) -> Scenario:
     """Return the scenario, after loading the user's code if its moves need it."""
-    from paxos_engine.roles.config import USER_CODE
-    from paxos_engine.scenarios.actions import SwitchRules
     from paxos_tui.commands.reports.scenarios import find_scenario
 
-    if code is None:
-        return find_scenario(name)
-    load_code(code)
-    scenario = find_scenario(name)
-    if not any(SwitchRules(USER_CODE) in step.do for step in scenario.steps):
+    rules = load_code(code) if code else None
+    scenario = replace(find_scenario(name), code=rules)
+    if code and scenario.code_line is None:
         fail(f"{name} was not saved from a lab with your code: leave out --code")
     return scenario

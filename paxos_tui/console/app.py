@@ -44,7 +44,6 @@ from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.heartbeats import heartbeat_step
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.text import visible
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
@@ -220,10 +219,6 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """The displayed timeline."""
         return self.viewer.timeline
 
-    @property
-    def _in_lab(self) -> bool:
-        return isinstance(self.timeline, LabTimeline)
-
     def _on_switch(self) -> None:
         self.main.close_explanation()
         self.dialogs.clear_status()
@@ -260,7 +255,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         if self.screen_stack[-1:] != [self.main] and name != "look.screenshot":
             return  # a late click must not change the run under a dialog that is about it
         handler_name, _, method = name.partition(".")
-        if self._in_lab and handler_name in self.handlers.in_lab:
+        if self.timeline.takes_moves and handler_name in self.handlers.in_lab:
             if not self.handlers.course.refuses(name):
                 getattr(self.handlers.in_lab[handler_name](), method)(*args)
             return
@@ -292,7 +287,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         if parameters[:1] == ("look.screenshot",):
             return True  # users want screenshots of dialogs too, especially of a violation
         name = str(parameters[0]) if parameters else ""
-        if name.startswith(("lab.", "branch.", "lesson.")) and not self._in_lab:
+        if name.startswith(("lab.", "branch.", "lesson.")) and not self.timeline.takes_moves:
             return False  # the key has its usual meaning
         is_idle_lesson_key = name.startswith("lesson.") and not self.handlers.course.applies(name)
         if is_idle_lesson_key or (name == "lab.line" and not self.main.is_ladder_active):
@@ -310,7 +305,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """Offer every action, list and theme in the command palette."""
-        handlers = {*self.handlers.usual, *(self.handlers.in_lab if self._in_lab else ())}
+        in_lab = self.handlers.in_lab if self.timeline.takes_moves else ()
+        handlers = {*self.handlers.usual, *in_lab}
         for action in palette_actions(self.timeline, handlers):
             callback = partial(self.call_later, self.action_do, action.name, *action.args)
             key = f" ({action.key_label})" if action.keys else ""
@@ -373,7 +369,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self.submit.show_replies()
         self._index_new_events()
         self.time.tick(elapsed)
-        if self._in_lab:
+        if self.timeline.takes_moves:
             self.handlers.lab_moves.tick(elapsed)
         self._watch_violation()
         self._scheduler.catch_up()
@@ -382,8 +378,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
-            home.postpone_checkpoints(self._scheduler.key_waits or self._frame_rate.expects_key)
-        if home.is_live:
+            has_keys = self._scheduler.key_waits or self._frame_rate.expects_key
+            home.index.postpones_checkpoints = has_keys
             end = self._clock() + INDEX_SECONDS
             home.index_until(lambda: self._scheduler.key_waits or self._clock() >= end)
 

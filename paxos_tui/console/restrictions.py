@@ -49,7 +49,7 @@ def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
 
 def help_text(timeline: Timeline, action: Action) -> str:
     """Return what `action` does on `timeline`."""
-    if not isinstance(timeline, AttachedTimeline):
+    if not timeline.is_attached:
         return action.help
     if reason := refusal(timeline, action.name, action.args):
         return f"Off (read-only): {action.title}" if reason == READ_ONLY else reason.rstrip(".")

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from paxos_engine.runner import Runner
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 
 
@@ -59,7 +59,7 @@ class Viewer:
             self.repaint()
 
     def _track_lab(self) -> None:
-        if isinstance(lab := self.timeline, LabTimeline) and lab not in self.labs:
+        if (lab := as_lab(self.timeline)) and lab not in self.labs:
             # The moves with which a lesson's page opens are not the user's.
-            given = {SavedMoves(lab.wrong_rule, lab.moves)}
+            given = {SavedMoves(lab.rules.name, lab.moves)}
             self.labs[lab] = given if lab.has_fixed_rules else set()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
@@ -13,7 +12,7 @@ if TYPE_CHECKING:
 
 def as_lesson(timeline: Timeline) -> LessonTimeline | None:
     """Return `timeline` if it belongs to a lesson."""
-    if not isinstance(timeline, LabTimeline):
+    if not timeline.takes_moves:
         return None
     from paxos_tui.course.session import LessonTimeline  # noqa: PLC0415 - slow to import
 

@@ -32,10 +32,11 @@ class Stage(Enum):
 class LessonTimeline(LabTimeline):
     """A lab that belongs to a lesson."""
 
+    has_fixed_rules = True
+
     def __init__(self, lab: Lab, session: LessonSession) -> None:
         super().__init__(lab, f"lesson {session.lesson.number} of {len(session.course.lessons)}")
         self.session = session
-        self.has_fixed_rules = True
         goal = session.lesson.puzzle.goal
         self.task_instances = {*goal.chosen, goal.in_instance} - {0}
 
@@ -97,7 +98,7 @@ class LessonTimeline(LabTimeline):
     @property
     def rule_name(self) -> str:
         """The wrong rule, unless the student has to find it."""
-        return "(secret)" if self.wrong_rule and self.session.is_rule_secret else self.wrong_rule
+        return "(secret)" if self.rules.name and self.session.is_rule_secret else self.rules.name
 
     @property
     def notes(self) -> list[str]:

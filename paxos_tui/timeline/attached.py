@@ -20,6 +20,8 @@ class AttachedTimeline(LiveTimeline):
         cluster: not started yet.
     """
 
+    is_attached = True
+
     def __init__(self, cluster: AttachedCluster) -> None:
         super().__init__(cluster)
         self.cluster = cluster

@@ -6,16 +6,17 @@ from typing import Final
 
 from paxos_engine.grader.lab import play_story
 from paxos_engine.grader.narration import Narration
+from paxos_engine.grader.program import Program
 from paxos_tui.timeline.lab import LabTimeline
 
 MAX_MOVES: Final = 300
 """A proposer that is stuck may exchange thousands of messages."""
 
 
-def story_timeline(narration: Narration, summary: str) -> LabTimeline:
-    """Return a lab at the step to look at; redo makes the rest. Needs `as_rules`."""
+def story_timeline(program: Program, narration: Narration, summary: str) -> LabTimeline:
+    """Return a lab at the step to look at; redo makes the rest."""
     story, focus = narration.story, narration.focus
-    lab = play_story(story, narration.moves[:MAX_MOVES])
+    lab = play_story(program, story, narration.moves[:MAX_MOVES])
     lab.rewind(min(len(story.moves) if story.alone else focus.step, len(lab.moves)))
     timeline = LabTimeline(lab)
     if story.alone:

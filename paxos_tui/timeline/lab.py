@@ -12,13 +12,14 @@ from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.ladder.rows import Row
-from paxos_engine.roles.config import USER_CODE
+from paxos_engine.roles.rule_set import SOME_WRONG_RULE, RuleSet
+from paxos_engine.trace.wording import counted
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.lab_index import IndexSnapshot, LabIndex, LabSource
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.timeline import CHUNK, Timeline
-from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict, rules_label
+from paxos_tui.timeline.verdict import ONE_VALUE, SafetyVerdict
 
 if TYPE_CHECKING:
     from paxos_engine.lab import AcceptorState, Branch, Choice, Lab
@@ -57,6 +58,8 @@ class LabTimeline(Timeline):
         progress: called with the events read and their total; may raise to cancel.
     """
 
+    is_recorded, has_clock, takes_moves = False, False, True
+
     def __init__(
         self,
         lab: Lab,
@@ -72,7 +75,6 @@ class LabTimeline(Timeline):
         self.parent: Timeline | None = None  # where escape returns to
         self.on_leave: Callable[[], None] | None = None  # replaces the return to `parent`
         self.listeners: list[Callable[[], None]] = []  # called after every change
-        self.has_fixed_rules = False
         self.task_instances: Collection[int] = ()  # the instances that a lesson's task names
         self.is_busy = False  # a worker thread is changing the lab
         self.queued_moves: deque[str] = deque()
@@ -84,7 +86,7 @@ class LabTimeline(Timeline):
 
     def sync(self, progress: Callable[[int, int], None] | None = None) -> None:
         """Catch up with the lab, and move the cursor to its present."""
-        lab = self.lab
+        lab, self.rules = self.lab, self.lab.rules
         shared = self._source.replace_branch(lab.entries)
         if shared < self._index.place.entry.seq:
             self._index = LabIndex(self._source, IndexSnapshot.of(self._index), shared)
@@ -97,7 +99,7 @@ class LabTimeline(Timeline):
         self.cursor = Cursor(self._source, self._index, follows=True)
         self.player = TimelinePlayer(self.cursor, Narration(), self.player.speed)
         self._picked = (0, 0)
-        self.moves, self.branch, self.wrong_rule = lab.moves, lab.branch, lab.wrong_rule
+        self.moves, self.branch = lab.moves, lab.branch
         self.focus = lab.focus
         self._move_ends = [lab.begins + offset for offset in lab.offsets]
         self._choices_after: dict[int, list[Choice]] = {len(lab.moves): lab.choices()}
@@ -128,7 +130,7 @@ class LabTimeline(Timeline):
         if worst != index.violation:
             index.violation = worst
             index.explanation = explain(worst, checker.recent) if worst else []
-            if self.lab.wrong_rule == USER_CODE:
+            if self.rules.is_user_code:
                 index.explanation = [*map(without_clients, index.explanation)]
 
     def play_moves(self, moves: Iterable[str]) -> None:
@@ -138,6 +140,24 @@ class LabTimeline(Timeline):
             self.choices.select_move(self.queued_moves[0])
 
     # --- queries -------------------------------------------------------------------------
+
+    @property
+    def rules_played(self) -> RuleSet:
+        """The rules in force, or a wrong one before them: what it did outlasts a switch."""
+        lines = (line for move in self.moves for line in move.splitlines())
+        was_wrong = any(line.startswith("rules ") for line in lines)
+        if self.parent is not None and not self.parent.takes_moves:
+            was_wrong |= bool(self.parent.rules_played.name)
+        return SOME_WRONG_RULE if was_wrong and not self.rules.name else super().rules_played
+
+    @property
+    def advice(self) -> str:
+        """How to leave the past, or to stop the moves that are being played."""
+        if not self.follows:
+            branch = ": a new move starts a branch" if self.mentions_branches else ""
+            return f"This is the past{branch}. End returns."
+        left = counted(len(self.queued_moves), "more move")
+        return f"Playing {left}. Space skips ahead, escape stops." if self.queued_moves else ""
 
     @property
     def move_number(self) -> int:
@@ -152,12 +172,12 @@ class LabTimeline(Timeline):
     @property
     def rule_name(self) -> str:
         """The wrong rule as the user is told it; empty under the right rules."""
-        return self.wrong_rule
+        return self.rules.name
 
     @property
     def transcript(self) -> list[tuple[int, str]]:
         """Each move in words, placed before its events."""
-        rules = rules_label(self.rule_name)
+        rules = RuleSet(self.rule_name).label
         from paxos_engine.lab.narration import describe_move  # noqa: PLC0415 - slow to import
 
         moves = map(describe_move, self.moves[: self.move_number])
@@ -260,14 +280,9 @@ class LabTimeline(Timeline):
         return next((changes[seq] for seq in reversed(changes) if seq <= self.seq), None)
 
     @property
-    def has_user_code(self) -> bool:
-        """Whether this branch runs the user's own Paxos."""
-        return self.wrong_rule == USER_CODE
-
-    @property
     def code(self) -> CodeView | None:
         """What the user's code did in the move at the cursor; while busy, what it last showed."""
-        if not self.has_user_code:
+        if not self.rules.is_user_code:
             return None
         from paxos_tui.picture.user_code import CodeView  # noqa: PLC0415 - slow to import
 
@@ -300,7 +315,9 @@ class LabTimeline(Timeline):
             if self._index.violation_lines[violation.rule] <= self.cursor.place.line:
                 return SafetyVerdict(violation=violation)
         index = self._index
-        return SafetyVerdict(index.unchecked, rules=index.rules, by_outcomes=self.has_user_code)
+        return SafetyVerdict(
+            index.unchecked, rules=index.rules, by_outcomes=self.rules.is_user_code
+        )
 
     # --- moving --------------------------------------------------------------------------
 
@@ -318,6 +335,11 @@ class LabTimeline(Timeline):
     def _moment_of(self, rows: list[Row], at: int) -> int:
         """Return the row's cursor `seq`, within its first move, while its messages are held."""
         return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
+
+
+def as_lab(timeline: Timeline) -> LabTimeline | None:
+    """Return `timeline` if it takes moves, for code that needs the lab itself."""
+    return timeline if isinstance(timeline, LabTimeline) else None
 
 
 def welcome(lab: Lab) -> str:

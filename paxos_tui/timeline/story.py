@@ -8,11 +8,10 @@ from functools import cached_property
 from itertools import islice, takewhile
 from typing import Final
 
-from paxos_engine.roles.config import USER_CODE
 from paxos_engine.scenarios import WRONG_RULES, Performance, Scenario, perform
 from paxos_engine.scenarios.model import SINGLE_START
 from paxos_tui.timeline.player import SPEEDS, Narration
-from paxos_tui.timeline.verdict import describe_violation, rules_label
+from paxos_tui.timeline.verdict import describe_violation
 
 PLAY_SECONDS: Final = 5.0
 
@@ -63,7 +62,7 @@ class NarratedScenario:
     def transcript(self) -> list[tuple[int, str]]:
         """Question, narration and answer, each with the `seq` that it follows; for exports."""
         return [
-            (-1, f"{self.title} ({self.rules}). {self.scenario.question}"),
+            (-1, f"{self.title} ({self.performance.rules.label}). {self.scenario.question}"),
             *((line.seq, line.text) for line in self.narration.lines),
             (self.performance.entries[-1].seq, f"The answer: {self.scenario.answer}"),
         ]
@@ -84,20 +83,15 @@ class NarratedScenario:
         return f"{self.scenario.id}  {self.scenario.title}"
 
     @property
-    def rules(self) -> str:
-        """A short label for the rules in effect: right or wrong."""
-        return rules_label(self.performance.wrong_rule)
-
-    @property
     def about_rules(self) -> str:
         """A full description of the rules in effect."""
-        name = self.performance.wrong_rule or self.scenario.wrong_rule
+        if (rules := self.performance.rules).is_user_code:
+            return f"Played with {rules.description}."
+        name = rules.name or self.scenario.wrong_rule
         if not name:
             return "Played under the right rules. This scenario has no wrong rule."
         rule = WRONG_RULES[name]
-        if name == USER_CODE:
-            return f"Played with {rule.wrong}."
-        if self.performance.wrong_rule:
+        if rules.is_wrong:
             return f"Played under a wrong rule, {rule.name}: {rule.wrong}. Right: {rule.right}."
         return f"Played under the right rules. The wrong one, {rule.name}: {rule.wrong}."
 
@@ -109,7 +103,7 @@ class NarratedScenario:
             return f"{performance.verdict[:1].upper()}{performance.verdict[1:]}."
         if not performance.wrong_rule and performance.violation is None:
             return "No invariant was violated, and everything happened as expected."
-        subject = "Your code" if performance.wrong_rule == USER_CODE else "The wrong rule"
+        subject = "Your code" if performance.rules.is_user_code else "The wrong rule"
         if performance.violation is None:
             harm = f", but {performance.stuck}" if performance.stuck else ""
             return f"{subject} breaks nothing here{harm}."

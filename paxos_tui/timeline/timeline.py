@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
 from paxos_engine.ladder.rows import NOW, Row
+from paxos_engine.roles.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
@@ -43,8 +44,14 @@ class Timeline:
         follows: whether to start at the newest event.
     """
 
-    is_live = False
+    is_live = False  # a cluster is running
+    is_attached = False  # that cluster belongs to other processes
+    is_recorded = True  # the run is over: it can be played, but not changed
+    has_clock = True  # time passes by itself, so there is a chart and a cluster's status
+    takes_moves = False  # the user decides what happens next, with the keys of the lab
+    has_fixed_rules = False
     is_single = False  # the textbook case: one instance, and no clients or elections
+    rules: RuleSet = RIGHT_RULES  # as the user has chosen them; see also `rules_played`
     story: NarratedScenario | None = None
     origin: Past | Path | Scenario | None = None  # the run that a lab continues
 
@@ -65,6 +72,17 @@ class Timeline:
         self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
 
     # --- queries -------------------------------------------------------------------------
+
+    @property
+    def rules_played(self) -> RuleSet:
+        """The rules that explanations must allow for, also if only the trace shows a wrong one."""
+        is_wrong = self.violation is not None or self.latest.has_wrong_rule
+        return SOME_WRONG_RULE if is_wrong and not self.rules.name else self.rules
+
+    @property
+    def advice(self) -> str:
+        """What the user can do next, if the status line should say so."""
+        return ""
 
     @property
     def header(self) -> Header:
@@ -226,7 +244,9 @@ class Timeline:
 
     def evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
         """Return the evidence at the cursor and its entries, reaching back to `instance`."""
-        return gather_evidence(self.cursor, instance)
+        evidence, entries = gather_evidence(self.cursor, instance)
+        evidence.rules = self.rules_played
+        return evidence, entries
 
     # --- moving --------------------------------------------------------------------------
 
@@ -405,16 +425,12 @@ class LiveTimeline(Timeline):
         cluster: not started yet.
     """
 
-    is_live = True
+    is_live, is_recorded = True, False
 
     def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past if isinstance(cluster.past, Past) else None
-
-    def postpone_checkpoints(self, postpone: bool) -> None:
-        """Put off checkpoints of the index, which would delay a key, or allow them again."""
-        self.index.postpones_checkpoints = postpone
 
     @property
     def verdict(self) -> SafetyVerdict:
@@ -462,8 +478,7 @@ class ScenarioTimeline(Timeline):
         wrong = " --wrong" if story.performance.wrong else ""
         title = f"paxos-tui play {story.scenario.id}{wrong}"
         super().__init__(source, RecordedIndex(source), title, story.narration, story.speed)
-        self.story = story
-        self.origin = story.scenario
+        self.story, self.origin, self.rules = story, story.scenario, story.performance.rules
         self.is_single = story.is_single
 
     @property

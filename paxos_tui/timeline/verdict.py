@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos_engine import SafetyChecker, Violation
-from paxos_engine.roles.config import USER_CODE
 
 ONE_VALUE: Final = SafetyChecker.INVARIANTS[0].name
 INVARIANT_COUNT: Final = len(SafetyChecker.INVARIANTS)
@@ -53,10 +52,3 @@ def describe_violation(violation: Violation) -> str:
     if violation.rule == ONE_VALUE and where.startswith("instance "):
         return f"#{where.removeprefix('instance ')} has two chosen values"
     return violation.text or violation.rule
-
-
-def rules_label(name: str) -> str:
-    """Name the rules in force in a few words; `name` is that of a wrong rule, or empty."""
-    if name == USER_CODE:
-        return "your code"
-    return f"wrong rule {name}" if name else "right rules"

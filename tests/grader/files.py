@@ -10,7 +10,6 @@ from typing import Final
 
 from benchmarks.paxos_variants import ACCEPT_CHECK, PREPARE_CHECK, USUAL_BUGS, Edits, variant
 from paxos_engine import grader
-from paxos_engine.grader.lab import as_rules
 from paxos_engine.grader.program import Program
 
 # The grader's child writes no bytecode, so it would compile its modules at every start.
@@ -117,6 +116,6 @@ def line_with(path: Path, text: str) -> int:
 
 @contextlib.contextmanager
 def loaded(folder: Path, edits: Edits, **options: float) -> Iterator[Program]:
-    """Load the example with these edits, also for the lab."""
-    with Program(write(folder, edits), **options) as program, as_rules(program):
+    """Load the example with these edits."""
+    with Program(write(folder, edits), **options) as program:
         yield program

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from benchmarks.paxos_variants import Edits
 from paxos_engine.checks.agreement import ONE_VALUE
-from paxos_engine.grader.lab import first_broken_rule
+from paxos_engine.grader.lab import first_broken_rule, rules_of
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.search import break_it
-from paxos_engine.roles.config import USER_CODE
+from paxos_engine.roles.rule_set import USER_CODE
+from paxos_engine.scenarios import ScenarioError, perform, read_scenario
 from tests.grader.files import (
     REPEATED_PROMISE,
     SHARES_NUMBERS,
@@ -24,8 +26,8 @@ from tests.grader.files import (
 
 @pytest.mark.parametrize("edits", [SKIPS_PHASE_ONE, SHARES_NUMBERS])
 def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> None:
-    with loaded(tmp_path, edits):
-        lab = Lab.single(USER_CODE)
+    with loaded(tmp_path, edits) as program:
+        lab = Lab.single(rules_of(program))
         *_, result = break_it(lab, max_tries=10)
         assert result.best is None
         lab.do("claim L1", "run-on")
@@ -34,14 +36,16 @@ def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> 
 
 
 def test_break_it_finds_two_values_in_the_users_code(tmp_path: Path) -> None:
-    with loaded(tmp_path, REPEATED_PROMISE):
-        *_, result = break_it(Lab.single(USER_CODE))
+    with loaded(tmp_path, REPEATED_PROMISE) as program:
+        *_, result = break_it(Lab.single(rules_of(program)))
     assert result.summary.startswith("Under your code, two values are chosen")
 
 
 def test_two_values_under_one_number_are_both_chosen(tmp_path: Path) -> None:
-    with loaded(tmp_path, {"self.round, self.node.rank": "1, 1", "value or self": "self"}):
-        lab = Lab.single(USER_CODE)
+    with loaded(
+        tmp_path, {"self.round, self.node.rank": "1, 1", "value or self": "self"}
+    ) as program:
+        lab = Lab.single(rules_of(program))
         lab.do("claim L1", "run-on")
         lab.do("claim L2", "run-on")
         assert [each.rule for each in lab.violations] == [ONE_VALUE]
@@ -54,7 +58,7 @@ def test_an_exception_breaks_only_its_node_until_the_undo(tmp_path: Path) -> Non
         "saved or 0": "saved.x if saved else 0",
     }
     with loaded(tmp_path, edits) as program:
-        lab = Lab.single(USER_CODE)
+        lab = Lab.single(rules_of(program))
         (*_, last) = lab.do("claim L1")
         assert last.event.kind.startswith(f"line {line_with(program.path, '1 //')}: ZeroDivision")
         lab.do("claim L2", "crash L2", "restart L2")
@@ -64,8 +68,8 @@ def test_an_exception_breaks_only_its_node_until_the_undo(tmp_path: Path) -> Non
 
 
 def test_the_same_moves_play_under_the_built_in_rules_and_back(tmp_path: Path) -> None:
-    with loaded(tmp_path, {"len(node.acceptors) // 2 + 1": "1"}):
-        lab = Lab.single(USER_CODE)
+    with loaded(tmp_path, {"len(node.acceptors) // 2 + 1": "1"}) as program:
+        lab = Lab.single(rules_of(program))
         for move in ("claim L1", "deliver prepare L1->A1", "deliver promise A1->L1"):
             lab.do(move)
         lab.do("deliver accept L1->A1", "deliver accepted A1->L1")
@@ -75,6 +79,39 @@ def test_the_same_moves_play_under_the_built_in_rules_and_back(tmp_path: Path) -
         assert (len(lab.switch_rules("")), lab.violations) == (1, [])
         lab.switch("A")
         assert (lab.wrong_rule, len(lab.violations)) == (USER_CODE, 1)
-        for start in (lambda: Lab(USER_CODE), lambda: Lab.single(USER_CODE, leaders=4)):
+        for start in (
+            lambda: Lab(rules_of(program)),
+            lambda: Lab.single(rules_of(program), leaders=4),
+        ):
             with pytest.raises(LabError, match="your code"):
                 start()
+
+
+def test_two_labs_run_two_programs_and_others_know_neither(tmp_path: Path) -> None:
+    (tmp_path / "other").mkdir()
+    lonely = {"len(node.acceptors) // 2 + 1": "9"}
+    with loaded(tmp_path, {}) as right, loaded(tmp_path / "other", lonely) as stuck:
+        labs = [Lab.single(rules_of(program)) for program in (right, stuck)]
+        for lab in labs:
+            lab.do("claim L1", "run-on")
+        assert [lab.chosen() for lab in labs] == [{1: "X"}, {}]
+        plain = Lab.single()
+        for switch in (plain.switch_rules, lambda name: plain.do(f"rules {name}")):
+            with pytest.raises(LabError, match="need your own Paxos"):
+                switch(USER_CODE)
+        assert (plain.branch, plain.wrong_rule) == ("A", "")
+
+
+def test_a_saved_branch_continues_with_the_code_that_the_caller_gives(tmp_path: Path) -> None:
+    start = 'id = "i"\ntitle = "t"\nquestion = "q"\nanswer = "a"\n[start]\nfrom = "{}"\n'
+    steps = '[[step]]\ndo = ["rules your-code"]\n[[step]]\ndo = ["claim L1"]\n'
+    (tmp_path / "first.toml").write_text(start.format("single") + steps)
+    (tmp_path / "next.toml").write_text(
+        start.format("first.toml") + 'after = 2\n[[step]]\ndo = ["run-on"]\n'
+    )
+    scenario = read_scenario(tmp_path / "next.toml")
+    with pytest.raises(ScenarioError, match=r"first.toml:\d+: these moves need your own Paxos"):
+        perform(scenario)
+    with loaded(tmp_path, {}) as program:
+        lab = Lab.from_scenario(replace(scenario, code=rules_of(program)), after=1)
+        assert (lab.rules.is_user_code, lab.chosen()) == (True, {1: "X"})

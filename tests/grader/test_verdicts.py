@@ -63,7 +63,7 @@ def _check_story(program: Program, story: Story | None) -> None:
         moves = [*story.moves[:index], *story.moves[index + 1 :]]
         shorter = confirm(program, replace(story, moves=moves))
         assert shorter is None or shorter.fault != story.fault
-    lab = play_story(story, story.moves)
+    lab = play_story(program, story, story.moves)
     assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [len(story.moves)]
     focus = narrate(program, story).focus
     assert focus.rule

@@ -10,10 +10,10 @@ import pytest
 from rich.cells import cell_len
 
 from benchmarks.paxos_variants import USUAL_BUGS, Edits
+from paxos_engine.grader.lab import rules_of
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.stages import STAGES, STALE_ANSWERS, Grade, Searched, Stage, grade
 from paxos_engine.lab import Lab
-from paxos_engine.roles.config import USER_CODE
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.graded import story_timeline
@@ -125,13 +125,13 @@ def test_lab_opens_at_the_marked_step_or_at_the_start(
     path = str(write(tmp_path, HALF))
     assert call("grade", path, "--lab").returncode == 1
     assert call("lab", "--single", "--code", path).returncode == 0
-    assert [(each.has_user_code, len(each.moves)) for each in opened] == [(True, 3), (True, 0)]
+    assert [(each.rules.is_user_code, len(each.moves)) for each in opened] == [(True, 3), (True, 0)]
     assert "add --single" in call("lab", "--code", path).stderr
 
 
 def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
     with loaded(tmp_path, HALF) as program:
-        lab = Lab.single(USER_CODE)
+        lab = Lab.single(rules_of(program))
         lab.do("claim L1", "deliver prepare L1->A1", "deliver promise A1->L1")
         lab.do("deliver accept L1->A1", "deliver accepted A1->L1")
         (saved,) = lab.save(tmp_path / "branch.toml")
@@ -149,7 +149,7 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
     with loaded(tmp_path, HALF) as program:
         story = grade(program, stages=STAGES[:1]).story
         assert story is not None
-        async with open_lab(story_timeline(narrate(program, story), "")) as console:
+        async with open_lab(story_timeline(program, narrate(program, story), "")) as console:
             main = console.app.main
             summary = "\n".join(lines_of(main._code_summary))
             assert "L1 ran on_promise" in summary
@@ -168,8 +168,8 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
 
 
 async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
-    with loaded(tmp_path, SKIPS_PHASE_ONE):
-        lab = Lab.single(USER_CODE)
+    with loaded(tmp_path, SKIPS_PHASE_ONE) as program:
+        lab = Lab.single(rules_of(program))
         lab.do("claim L1", "run-on")
         async with open_lab(LabTimeline(lab)) as console:
             await console.keys("up")
@@ -191,8 +191,8 @@ async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
 )
 @pytest.mark.parametrize("bursts", one_in(2, [4, 30]))
 async def test_the_console_survives_random_input(tmp_path: Path, edits: Edits, bursts: int) -> None:
-    with loaded(tmp_path, edits):
-        lab = Lab.single(USER_CODE)
+    with loaded(tmp_path, edits) as program:
+        lab = Lab.single(rules_of(program))
         lab.do("claim L1", "run-on")
         lab.do("claim L2")
         await use_at_random(new_console(timeline=LabTimeline(lab)), "code", bursts)

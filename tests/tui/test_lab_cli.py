@@ -33,7 +33,7 @@ def test_the_options_shape_the_lab(
 ) -> None:
     assert call("lab", *options.split()).returncode == 0
     (timeline,) = opened
-    assert (timeline.is_single, len(timeline.header.acceptors), timeline.wrong_rule) == expected
+    assert (timeline.is_single, len(timeline.header.acceptors), timeline.rules.name) == expected
     assert welcome in timeline.remark
 
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos_engine.roles.config import Rules
+from paxos_engine.roles.rule_set import RIGHT_RULES, RuleSet
 from paxos_engine.scenarios.wrong_rules import (
     clients,
     durability,
@@ -291,3 +292,9 @@ _ALL: Final = (
 
 WRONG_RULES: Final[dict[str, WrongRule]] = {rule.name: rule for rule in _ALL}
 """Every wrong rule, by name."""
+
+
+def rule_sets(code: RuleSet | None = None) -> dict[str, RuleSet]:
+    """Return all that a run can be played under, by name; `code` is the user's own Paxos."""
+    wrong = (RuleSet(rule.name, rule.wrong, rule.rules) for rule in WRONG_RULES.values())
+    return {each.name: each for each in (RIGHT_RULES, *wrong, code) if each is not None}

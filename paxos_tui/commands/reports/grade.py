@@ -41,7 +41,7 @@ MAX_STEPS_OF_ATTEMPT: Final = 20
 
 
 def grade_with_progress(program: Program) -> GradeReport:
-    """Grade a program, with a progress bar on a terminal. Needs `as_rules`."""
+    """Grade a program, with a progress bar on a terminal."""
     with _progress() as report:
         result = grade(program, report)
     return GradeReport(program, result, narrate(program, result.story) if result.story else None)

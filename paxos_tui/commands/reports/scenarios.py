@@ -11,7 +11,6 @@ from typing import Final
 import click
 
 from paxos_engine import Header, write_trace
-from paxos_engine.roles.config import USER_CODE
 from paxos_engine.scenarios import (
     WRONG_RULES,
     Performance,
@@ -150,11 +149,9 @@ def report_lines(performance: Performance) -> Iterator[str]:
 
 
 def _rules(performance: Performance) -> str:
-    if not performance.wrong_rule:
-        return "the right ones"
-    rule = WRONG_RULES[performance.wrong_rule]
-    if rule.name == USER_CODE:
-        return rule.wrong
+    if not (rules := performance.rules).is_wrong:
+        return rules.description if rules.is_user_code else "the right ones"
+    rule = WRONG_RULES[rules.name]
     return f"WRONG, {rule.name}: {rule.wrong}. Right: {rule.right}"
 
 

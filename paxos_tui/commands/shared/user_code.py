@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_tui.commands.shared.errors import fail
 
 code_option = click.option(
@@ -16,9 +17,9 @@ code_option = click.option(
 )
 
 
-def load_code(path: Path) -> None:
-    """Offer the file to labs and scenarios until the command ends; exit if it cannot start."""
-    from paxos_engine.grader.lab import as_rules
+def load_code(path: Path) -> RuleSet:
+    """Return the file as rules, which work until the command ends; exit if it cannot start."""
+    from paxos_engine.grader.lab import rules_of
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.stages import first_error
     from paxos_engine.grader.steps import CodeError
@@ -31,4 +32,4 @@ def load_code(path: Path) -> None:
         fail(visible(f"{path}: {error}", full=True))
     if step := first_error(program):
         fail(visible(f"{path}: {step.error_text}", full=True))
-    context.with_resource(as_rules(program))
+    return rules_of(program)

@@ -28,7 +28,6 @@ from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import ScenarioTimeline
 
@@ -148,7 +147,7 @@ class DisplayHandler(Handler):
                 action = Do("time.now") if moment == PRESENT else Do("time.moment", moment)
                 self.main.post_message(action)
 
-        if isinstance(self.timeline, LabTimeline):
+        if not self.timeline.has_clock:
             self.dialogs.show_status("The lab has no chart: time stands still here.", warning=True)
         else:
             self.dialogs.open(ChartScreen(self.timeline, self.main.glyphs), closed)

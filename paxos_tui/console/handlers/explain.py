@@ -9,7 +9,6 @@ from textual.widgets import Static
 
 from paxos_engine import (
     Entry,
-    Evidence,
     Explanation,
     explain_cell,
     explain_command,
@@ -17,7 +16,6 @@ from paxos_engine import (
     explain_instance,
     explain_node,
 )
-from paxos_engine.roles.config import USER_CODE
 from paxos_engine.roles.events import Sent
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.dialogs import Dialogs
@@ -35,8 +33,7 @@ from paxos_tui.console.widgets.instances import InstanceTable, NodeTable
 from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.legend import HEADINGS
-from paxos_tui.timeline.lab import LabTimeline
-from paxos_tui.timeline.timeline import Timeline
+from paxos_tui.timeline.lab import as_lab
 
 MAX_LINES: Final = 12
 """Maximum number of sentences in the explanation of a violation."""
@@ -76,7 +73,7 @@ class ExplainHandler(Handler):
                 view.leaders if isinstance(table, StatePane) else [*view.leaders, *view.acceptors]
             )
             name = rows[table.cursor].name if table.cursor < len(rows) else in_focus
-            self._show(explain_node(self._evidence()[0], name))
+            self._show(explain_node(self.timeline.evidence()[0], name))
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:
@@ -84,7 +81,7 @@ class ExplainHandler(Handler):
 
     def node(self) -> None:
         """Explain the selected node's status and its column header."""
-        explanation = explain_node(self._evidence()[0], self.main.selected_node)
+        explanation = explain_node(self.timeline.evidence()[0], self.main.selected_node)
         self._show(explanation, headings="heads")
 
     def wait(self) -> None:
@@ -94,7 +91,7 @@ class ExplainHandler(Handler):
             self.dialogs.show_status("No command is waiting.")
             return
         oldest = next(iter(view.pending.values()))
-        self._show(explain_command(self._evidence()[0], oldest.client, oldest.sequence))
+        self._show(explain_command(self.timeline.evidence()[0], oldest.client, oldest.sequence))
 
     def message(self, ident: str) -> None:
         """Explain why the message `ident` was sent."""
@@ -111,7 +108,7 @@ class ExplainHandler(Handler):
         here = timeline.selected_row(rows)
         if instance := self._seek.sought_instance:  # a row may cover many instances
             self._instance(instance)
-        elif here < 0 and isinstance(timeline, LabTimeline) and not timeline.moves:
+        elif here < 0 and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
         elif here < 0:
             self.dialogs.show_status("There is no row to explain.", warning=True)
@@ -122,14 +119,14 @@ class ExplainHandler(Handler):
 
     def _violation(self, found: Entry, proof: Sequence[int]) -> None:
         """Name the invariant, and explain the step that broke it."""
-        evidence, entries = self._evidence()
+        evidence, entries = self.timeline.evidence()
         title, *reasons = explain_event(evidence, found).lines
         if steps := [entry for entry in entries if entry.seq in proof]:
             reasons += explain_event(evidence, steps[-1]).lines
         self._show(Explanation(title, tuple(reasons[: MAX_LINES - 1])))
 
     def _event(self, seq: int) -> None:
-        evidence, entries = self._evidence()
+        evidence, entries = self.timeline.evidence()
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
             self.dialogs.show_status("This happened too long ago to be explained.", warning=True)
@@ -138,7 +135,7 @@ class ExplainHandler(Handler):
 
     def _instance(self, instance: int, node: str = "") -> None:
         """Explain an instance, or its state on `node` if one is given."""
-        evidence, _ = self._evidence(instance)
+        evidence, _ = self.timeline.evidence(instance)
         if node:
             self._show(explain_cell(evidence, node, instance))
             return
@@ -147,48 +144,18 @@ class ExplainHandler(Handler):
         details = [] if evidence.wording.is_textbook else [InstanceText(facts)]
         self._show(explain_instance(evidence, instance), *details)
 
-    def _evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
-        evidence, entries = self.timeline.evidence(instance)
-        evidence.has_wrong_rule = has_wrong_rule(self.timeline)
-        evidence.has_user_code = _has_user_code(self.timeline)
-        return evidence, entries
-
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         main = self.main
         verb = explanation.remedy[0] if explanation.remedy else ""
         action = REMEDIES[verb] if verb in ("write off", "new disk") else "nodes.toggle"
-        can_act = self.timeline.is_live and not refusal(self.timeline, action)
-        can_act |= isinstance(self.timeline, LabTimeline)
+        can_act = not (self.timeline.is_recorded or refusal(self.timeline, action))
         keys = keys_for(explanation.remedy) if can_act else ""
         remedy = f"Press {keys}." if keys else ""
         nodes = explanation.remedy[1:]
         if keys and action != "nodes.toggle" and nodes and main.selected_node not in nodes:
             remedy = f"Select {nodes[0]} with n, and press {keys}."
         main.explain(explanation, more, remedy, headings or main.active)
-
-
-def has_wrong_rule(timeline: Timeline) -> bool:
-    """Return whether any part of the run is known to depart from the right rules."""
-    if timeline.violation is not None or timeline.latest.has_wrong_rule:
-        return True
-    if timeline.story is not None:
-        return bool(timeline.story.performance.wrong_rule)
-    if not isinstance(timeline, LabTimeline):
-        return False
-    # What a wrong rule did outlasts a switch to the right ones.
-    switched = any(line.startswith("rules ") for m in timeline.moves for line in m.splitlines())
-    parent = timeline.parent
-    inherited = (
-        parent is not None and not isinstance(parent, LabTimeline) and has_wrong_rule(parent)
-    )
-    return bool(timeline.wrong_rule) or switched or inherited
-
-
-def _has_user_code(timeline: Timeline) -> bool:
-    if timeline.story is not None:
-        return timeline.story.performance.wrong_rule == USER_CODE
-    return isinstance(timeline, LabTimeline) and timeline.has_user_code
 
 
 def keys_for(remedy: Sequence[str]) -> str:

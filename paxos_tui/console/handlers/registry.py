@@ -13,9 +13,8 @@ from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.live_cluster import LiveCluster
-from paxos_tui.timeline.attached import AttachedTimeline
-from paxos_tui.timeline.lab import LabTimeline
 
 if TYPE_CHECKING:
     from paxos_tui.console.handlers.course import CourseHandler
@@ -42,7 +41,7 @@ class Handlers:
     ) -> None:
         self._ui = viewer, main, dialogs
         self._cluster, self._theme_names = cluster, theme_names
-        self._is_attached = isinstance(viewer.home, AttachedTimeline)
+        self._is_attached = viewer.home.is_attached
         self.time = SeekHandler(*self._ui)
         self.submit = None if cluster is None else SubmitHandler(*self._ui, cluster)
         self.usual: dict[str, Callable[[], object]] = {
@@ -61,7 +60,7 @@ class Handlers:
             "branch": lambda: self._lab_branches,
             **dict.fromkeys(("submit", "nodes", "network"), lambda: self._lab_faults),
         }
-        if isinstance(viewer.home, LabTimeline):
+        if as_lesson(viewer.home):
             _ = self.course  # it has to see the lesson with which the console starts
 
     @cached_property

@@ -183,7 +183,7 @@ class SeekHandler(Handler):
             self.dialogs.show_status("This scenario has no wrong rule.", warning=True)
             return
         self.viewer.switch(ScenarioTimeline(other))
-        self.dialogs.show_status(f"Now playing under the {other.rules}.")
+        self.dialogs.show_status(f"Now playing under the {other.performance.rules.label}.")
 
     # --- work ----------------------------------------------------------------------------
 

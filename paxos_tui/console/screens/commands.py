@@ -13,7 +13,6 @@ from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.screens.main import CODE_SIDE, LAB_SIDE, SIDE
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 DESCRIPTION_SCORE: Final = 0.01
@@ -39,11 +38,11 @@ _PANE_CONTENTS: Final = {
 def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Action]:
     """Return the actions of `handlers`: the urgent ones, the footer's, the lists, the rest."""
     actions, panes = [*ACTIONS, *PALETTE_ACTIONS], SIDE
-    if isinstance(timeline, LabTimeline):
+    if timeline.takes_moves:
         replaced = {action.key_label for action in LAB_ACTIONS}
         actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
         actions.append(NEW_DISK)
-        panes = CODE_SIDE if timeline.has_user_code else LAB_SIDE
+        panes = CODE_SIDE if timeline.rules.is_user_code else LAB_SIDE
     lists = [
         Action("look.show_pane", "", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
         for name, title in (_MAIN_PANES | panes).items()
@@ -67,7 +66,7 @@ def _called_for(timeline: Timeline) -> Iterator[str]:
     view = timeline.latest
     nodes = (*view.leaders, *view.acceptors)
     reasons: dict[str, object] = {"time.violation": timeline.violation}
-    if timeline.is_live or isinstance(timeline, LabTimeline):
+    if not timeline.is_recorded:
         reasons |= {
             "time.now": not timeline.follows,
             "nodes.recover_all": any(n.standing not in ("up", "wiped", "broken") for n in nodes),

@@ -14,7 +14,6 @@ from paxos_tui.console.restrictions import FOREIGN_FAULTS, refusal
 from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.status import failed_primary
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
@@ -97,7 +96,7 @@ _TABLES: Final = {
 
 def mode_of(timeline: Timeline) -> Mode:
     """Return which keys apply to `timeline`."""
-    if isinstance(timeline, LabTimeline):
+    if timeline.takes_moves:
         return Mode.LAB
     can_change = timeline.is_live and not refusal(timeline, "submit.one")
     return Mode.CLUSTER if can_change else Mode.RECORDING
@@ -138,7 +137,7 @@ def shown_key(timeline: Timeline, key: str) -> str:
 
 def is_offered(timeline: Timeline, key: str) -> bool:
     """Return whether the footer and the first page of the help may name `key` in this run."""
-    if isinstance(timeline, LabTimeline):
+    if timeline.takes_moves:
         is_unused = (timeline.is_single and key in ("s", "p")) or (
             timeline.has_fixed_rules and key in ("R", "B")
         )
@@ -170,7 +169,7 @@ def _switched_on(timeline: Timeline) -> set[str]:
         "a": view.faults.get("profile", "calm") != "calm",
         "x": view.faults.get("groups") or view.faults.get("cuts"),
         "space": timeline.player.playing,
-        "R": timeline.story is not None and timeline.story.performance.wrong_rule,
+        "R": timeline.is_recorded and timeline.rules.name,
     }
     return {key for key, is_on in states.items() if is_on}
 

@@ -16,7 +16,6 @@ from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.session import LessonSession
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import Glyphs, Part
-from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 INTRO: Final = (
@@ -140,7 +139,7 @@ def _start(timeline: Timeline) -> Iterator[Section]:
 def _all_keys(timeline: Timeline) -> Iterator[Section]:
     """Yield every key. Those that a lesson has not introduced are here too, since they work."""
     actions: Sequence[Action] = ACTIONS
-    if isinstance(timeline, LabTimeline):
+    if timeline.takes_moves:
         own = {action.key_label: action.help for action in LAB_ACTIONS}
         yield _key_section("keys in the lab", (*own.items(), *LAB_NAVIGATION_KEYS))
         actions = [action for action in ACTIONS if action.key_label not in own]
@@ -171,7 +170,7 @@ def _signs(timeline: Timeline, glyphs: Glyphs) -> Iterator[Section]:
     heads = {**HEADINGS["heads"], **{word: status(word) for word in STATUS}}
     for title, table in (("words", NOTATION), ("under the name of a node", heads)):
         yield Section(title, [(Part(word, "strong"), text) for word, text in table.items()])
-    if not isinstance(timeline, LabTimeline):
+    if timeline.has_clock:
         yield Section("activity", activity_legend(glyphs))
     sample = 3 * glyphs.knows
     yield Section("colours", [(Part(sample, paint), text) for paint, text in COLOURS.items()])

@@ -45,7 +45,7 @@ from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, lay_out_overview, ordered
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
@@ -264,9 +264,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._columns = columns
         view_changed = (timeline.follows, view) != self._seen
         self._seen = (timeline.follows, view)
-        lab = timeline if isinstance(timeline, LabTimeline) else None
         self.ladder.shows_elections = self._heads.shows_elections = not timeline.is_single
-        self._show_lab(lab, columns)
+        self._show_lab(as_lab(timeline), columns)
         if lesson is None:
             self._top.show(timeline, columns.hidden)
         self._show_lesson(lesson, columns)
@@ -299,13 +298,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def start_with(self, timeline: Timeline) -> None:
         """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
         self._set_run_classes(timeline, update=False)
-        self.set_class(isinstance(timeline, LabTimeline), "-lab", update=False)
+        self.set_class(timeline.takes_moves, "-lab", update=False)
         if timeline.is_live:  # a recording has to find its first position in a frame
             self._timeline = timeline
 
     def _set_run_classes(self, timeline: Timeline, *, update: bool = True) -> None:
         classes = {
-            "-recorded": not (timeline.is_live or isinstance(timeline, LabTimeline)),
+            "-recorded": timeline.is_recorded,
             "-single": timeline.is_single,
             "-told": timeline.story is not None,
             "-untouched": is_untouched(timeline),
@@ -313,7 +312,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.update_classes(classes, update=update)
 
     def _show_lab(self, lab: LabTimeline | None, columns: Columns) -> None:
-        has_code = lab is not None and lab.has_user_code
+        has_code = lab is not None and lab.rules.is_user_code
         if lab is not self.branches.timeline or has_code != self.has_class("-code"):
             self.branches.timeline = self._code.timeline = lab
             self.set_class(has_code, "-code")
@@ -374,7 +373,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if timeline.is_single:
             nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
-        if isinstance(timeline, LabTimeline):
+        if timeline.takes_moves:
             first = SINGLE_FIRST_COLUMN if timeline.is_single else 0
             columns = lay_out(nodes, width, for_labels=LAB_LABEL_WIDTH, min_first=first)
         else:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from textual import events
 
 from paxos_engine import ClusterView
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.trace.wording import counted
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -19,7 +20,6 @@ from paxos_tui.picture.parts import Part
 from paxos_tui.picture.rows import move_line
 from paxos_tui.text import Quoted, visible
 from paxos_tui.timeline.lab import LabTimeline
-from paxos_tui.timeline.verdict import rules_label
 
 if TYPE_CHECKING:
     from paxos_engine.lab import Branch
@@ -52,7 +52,7 @@ class AcceptorPane(_Lines):
             columns,
             since,
             single=single,
-            user_code=timeline.has_user_code,
+            user_code=timeline.rules.is_user_code,
         )
         self.refresh_changed()
 
@@ -96,7 +96,7 @@ class BranchPane(LineTable):
         """Read the branches from the lab."""
         super().load(view)
         branches = self.timeline.branches if self.timeline else ()
-        if self.timeline and self.timeline.has_fixed_rules and self.timeline.wrong_rule:
+        if self.timeline and self.timeline.has_fixed_rules and self.timeline.rules.name:
             branches = [replace(each, wrong_rule=self.timeline.rule_name) for each in branches]
         self._rows = [(branch.name, line) for branch in branches for line in _describe(branch)]
         if len(branches) == 1:
@@ -134,7 +134,7 @@ def _describe(branch: Branch) -> Iterator[list[Part]]:
         Part(f" {branch.name}", "primary" if branch.is_current else "strong"),
         Part(f"  {counted(len(branch.moves), 'move')}"),
         Part("  (current)" if branch.is_current else "", "primary"),
-        Part(f"  {rules_label(branch.wrong_rule)}" if branch.wrong_rule else "", "accepted"),
+        Part(f"  {RuleSet(branch.wrong_rule).label}" if branch.wrong_rule else "", "accepted"),
         Part("  NOT SAFE" if branch.violation else "", "fault"),
     ]
     for difference in branch.differences:

@@ -9,7 +9,6 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from paxos_engine import Header, words
-from paxos_engine.roles.config import USER_CODE
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
@@ -24,7 +23,7 @@ from paxos_tui.picture.status import (
 )
 from paxos_tui.prose import readable
 from paxos_tui.text import Quoted, counted, fit, visible
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 from paxos_tui.timeline.verdict import SafetyVerdict
 
@@ -69,14 +68,14 @@ class TopLine(Line):
         if timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))
-        if timeline.story is not None and timeline.story.performance.wrong_rule:
-            signals.append(_rules_badge(timeline.story.performance.wrong_rule))
-        if isinstance(timeline, LabTimeline):
+        if timeline.rules.is_user_code:
+            signals.append(Part(" YOUR CODE ", "doubt"))
+        elif timeline.rules.is_wrong:
+            signals.append(Part(f" WRONG RULE: {timeline.rules.name} ", "alarm"))
+        if lab := as_lab(timeline):
             hints.append(summary._replace(text=f"{max(timeline.header.quorum)} must agree"))
             summary = Part("time stands still", "dim")
-            signals.insert(0, _lab_position(timeline))
-            if timeline.wrong_rule:
-                signals.append(_rules_badge(timeline.wrong_rule))
+            signals.insert(0, _lab_position(lab))
         max_width = width - width_of([verdict])
         items = [summary, *signals, *hints]
         more = Part("…", "fault")
@@ -95,7 +94,7 @@ class TopLine(Line):
         title = Part(readable(f"  {session.lesson.scenario.title}"), "strong")
         position = Part(f"  {session.position} ", "dim" if lesson.follows else "doubt")
         faults = [Part(f" {text} ", "doubt") for text in active_faults(lesson.view)]
-        warning = Part(" WRONG RULE " if lesson.wrong_rule else "", "alarm")
+        warning = Part(" WRONG RULE " if lesson.rules.is_wrong else "", "alarm")
         right = [*faults, position, warning, Part(" ")]
         if lesson.shows_verdict and lesson.verdict.violation:
             right.append(Part(" NOT SAFE ", "alarm"))  # the log has the details
@@ -136,7 +135,7 @@ class StatusLine(Line):
         if len(texts) > MAX_MESSAGE_LINES:
             texts[MAX_MESSAGE_LINES - 1 :] = [" ".join(texts[MAX_MESSAGE_LINES - 1 :])]
         lines = [[Part(" "), Part(Quoted(text), message.paint)] for text in texts]
-        if not isinstance(timeline, LabTimeline) and not timeline.is_single:
+        if timeline.has_clock and not timeline.is_single:
             ways = [_spaced(sentences) for sentences in standing(timeline.view)]
             room = width - cell_len(texts[-1]) - 1
             if fitting := next((way for way in ways if width_of(way) <= room), None):
@@ -155,19 +154,18 @@ class StatusLine(Line):
             message: a transient message that replaces the notes, unless it is empty.
         """
         width = self.screen.size.width - 2  # its own is 0 while the progress line covers it
-        is_moving = isinstance(timeline, LabTimeline) and bool(_lab_advice(timeline))
-        self.set_class(not (self.shows_cluster or message.text or notes or is_moving), "-blank")
+        advice = [Part(timeline.advice, "strong")] if timeline.advice else []
+        self.set_class(not (self.shows_cluster or message.text or notes or advice), "-blank")
         if message.text:
             self._show_message(message, timeline, width)
             return
         self._set_wrapped(())
-        is_over = not (timeline.is_live or isinstance(timeline, LabTimeline)) and timeline.is_now
+        is_over = timeline.is_recorded and timeline.is_now
         leading, *others = status_sentences(timeline.view, is_over=is_over)
         redundant = [leading]
         if timeline.is_live and not timeline.is_now:
             past = Part("This is the past; the cluster keeps running.", "doubt")
             redundant = [past, leading]
-        advice = _lab_advice(timeline) if isinstance(timeline, LabTimeline) else []
         if timeline.is_single:
             redundant, others = [], [_single_status(timeline)]
         if not self.shows_cluster:
@@ -200,27 +198,11 @@ def _spaced(sentences: Iterable[Part]) -> list[Part]:
     return [piece for sentence in sentences for piece in (Part(" "), _quoted(sentence))]
 
 
-def _rules_badge(name: str) -> Part:
-    if name == USER_CODE:
-        return Part(" YOUR CODE ", "doubt")
-    return Part(f" WRONG RULE: {name} ", "alarm")
-
-
 def _lab_position(lab: LabTimeline) -> Part:
     position = f"branch {lab.branch}, move {lab.move_number}"
     if lab.follows:
         return Part(position, "strong")
     return Part(f" {position} of {len(lab.moves)} ", "doubt")
-
-
-def _lab_advice(lab: LabTimeline) -> list[Part]:
-    if not lab.follows:
-        branch = ": a new move starts a branch" if lab.mentions_branches else ""
-        return [Part(f"This is the past{branch}. End returns.", "strong")]
-    if lab.queued_moves:
-        left = counted(len(lab.queued_moves), "more move")
-        return [Part(f"Playing {left}. Space skips ahead, escape stops.", "strong")]
-    return []
 
 
 def _single_status(timeline: Timeline) -> Part:

@@ -6,7 +6,6 @@ from typing import Final
 
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part
-from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 OFFERS: Final = (
@@ -19,7 +18,7 @@ OFFERS: Final = (
 def is_untouched(timeline: Timeline) -> bool:
     """Return whether this is a running cluster whose instance table is still empty."""
     view = timeline.latest
-    if isinstance(timeline, AttachedTimeline):
+    if timeline.is_attached:
         return False  # a real cluster is no place for first experiments
     is_used = view.pending or view.answered or view.unknown or view.highest_instance
     return timeline.is_live and not is_used

@@ -11,7 +11,7 @@ from paxos_engine.lab import Lab, LabError
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.work import Job, WorkScreen
 from paxos_tui.text import sentence, visible
-from paxos_tui.timeline.lab import LabTimeline
+from paxos_tui.timeline.lab import LabTimeline, as_lab
 
 T = TypeVar("T")
 
@@ -51,8 +51,8 @@ class LabHandler(JobHandler):
     @property
     def timeline(self) -> LabTimeline:
         """The displayed lab."""
-        timeline = self.viewer.timeline
-        assert isinstance(timeline, LabTimeline), "these actions are dispatched only in the lab"
+        timeline = as_lab(self.viewer.timeline)
+        assert timeline is not None, "these actions are dispatched only in the lab"
         return timeline
 
     def do(self, *actions: str, then: Callable[[object], None] | None = None) -> None:

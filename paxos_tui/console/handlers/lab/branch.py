@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
-from paxos_engine.roles.config import USER_CODE
-from paxos_engine.scenarios import WRONG_RULES
-from paxos_engine.scenarios.wrong_rules import WrongRule
 from paxos_engine.trace.wording import counted
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.screens.rules import RulesScreen
@@ -32,12 +29,13 @@ class BranchHandler(LabHandler):
 
     def rules(self) -> None:
         """Prompt for a wrong rule or the right rules, and replay the moves under them."""
-        first = USER_CODE if USER_CODE in WRONG_RULES else FIRST_RULE
-        offered = RIGHT if self.timeline.wrong_rule else first
-        self._choose("make the same moves under these rules", WRONG_RULES, offered, self._switch)
+        known = self.timeline.lab.rule_sets
+        first = next((name for name, each in known.items() if each.is_user_code), FIRST_RULE)
+        offered = RIGHT if self.timeline.rules.name else first
+        self._choose("make the same moves under these rules", known, offered, self._switch)
 
     def _choose(
-        self, title: str, rules: Mapping[str, WrongRule], offered: str, then: Callable[[str], None]
+        self, title: str, names: Iterable[str], offered: str, then: Callable[[str], None]
     ) -> None:
         def chosen(name: str | None) -> None:
             if name is not None:
@@ -46,14 +44,15 @@ class BranchHandler(LabHandler):
         if self.timeline.has_fixed_rules:
             self.refuse(FIXED_RULES)
             return
-        texts = {RIGHT: "Paxos as it should be"} | {name: it.wrong for name, it in rules.items()}
+        known = self.timeline.lab.rule_sets
+        texts = {name or RIGHT: known[name].description for name in ("", *names)}
         self.dialogs.open(RulesScreen(title, texts, offered), chosen)
 
     def _switch(self, rule: str) -> None:
         def switched(skipped: list[str]) -> None:
-            text = f"Wrong rule: {WRONG_RULES[rule].wrong}." if rule else "The right rules apply."
-            if rule == USER_CODE:
-                text = "Your code runs."
+            text = "Your code runs." if rule else "The right rules apply."
+            if self.timeline.rules.is_wrong:
+                text = f"Wrong rule: {self.timeline.rules.description}."
             if skipped:
                 text += f" Left out {counted(len(skipped), 'move')} that cannot happen now."
             self.timeline.remark = text
@@ -64,10 +63,10 @@ class BranchHandler(LabHandler):
 
     def break_it(self) -> None:
         """Ask for rules, search for a violation under them, and play it."""
-        if self.timeline.has_user_code:
-            self._search(USER_CODE)
+        if (rules := self.timeline.rules).is_user_code:
+            self._search(rules.name)
             return
-        offered = self.timeline.wrong_rule or FIRST_RULE
+        offered = rules.name or FIRST_RULE
         self._choose("break it: search under these rules", SAFETY_RULES, offered, self._search)
 
     def _search(self, rule: str) -> None:

@@ -11,7 +11,7 @@ from paxos_engine.scenarios import Scenario
 from paxos_tui.console.handlers.lab.base import JobHandler
 from paxos_tui.console.screens.work import Job
 from paxos_tui.console.widgets.message_log import MessageLogPane
-from paxos_tui.timeline.lab import LabTimeline, index_snapshot
+from paxos_tui.timeline.lab import LabTimeline, as_lab, index_snapshot
 
 TYPE_AHEAD_SECONDS = 2.0
 """If the lab opens within this time, it gets the keys that were pressed meanwhile."""
@@ -27,7 +27,7 @@ class EntryHandler(JobHandler):
     def lab(self) -> None:
         """Open the lab at the cursor."""
         timeline = self.timeline
-        if isinstance(timeline, LabTimeline):
+        if timeline.takes_moves:
             self.refuse("This is the lab. To start a branch, go up and make another move.")
             return
         if (origin := timeline.origin) is None:
@@ -77,12 +77,11 @@ class EntryHandler(JobHandler):
     def what_if(self) -> None:
         """Continue the run with and without the selected messages, as two lab branches."""
         timeline, row, table = self.timeline, self._row(), self.main.table()
-        source = timeline.lab.fork() if isinstance(timeline, LabTimeline) else timeline.origin
-        is_choosing = isinstance(timeline, LabTimeline) and timeline.follows
+        source = lab.lab.fork() if (lab := as_lab(timeline)) else timeline.origin
         if isinstance(table, MessageLogPane) and (line := table.message_at_cursor) is not None:
             ids, at = [line.message], line.seq
-        elif isinstance(timeline, LabTimeline) and is_choosing and timeline.choices.message:
-            ids = [timeline.choices.message.envelope.id]
+        elif lab and lab.follows and lab.choices.message:
+            ids = [lab.choices.message.envelope.id]
             sent = (message for each in timeline.ladder().rungs for message in each.letters)
             at = next((message.seq for message in sent if message.ident in ids), 0)
         elif row is not None and row.is_round:
@@ -110,8 +109,7 @@ class EntryHandler(JobHandler):
 
     def leave(self) -> None:
         """Return to the run from which the lab was entered."""
-        lab = self.timeline
-        if not isinstance(lab, LabTimeline):
+        if (lab := as_lab(self.timeline)) is None:
             return
         if lab.queued_moves:
             lab.queued_moves.clear()
@@ -123,7 +121,7 @@ class EntryHandler(JobHandler):
         else:
             self._last_lab = lab
             self.viewer.switch(lab.parent or self.viewer.home)
-            if not isinstance(self.timeline, LabTimeline):
+            if not self.timeline.takes_moves:
                 self.dialogs.show_status("You have left the lab. Backspace returns to it.")
 
     def resume(self) -> None:
