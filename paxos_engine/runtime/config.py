@@ -27,6 +27,14 @@ THREADS: Final = ("auto", "each", "one")
 class ConfigError(ValueError):
     """An invalid configuration; the one-line message gives the problem and a remedy."""
 
+    field = problem = ""  # if one field is at fault: its name, and the rest of the message
+
+
+def _field_error(field: str, problem: str) -> ConfigError:
+    error = ConfigError(f"{field} {problem}")
+    error.field, error.problem = field, problem
+    return error
+
 
 @dataclass(frozen=True, slots=True)
 class ClusterConfig:
@@ -123,7 +131,8 @@ class ClusterConfig:
         for name in self.written_off:
             _check_choice("written_off", name, self.shape.leader_names)
         if len(set(self.written_off)) >= self.leaders:
-            raise ConfigError("written_off names every leader: leave out one that has the history")
+            problem = "names every leader: leave out one that has the history"
+            raise _field_error("written_off", problem)
         _check_choice("mode", self.mode, MODES)
         _check_choice("election", self.election, ELECTIONS)
         _check_choice("threads", self.threads, THREADS)
@@ -136,19 +145,18 @@ class ClusterConfig:
         for name in ("gap_fill_after", "heartbeat_every", "election_timeout"):
             value = getattr(self, name)
             if not 0.001 <= value <= 3600:
-                raise ConfigError(f"{name} is {value}: give seconds between 0.001 and 3600")
+                raise _field_error(name, f"is {value}: give seconds between 0.001 and 3600")
         if self.election_timeout < 2 * self.heartbeat_every:
-            raise ConfigError(
-                f"election_timeout ({self.election_timeout} s) must be at least twice"
-                f" heartbeat_every ({self.heartbeat_every} s), or every primary is suspected"
+            raise _field_error(
+                "election_timeout",
+                f"({self.election_timeout} s) must be at least twice"
+                f" heartbeat_every ({self.heartbeat_every} s), or every primary is suspected",
             )
         if self.base_port is not None:
             nodes = self.leaders + self.acceptors + 1
             if not 1 <= self.base_port <= 65_536 - nodes:
-                raise ConfigError(
-                    f"base_port is {self.base_port}: {nodes} ports from there must fit"
-                    f" between 1 and 65535"
-                )
+                advice = f"{nodes} ports from there must fit between 1 and 65535"
+                raise _field_error("base_port", f"is {self.base_port}: {advice}")
 
     def _check_quorums(self) -> None:
         for name in ("phase1", "phase2"):
@@ -213,16 +221,16 @@ class ClusterConfig:
 
 def _check_range(name: str, value: int, minimum: int, maximum: int) -> None:
     if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= maximum:
-        raise ConfigError(f"{name} is {value!r}: give a whole number from {minimum} to {maximum}")
+        raise _field_error(name, f"is {value!r}: give a whole number from {minimum} to {maximum}")
 
 
 def _path(name: str, value: Path | str | None) -> Path | None:
     try:
         return None if value is None else Path(value)
     except TypeError:
-        raise ConfigError(f"{name} is {value!r}: give a path") from None
+        raise _field_error(name, f"is {value!r}: give a path") from None
 
 
 def _check_choice(name: str, value: str, choices: tuple[str, ...]) -> None:
     if value not in choices:
-        raise ConfigError(f"{name} is {value!r}: choose one of {', '.join(choices)}")
+        raise _field_error(name, f"is {value!r}: choose one of {', '.join(choices)}")

@@ -13,7 +13,6 @@ import click
 from paxos_engine import ClusterConfig, ConfigError, RecorderError, StorageError
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.usage_errors import with_flag_name
 from paxos_tui.signals import handle_signals
 
 if TYPE_CHECKING:
@@ -41,7 +40,8 @@ def make_config(**options: Any) -> ClusterConfig:
     try:
         return ClusterConfig(command=command_line(), **options)
     except ConfigError as error:
-        fail(with_flag_name(error, click.get_current_context().command))
+        flags = {each.name: each.opts[0] for each in click.get_current_context().command.params}
+        fail(f"{flags[error.field]} {error.problem}" if error.field in flags else str(error))
 
 
 def make_cluster(config: ClusterConfig) -> Cluster:
