@@ -91,10 +91,12 @@ class SeekTarget:
     Args:
         label: a description for the user.
         find: returns the target line, None if more indexing is needed, or 0 if there is none.
+        noun: the description without an article, to say that there is none.
     """
 
     label: str
     find: Callable[[], int | None]
+    noun: str
 
 
 class Cursor:
@@ -272,7 +274,9 @@ class Cursor:
 
     def go_to_violation(self, rule: str = "") -> None:
         """Go to the first violation of `rule`, or of any invariant if `rule` is empty."""
-        self._set_target("a violation", lambda: self._violation_line(rule) or self._end(0))
+        self._set_target(
+            "a violation", lambda: self._violation_line(rule) or self._end(0), "violation"
+        )
 
     def go_to_milestone(self, step: int) -> None:
         """Go to the next or previous milestone: a notable event or a deciding vote."""
@@ -293,9 +297,9 @@ class Cursor:
 
     # --- internals -----------------------------------------------------------------------
 
-    def _set_target(self, label: str, find: Callable[[], int | None]) -> None:
+    def _set_target(self, label: str, find: Callable[[], int | None], noun: str = "") -> None:
         self._clear_target()
-        self.target = SeekTarget(label, find)
+        self.target = SeekTarget(label, find, noun or label)
 
     def _clear_target(self) -> None:
         self.target, self._target_line, self.missed = None, None, ""
@@ -307,7 +311,7 @@ class Cursor:
                 self.index.advance(max_entries)
                 return
             if self._target_line == 0:
-                self.target, self._target_line, self.missed = None, None, target.label
+                self.target, self._target_line, self.missed = None, None, target.noun
                 return
             self._rewind(self._target_line)
             self.follows = False

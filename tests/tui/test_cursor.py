@@ -191,7 +191,7 @@ def test_a_trace_without_a_violation_has_none_to_go_to() -> None:
     playback = opened("fresh")
     playback.go_to_violation()
     assert not playback.finish_seek()
-    assert playback.missed == "a violation"
+    assert playback.missed == "violation"
     assert playback.index.violation is None
 
 

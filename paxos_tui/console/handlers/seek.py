@@ -259,7 +259,7 @@ class SeekHandler(Handler):
 
     def _finish_seek(self) -> None:
         instance, self._seeking = self._seeking, None
-        if missed := self.timeline.pop_missed_target().removeprefix("a "):
+        if missed := self.timeline.pop_missed_target():
             self.dialogs.show_status(f"There is no {missed} here.", warning=True)
             self._violation_pending = False
         elif instance is not None:
