@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from paxos_engine import ClusterView, NodeView, why_kept, why_pending
 from paxos_engine.ladder.network import count_links
+from paxos_engine.trace.wording import listed
 from paxos_engine.why.admission_causes import why_joining
 from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.parts import Part
-from paxos_tui.text import counted, visible
+from paxos_tui.text import counted, sentence, visible
 
 GRACE_SECONDS: Final = 0.3
 """Age from which a pending command is reported as waiting, and a gap as open."""
@@ -23,7 +23,15 @@ VALUE_WIDTH: Final = 12
 """Cells for a pending command's value, so that the cause still fits in 80 columns."""
 
 
-_EVENT_COUNT: Final = re.compile(r", [\d,]+ events so far")
+class Routine(Part):
+    """A sentence that only reassures: no command is late, or more nodes may fail."""
+
+
+class LoadNote(str):
+    """The note on the steady load; `short` lacks the count of events."""
+
+    __slots__ = ("short",)
+    short: str
 
 
 def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
@@ -38,8 +46,8 @@ def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Pa
     yield from _gaps(view)
     yield from _joining(view)
     yield from _down(view)
-    if why_kept(view):
-        yield Part(f"{_capitalised(why_kept(view))}.", "fault")
+    if kept := why_kept(view):
+        yield Part(sentence(kept), "fault")
     if view.written_off:
         yield Part(f"{names(view.written_off)} {_are(view.written_off)} written off.", "dim")
     if view.skipped:
@@ -57,26 +65,27 @@ def standing(view: ClusterView) -> Iterator[list[Part]]:
         leading = leading._replace(text=f"{names(primaries)} primary.")
     elif not view.is_primary_unseen:
         leading = leading._replace(text="No primary.")
-    listed = {state: names(nodes).replace(" and", ",") for state, nodes in groups.items()}
-    yield [leading, *(Part(f"{nodes} {state}.") for state, nodes in listed.items())]
+    yield [leading, *(Part(f"{names(it, ', '.join)} {state}.") for state, it in groups.items())]
 
 
-def is_routine(sentence: Part) -> bool:
-    """Return whether a sentence only reassures: no command is late, or more nodes may fail."""
-    endings = (" waiting.", " in progress.", " may fail.")
-    return sentence.paint != "fault" and sentence.text.endswith(endings)
+def is_routine(part: Part) -> bool:
+    """Return whether a sentence may give way to news."""
+    return isinstance(part, Routine)
 
 
 def load_note(rate: float, events: int, *, is_held_back: bool) -> str:
     """Return the note on the steady load."""
-    return f"load {rate:g}/s{', held back' if is_held_back else ''}, {events:,} events so far"
+    short = f"load {rate:g}/s{', held back' if is_held_back else ''}"
+    note = LoadNote(f"{short}, {events:,} events so far")
+    note.short = short
+    return note
 
 
 def shorter_notes(notes: Sequence[str]) -> Iterator[list[str]]:
     """Yield the notes, then without the event count, then without the load: the footer has it."""
     yield [*notes]
-    yield [_EVENT_COUNT.sub("", note) for note in notes]
-    yield [note for note in notes if not _EVENT_COUNT.search(note)]
+    yield [note.short if isinstance(note, LoadNote) else note for note in notes]
+    yield [note for note in notes if not isinstance(note, LoadNote)]
 
 
 def recovery_hint(view: ClusterView) -> list[Part]:
@@ -105,20 +114,13 @@ def active_faults(view: ClusterView) -> Iterator[str]:
         yield f"DISK OF {names([*slow])} SLOW"
 
 
-def names(nodes: Sequence[str]) -> str:
+def names(nodes: Sequence[str], join: Callable[[Sequence[str]], str] = listed) -> str:
     """Format node names as "A1, A2 and L2", or as a count if there are too many."""
-    if len(nodes) > MAX_NAMED:
-        return f"{len(nodes)} nodes"
-    *others, last = nodes
-    return f"{', '.join(others)} and {last}" if others else last
+    return f"{len(nodes)} nodes" if len(nodes) > MAX_NAMED else join(nodes)
 
 
 def _are(nodes: Sequence[str]) -> str:
     return "is" if len(nodes) == 1 else "are"
-
-
-def _capitalised(text: str) -> str:
-    return text[:1].upper() + text[1:]
 
 
 def _leading(view: ClusterView) -> Part:
@@ -137,7 +139,7 @@ def _waiting(view: ClusterView, *, is_over: bool) -> Iterator[Part]:
     if view.unknown:
         yield Part(f"The outcome of {counted(view.unknown, 'command')} is unknown.", "fault")
     if not waiting:
-        yield Part(f"No command is {'seen ' if view.skipped else ''}waiting.", "plain")
+        yield Routine(f"No command is {'seen ' if view.skipped else ''}waiting.", "plain")
         return
     if is_over:
         yield Part(f"{counted(waiting, 'command')} got no answer.", "fault")
@@ -145,7 +147,7 @@ def _waiting(view: ClusterView, *, is_over: bool) -> Iterator[Part]:
     oldest = next(iter(view.pending.values()))
     waited = view.now - oldest.since
     if waited < GRACE_SECONDS:
-        yield Part(f"{counted(waiting, 'command')} in progress.", "plain")
+        yield Routine(f"{counted(waiting, 'command')} in progress.", "plain")
         return
     text = f"{waiting:,} commands have waited up to {waited:.1f} s"
     if waiting == 1:
@@ -176,12 +178,12 @@ def _joining(view: ClusterView) -> Iterator[Part]:
     nodes = _joining_nodes(view)
     if not nodes:
         return
-    listed, made = [node.name for node in nodes], nodes[0].new_disk
+    joining, made = [node.name for node in nodes], nodes[0].new_disk
     is_late = len(nodes) == 1 and made is not None and view.now - made.t >= GRACE_SECONDS
     if is_late and (why := why_joining(view, nodes[0])):
-        yield Part(f"{listed[0]} is joining: {why}.", "fault")
+        yield Part(f"{joining[0]} is joining: {why}.", "fault")
     else:
-        yield Part(f"{names(listed)} {_are(listed)} joining.", "plain")
+        yield Part(f"{names(joining)} {_are(joining)} joining.", "plain")
 
 
 def _down(view: ClusterView) -> Iterator[Part]:
@@ -198,7 +200,7 @@ def _down(view: ClusterView) -> Iterator[Part]:
     is_connected = not (partition_sides(view) or view.faults.get("cuts"))
     if (down or _joining_nodes(view)) and spare >= 0 and is_connected:
         more = f"{spare} more" if spare else "No further"
-        yield Part(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")
+        yield Routine(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")
 
 
 def failed_primary(view: ClusterView) -> str | None:
