@@ -24,12 +24,20 @@ _NODE_SENTENCES: Final = {
 }
 
 
-def describe_move(move: str) -> str:
-    """Return a sentence for each action of a move: "Lose accept #2 from L1 to A1."."""
+def describe_move(move: str, *, brief: bool = False) -> str:
+    """Return a sentence for each action of a move: "Lose accept #2 from L1 to A1.".
+
+    If `brief`, a move that begins with a delivery ends before its last list of receivers.
+    """
     lines = actions_of(move)
     sentences = [_describe(line) for line in lines[:MAX_DESCRIBED]]
     if len(lines) > MAX_DESCRIBED:
         sentences.append(counted(len(lines) - MAX_DESCRIBED, "more action"))
+    parsed = enumerate(map(parse_line, lines[:MAX_DESCRIBED]))
+    messages = {at: it for at, it in parsed if isinstance(it, actions.MessageAction)}
+    last = max((at for at, it in messages.items() if it.pattern.receivers), default=None)
+    if brief and last is not None and 0 in messages and messages[0].verb == "deliver":
+        sentences[last:] = [_describe_messages(messages[last], brief=True)]
     return " ".join(f"{text[0].upper()}{text[1:]}." for text in sentences)
 
 
@@ -47,7 +55,7 @@ def _describe(line: str) -> str:
     return line.strip()  # the other actions read well as they are written
 
 
-def _describe_messages(action: actions.MessageAction) -> str:
+def _describe_messages(action: actions.MessageAction, *, brief: bool = False) -> str:
     pattern, fields = action.pattern, dict(action.pattern.filters)
     words = [
         "duplicate" if action.verb == "double" else action.verb,
@@ -56,6 +64,6 @@ def _describe_messages(action: actions.MessageAction) -> str:
         fields.get("value", ""),
         fields.get("number", ""),
         f"from {listed(sorted(pattern.senders))}" if pattern.senders else "",
-        f"to {listed(sorted(pattern.receivers))}" if pattern.receivers else "",
+        f"to {listed(sorted(pattern.receivers))}" if pattern.receivers and not brief else "",
     ]
     return " ".join(filter(None, words))

@@ -117,14 +117,12 @@ def draw_message(
     return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x - MARGIN, "dim")]
 
 
-def move_line(move: str, effects: Sequence[str], width: int) -> list[Part]:
+def move_line(move: str, brief: str, effects: Sequence[str], width: int) -> list[Part]:
     """Render the lab's last move, and as many of its effects as fit, the first at any rate."""
     title = f"{CHANGED} last move: "
     room = width - len(title) - MARGIN
-    if effects and move.startswith("Deliver") and " to " in move:
-        needed = len(f"{move} {effects[0]}.") + (len(effects) > 1)
-        if needed > room:  # leave out the receivers, rather than cut their list short
-            move = f"{move.rpartition(' to ')[0]}."
+    if effects and len(f"{move} {effects[0]}.") + (len(effects) > 1) > room:
+        move = brief  # leave out the receivers, rather than cut their list short
     pieces = [LabelPart(f"{move[:1].lower()}{move[1:]}", "value")]
     for at, effect in enumerate(effects):
         pieces.append(LabelPart(f"{effect}.", "count", "" if at else None))

@@ -106,7 +106,7 @@ class LabTimeline(Timeline):
         self._earlier: Lab | None = None
         self._acceptor_changes: dict[tuple[int, int], dict[int, list[AcceptorState]]] = {}
         self._tracked: tuple[int, InstanceTracker] | None = None  # with the `seq` it has reached
-        self._described: tuple[tuple[int, int], tuple[str, list[str]]] | None = None
+        self._described: tuple[tuple[int, int], tuple[str, str, list[str]]] | None = None
         self._move_instances: dict[int, int] = {}
         self._branches, self.remark = None, ""
         for listener in self.listeners:
@@ -189,18 +189,21 @@ class LabTimeline(Timeline):
         """The last `seq` before the move at the cursor."""
         return self._move_ends[max(0, self.move_number - 1)]
 
-    def last_move(self) -> tuple[str, list[str]]:
-        """Return the move at the cursor in words, and its effects so far; empty before any."""
+    def last_move(self) -> tuple[str, str, list[str]]:
+        """Return the move at the cursor, in full and briefly, and its effects; empty before any."""
         number = self.move_number
         if not number:
-            return "", []
+            return "", "", []
         if self._described is None or self._described[0] != (number, self.seq):
             from paxos_engine.lab import move_effects, narration  # noqa: PLC0415 - slow to import
 
             entries = self._source.between(self.changed_after, self.seq)
             effects = move_effects.describe_effects(entries, single=self.is_single)
-            move = narration.describe_move(self.moves[number - 1])
-            self._described = (number, self.seq), (move, effects)
+            move, describe = self.moves[number - 1], narration.describe_move
+            self._described = (
+                (number, self.seq),
+                (describe(move), describe(move, brief=True), effects),
+            )
         return self._described[1]
 
     @property

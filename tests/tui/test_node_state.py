@@ -7,6 +7,7 @@ import random
 import pytest
 
 from paxos_engine import Lab
+from paxos_engine.lab.narration import describe_move
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.node_state import state_lines
 from paxos_tui.picture.parts import text_of
@@ -103,7 +104,7 @@ def test_the_last_move_is_told_with_its_most_important_effect():
         "* last move: deliver accept from L1 to A1 and A2. X is chosen.…",
         "* last move: deliver accept from… X is chosen.…",
     ]
-    assert LabTimeline(Lab.single()).last_move() == ("", [])
+    assert LabTimeline(Lab.single()).last_move() == ("", "", [])
 
 
 def test_a_vote_below_the_promise_does_not_mark_the_promise():
@@ -113,8 +114,10 @@ def test_a_vote_below_the_promise_does_not_mark_the_promise():
 
 
 def test_a_long_delivery_leaves_out_its_receivers_instead_of_cutting_them():
-    move = "Deliver accept #1 1.L2 from L2 to A1, A2 and A3."
-    told = text_of(move_line(move, ["A1, A2, A3 accept Y"], 80))
+    move = "deliver accept L2->A1,A2,A3 instance 1 number 1.L2"
+    told = text_of(
+        move_line(describe_move(move), describe_move(move, brief=True), ["A1, A2, A3 accept Y"], 80)
+    )
     assert told == "* last move: deliver accept #1 1.L2 from L2. A1, A2, A3 accept Y."
 
 

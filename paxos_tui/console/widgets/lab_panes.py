@@ -62,8 +62,8 @@ class MovePane(_Lines):
 
     def show(self, timeline: LabTimeline, columns: Columns) -> None:
         """Show the move at the cursor; take no space before the first."""
-        move, effects = timeline.last_move()
-        self._lines = [move_line(move, effects, columns.width)] if move else []
+        move, brief, effects = timeline.last_move()
+        self._lines = [move_line(move, brief, effects, columns.width)] if move else []
         self.styles.height = len(self._lines)
         self.refresh_changed()
 
