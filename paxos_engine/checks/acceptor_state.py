@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Iterator
-from typing import ClassVar, Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
-from paxos_engine.checks.base import InvariantCheck, WatchedTypes, digest
+from paxos_engine.checks.base import InvariantCheck, digest
 from paxos_engine.checks.votetable import VoteRow, VoteTable
 from paxos_engine.roles.events import (
     AcceptedValue,
@@ -244,7 +244,7 @@ class AcceptorTracker(InvariantCheck):
     The tracker must observe each entry before the checks that query it.
     """
 
-    watches: ClassVar[WatchedTypes] = (Promised, AcceptedValue, Synced, Dropped, Crashed, Restarted)
+    watches = (Promised, AcceptedValue, Synced, Dropped, Crashed, Restarted)
 
     def __init__(self) -> None:
         self.inherited_up_to = 0  # the highest instance with a vote from before this trace

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import ClassVar, Final, TypeAlias
+from typing import Final, TypeAlias
 
 from msgspec import Struct
 
@@ -19,8 +19,8 @@ from paxos_engine.checks.base import (
     DurabilityTracker,
     Invariant,
     InvariantCheck,
-    WatchedTypes,
     digest,
+    new_violation,
 )
 from paxos_engine.roles.events import (
     AcceptedValue,
@@ -33,7 +33,6 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
-from paxos_engine.trace.value_text import brief
 
 ONE_VALUE: Final = "at most one value is chosen"
 ONE_PER_NUMBER: Final = "one value per number and instance"
@@ -86,8 +85,8 @@ class AgreementChecker(InvariantCheck):
         quorums: the acceptors and the phase 2 quorum size.
     """
 
-    watches: ClassVar[WatchedTypes] = (AcceptedValue, Dropped, Skipped, *DURABILITY_EVENTS)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (AcceptedValue, Dropped, Skipped, *DURABILITY_EVENTS)
+    rules = (
         Invariant(
             ONE_VALUE,
             '"Paxos Made Simple", 2.1',
@@ -211,15 +210,13 @@ class AgreementChecker(InvariantCheck):
             # A late vote under the deciding number matters only if its value differs.
             if decision[0] == value_digest:
                 return None
-            return self._number_conflict(
-                event, (decision[3], seq), self._chosen_text(event.instance)
-            )
+            return self._conflict(event, (decision[3], seq), self.chosen(event.instance))
         ballots = self._open.setdefault(event.instance, {})
         ballot = ballots.get(event.number)
         if ballot is None:
             ballot = ballots[event.number] = _Ballot(value_digest, event.value, seq, {})
         if ballot.digest != value_digest:
-            return self._number_conflict(event, (ballot.first_seq, seq), brief(ballot.value))
+            return self._conflict(event, (ballot.first_seq, seq), ballot.value)
         ballot.voters[node] = seq
         if len(ballot.voters) < self._quorums.phase2:
             return None
@@ -230,7 +227,8 @@ class AgreementChecker(InvariantCheck):
         evidence = tuple(sorted(ballot.voters.values()))
         decision = self._decided.get(instance)
         if instance <= self._settled_up_to:
-            return self._choose_settled(event, evidence)
+            self._open.pop(instance, None)
+            return self._choose_again(event, "chosen again", evidence)
         if decision is None:
             self._decided[instance] = (ballot.digest, *event.number, seq)
             self._remember(instance, event.value, evidence)
@@ -242,28 +240,17 @@ class AgreementChecker(InvariantCheck):
             if not self._open[instance]:
                 del self._open[instance]
             return self.on_decided(Decided(instance, event.value, evidence))
-        if decision[0] == ballot.digest:
-            return None
-        self.disputed[instance] = event.value
-        before = self.evidence(instance)
-        text = (
-            f"instance {instance}: {self._chosen_text(instance)} was chosen under"
-            f" {_number(decision)}, and {brief(event.value)} under {event.number}"
-        )
-        return self._report(ONE_VALUE, (*before, *evidence), text)
+        return self._choose_again(event, "two values", evidence, other_number=_number(decision))
 
-    def _choose_settled(self, event: AcceptedValue, evidence: tuple[int, ...]) -> Violation | None:
-        """Check a new quorum in an instance that was already decided and compacted."""
-        self._open.pop(event.instance, None)
+    def _choose_again(
+        self, event: AcceptedValue, kind: str, votes: tuple[int, ...], **fields: object
+    ) -> Violation | None:
+        """Check a new quorum in an instance that was already decided."""
         if self.is_chosen(event.instance, event.value):
             return None
         self.disputed[event.instance] = event.value
-        before = self.evidence(event.instance)
-        text = (
-            f"instance {event.instance}: {self._chosen_text(event.instance)} was chosen, and"
-            f" {brief(event.value)} under {event.number}"
-        )
-        return self._report(ONE_VALUE, (*before, *evidence), text)
+        evidence = (*self.evidence(event.instance), *votes)
+        return self._conflict(event, evidence, self.chosen(event.instance), kind, **fields)
 
     def _settle(self) -> None:
         """Discard the state of instances that can never be decided again.
@@ -288,21 +275,22 @@ class AgreementChecker(InvariantCheck):
         if len(self._recent) > MAX_RECENT_DECISIONS:
             self._recent.popitem(last=False)
 
-    def _chosen_text(self, instance: int) -> str:
-        recent = self._recent.get(instance)
-        return brief(recent[0]) if recent else "another value"
-
-    def _number_conflict(
-        self, event: AcceptedValue, evidence: tuple[int, ...], other: str
+    def _conflict(
+        self,
+        event: AcceptedValue,
+        evidence: tuple[int, ...],
+        other: Value | None,
+        kind: str = "number shared",
+        **fields: object,
     ) -> Violation:
-        text = (
-            f"instance {event.instance}: two values under {event.number}:"
-            f" {other} and {brief(event.value)}"
-        )
-        return self._report(ONE_PER_NUMBER, evidence, text)
-
-    def _report(self, rule: str, evidence: tuple[int, ...], text: str) -> Violation:
-        violation = Violation(rule, tuple(sorted(evidence)), text)
+        """Report a vote that contradicts the value `other`, which is None if it was evicted."""
+        rule = ONE_PER_NUMBER if kind == "number shared" else ONE_VALUE
+        fields |= {"instance": event.instance, "number": event.number, "value": event.value}
+        if other is None:
+            kind += ", one old"
+        else:
+            fields["other"] = other
+        violation = new_violation(rule, kind, sorted(evidence), **fields)
         self.violation = self.violation or violation
         return violation
 

@@ -3,15 +3,23 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Iterable
 from typing import Any, ClassVar, Final, Generic, NamedTuple, TypeAlias, TypeVar
+
+from msgspec.structs import replace
 
 from paxos_engine.roles.events import Crashed, Entry, Failed, Restarted, Synced, Violation
 from paxos_engine.roles.values import Command, Value, commands_of
+from paxos_engine.trace.value_text import brief
+from paxos_engine.trace.violation_text import sentence_parts
 
 T = TypeVar("T")
 
 DURABILITY_EVENTS: Final = (Synced, Crashed, Failed, Restarted)
 """The events that affect durability; every user of `DurabilityTracker` must watch them."""
+
+MAX_INTERVAL_LENGTH: Final = 65_536
+"""Maximum instances checked or tracked per interval; a trace may claim one of 2^48."""
 
 WatchedTypes: TypeAlias = tuple[type[Any], ...]
 """Event types and message types; a message type selects the `Sent` events that carry it."""
@@ -49,6 +57,20 @@ class InvariantCheck:
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         raise NotImplementedError
+
+
+def new_violation(rule: str, kind: str, evidence: Iterable[int], **fields: object) -> Violation:
+    """Return a violation with the text that `trace/violation_text.py` has for its kind."""
+    texts = ((name, brief(it) if isinstance(it, Value) else str(it)) for name, it in fields.items())
+    found = Violation(rule, tuple(evidence), kind=kind, fields=tuple(texts))
+    return replace(found, text="".join(text for text, _ in sentence_parts(found)))
+
+
+def violated(entry: Entry, rule: str, kind: str, *earlier: int, **fields: object) -> Violation:
+    """Return a violation by `entry`, whose node and subject are added to the fields."""
+    names = ("instance", "number", "value", "message", "client", "sequence")
+    subject = {name: getattr(entry.event, name) for name in names if hasattr(entry.event, name)}
+    return new_violation(rule, kind, (*earlier, entry.seq), node=entry.node, **subject | fields)
 
 
 class DurabilityTracker(Generic[T]):

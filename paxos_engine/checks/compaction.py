@@ -7,9 +7,9 @@ on another leader.
 
 from __future__ import annotations
 
-from typing import ClassVar, Final
+from typing import Final
 
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import (
     Dropped,
     Entry,
@@ -32,8 +32,8 @@ class CompactionCheck(InvariantCheck):
     written-off leader that returns fetches a snapshot for the instances that it missed.
     """
 
-    watches: ClassVar[WatchedTypes] = (Header, SnapshotMade, Restarted, WrittenOff, Dropped)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Header, SnapshotMade, Restarted, WrittenOff, Dropped)
+    rules = (
         Invariant(
             COVERED,
             'Chandra, Griesemer, Redstone, "Paxos Made Live", 5.5',
@@ -60,8 +60,10 @@ class CompactionCheck(InvariantCheck):
             case WrittenOff(leaders=leaders):
                 self._written_off = frozenset(leaders)
                 self._update_covered()
-            case Dropped(up_to=up_to) if self._leaders:
-                return self._check_drop(entry, up_to)
+            case Dropped(up_to=up_to) if self._leaders and up_to > self._covered:
+                made = sorted(seq for _, seq in self._snapshots.values())
+                fields = {"up_to": up_to, "covered": self._covered}
+                return violated(entry, COVERED, "dropped too much", *made, **fields)
         return None
 
     def _update_covered(self) -> None:
@@ -69,13 +71,3 @@ class CompactionCheck(InvariantCheck):
         reached = [self._snapshots.get(leader, (0, 0))[0] for leader in counted]
         if reached:
             self._covered = max(self._covered, covered_by_majority(reached))
-
-    def _check_drop(self, entry: Entry, up_to: int) -> Violation | None:
-        if up_to <= self._covered:
-            return None
-        text = (
-            f"{entry.node} drops everything up to {up_to}, and the snapshots of a majority of"
-            f" leaders cover {self._covered}"
-        )
-        evidence = sorted(seq for _, seq in self._snapshots.values())
-        return Violation(COVERED, (*evidence, entry.seq), text)

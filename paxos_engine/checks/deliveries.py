@@ -10,9 +10,9 @@ each sender's highest number is kept, provided that its ids run `L1.1`, `L1.2`, 
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import ClassVar, Final
+from typing import Final
 
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import Delivered, Entry, Sent, Violation
 
 SENT_FIRST: Final = "every delivery has a sending"
@@ -24,9 +24,9 @@ GENERATION_SIZE: Final = 20_000
 class DeliveryCheck(InvariantCheck):
     """Checks that every `Delivered` event matches an earlier `Sent` event."""
 
-    watches: ClassVar[WatchedTypes] = (Sent, Delivered)
-    needs_messages: ClassVar[bool] = True
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Sent, Delivered)
+    needs_messages = True
+    rules = (
         Invariant(
             SENT_FIRST,
             '"Paxos Made Simple", 2.1',
@@ -63,9 +63,9 @@ class DeliveryCheck(InvariantCheck):
             if found == entry.node or entry.node in extra:
                 return None
             if found is not None:
-                return _misdelivered(entry, event, found)
+                return violated(entry, SENT_FIRST, "misdelivered", sender=event.from_, to=found)
             if not self._may_be_evicted(event.from_, event.message):
-                return _unsent(entry, event)
+                return violated(entry, SENT_FIRST, "not sent", sender=event.from_)
         return None
 
     def _recipient(self, sender: str, message: str) -> str | None:
@@ -96,13 +96,3 @@ def _number(sender: str, message: str) -> int:
     """Return the counter in a message id such as `L1.7`, or 0 if it has none."""
     head, _, number = message.rpartition(".")
     return int(number) if head == sender and number.isascii() and number.isdecimal() else 0
-
-
-def _unsent(entry: Entry, event: Delivered) -> Violation:
-    text = f"{event.message} from {event.from_} reaches {entry.node}, and nobody has sent it"
-    return Violation(SENT_FIRST, (entry.seq,), text)
-
-
-def _misdelivered(entry: Entry, event: Delivered, to: str) -> Violation:
-    text = f"{event.message} from {event.from_} reaches {entry.node}, and it was sent to {to}"
-    return Violation(SENT_FIRST, (entry.seq,), text)

@@ -6,19 +6,16 @@ actually sending the response.)
 
 from __future__ import annotations
 
-from typing import ClassVar, Final
+from typing import Final
 
 from paxos_engine.checks.acceptor_state import WIPE, AcceptorTracker, TrackedAcceptor
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import MAX_INTERVAL_LENGTH, Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import Crashed, Entry, Restarted, Sent, Synced, Violation
 from paxos_engine.roles.messages import Accepted, Promise
 from paxos_engine.trace.value_text import format_instance_range
 
 DURABLE_FIRST: Final = "a record is durable before its answer leaves"
 RECORDED: Final = "an answer rests on a record"
-
-MAX_INTERVAL_LENGTH: Final = 65_536
-"""Maximum instances checked per interval; a trace may claim an interval of 2^48."""
 
 
 class WriteAheadCheck(InvariantCheck):
@@ -28,9 +25,9 @@ class WriteAheadCheck(InvariantCheck):
         acceptors: the acceptors' state, which must observe each entry before this check.
     """
 
-    watches: ClassVar[WatchedTypes] = (Sent, Synced, Crashed, Restarted)
-    needs_messages: ClassVar[bool] = True
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Sent, Synced, Crashed, Restarted)
+    needs_messages = True
+    rules = (
         Invariant(
             DURABLE_FIRST,
             '"Paxos Made Simple", 2.5',
@@ -54,7 +51,9 @@ class WriteAheadCheck(InvariantCheck):
         event = entry.event
         if type(event) is Sent:
             if event.after and event.after > self._synced.get(entry.node, 0):
-                return self._sent_before_sync(entry, event)
+                synced = self._synced.get(entry.node, 0)
+                fields = {"to": event.to, "after": event.after, "synced": synced}
+                return violated(entry, DURABLE_FIRST, "sent before sync", **fields)
             body = event.body
             if type(body) is Accepted:
                 return self._check_accepted(entry, event, body)
@@ -66,13 +65,6 @@ class WriteAheadCheck(InvariantCheck):
             self._synced[entry.node] = 0
         return None
 
-    def _sent_before_sync(self, entry: Entry, event: Sent) -> Violation:
-        text = (
-            f"{entry.node} sends to {event.to} before record {event.after} is on disk"
-            f" (message {event.message}, {self._synced.get(entry.node, 0)} synced)"
-        )
-        return Violation(DURABLE_FIRST, (entry.seq,), text)
-
     def _check_accepted(self, entry: Entry, event: Sent, body: Accepted) -> Violation | None:
         state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
         for low, high in body.intervals:
@@ -81,12 +73,13 @@ class WriteAheadCheck(InvariantCheck):
                 continue
             for instance in range(low, last + 1):  # a vote may be superseded or compacted
                 vote = state.vote(instance, body.number)
+                if state.may_have_voted(instance) if vote is None else vote.mark <= event.after:
+                    continue
+                fields = {"number": body.number, "instance": instance, "after": event.after}
                 if vote is None:
-                    if not state.may_have_voted(instance):
-                        return _unrecorded(entry, f"acceptance of {body.number} for #{instance}")
-                elif vote.mark > event.after:
-                    subject = f"acceptance of {body.number} for #{instance}"
-                    return _mark_too_low(entry, event, subject, vote.mark, vote.seq)
+                    return violated(entry, RECORDED, "vote unrecorded", **fields)
+                kind = "vote mark too low"
+                return violated(entry, RECORDED, kind, vote.seq, mark=vote.mark, **fields)
         return None
 
     def _check_promise(self, entry: Entry, event: Sent, body: Promise) -> Violation | None:
@@ -94,20 +87,9 @@ class WriteAheadCheck(InvariantCheck):
         record = state.promise(body.number, body.first, body.last)
         if state.may_have_promised if record is None else record.mark <= event.after:
             return None
-        subject = f"promise of {body.number} for {format_instance_range(body.first, body.last)}"
+        instances = format_instance_range(body.first, body.last)
+        fields = {"number": body.number, "instances": instances, "after": event.after}
         if record is None:
-            return _unrecorded(entry, subject)
-        return _mark_too_low(entry, event, subject, record.mark, record.seq)
-
-
-def _unrecorded(entry: Entry, subject: str) -> Violation:
-    text = f"{entry.node} sends its {subject}, of which it has no record"
-    return Violation(RECORDED, (entry.seq,), text)
-
-
-def _mark_too_low(entry: Entry, event: Sent, subject: str, mark: int, seq: int) -> Violation:
-    text = (
-        f"{entry.node} sends its {subject}, which is record {mark}, as if it depended on"
-        f" {event.after} only"
-    )
-    return Violation(RECORDED, (seq, entry.seq), text)
+            return violated(entry, RECORDED, "promise unrecorded", **fields)
+        kind = "promise mark too low"
+        return violated(entry, RECORDED, kind, record.seq, mark=record.mark, **fields)

@@ -19,24 +19,17 @@ MAX_LINES: Final = 12
 """Maximum length of an explanation, so that it fits on one screen."""
 
 
-def explain(violation: Violation, entries: Iterable[Entry], hole: str = "") -> list[str]:
-    """Describe a violation and its evidence in a few lines.
+def explain(
+    violation: Violation, entries: Iterable[Entry], hole: str = "", *, causes: Sequence[str] = ()
+) -> list[str]:
+    """Describe a violation and its evidence in at most `MAX_LINES` lines.
 
     Args:
         violation: the violation that a check found.
         entries: all or part of the trace; only the evidence entries are described.
         hole: a description of entries missing before the violation; empty if none are.
+        causes: sentences about what led to it, which come before the evidence.
     """
-    return explain_violation(violation, entries, hole)
-
-
-def explain_violation(
-    violation: Violation,
-    entries: Iterable[Entry],
-    hole: str = "",
-    causes: Sequence[str] = (),
-) -> list[str]:
-    """Like `explain`, with `causes` before the evidence, in at most `MAX_LINES` lines."""
     wanted = set(violation.evidence)
     by_seq = {entry.seq: entry for entry in entries if entry.seq in wanted}
     found = [by_seq[seq] for seq in sorted(by_seq)]

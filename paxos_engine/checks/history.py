@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from array import array
 from collections import defaultdict
-from typing import ClassVar, Final
+from typing import Final
+
+from msgspec.structs import replace
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import AgreementChecker
-from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes, digest
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, digest, violated
 from paxos_engine.checks.batches import AppliedRow, BatchAssembler
 from paxos_engine.roles.events import (
     Answered,
@@ -26,8 +28,6 @@ from paxos_engine.roles.events import (
 )
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import Command, commands_of, value_of
-from paxos_engine.trace.value_text import brief
-from paxos_engine.trace.wording import counted
 
 LEARNED_IS_CHOSEN: Final = "what is learned was chosen"
 VOTERS_ARE_QUORUM: Final = "learned from a quorum of distinct acceptors"
@@ -50,8 +50,8 @@ class LearnerCheck(InvariantCheck):
         acceptors: the acceptors' state; must also observe each entry first.
     """
 
-    watches: ClassVar[WatchedTypes] = (Learned, Restarted)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Learned, Restarted)
+    rules = (
         Invariant(
             LEARNED_IS_CHOSEN,
             '"Paxos Made Simple", 2.1',
@@ -85,23 +85,18 @@ class LearnerCheck(InvariantCheck):
                 self._applied_before_trace = max(self._applied_before_trace, event.applied)
             return None
         if event.source == "votes":
-            distinct = self._quorums.distinct(event.voters)
-            if len(distinct) < self._quorums.phase2:
-                text = (
-                    f"{entry.node} learned instance {event.instance} from"
-                    f" {counted(len(distinct), 'distinct acceptor')}, {self._quorums.phase2} needed"
-                )
-                return Violation(VOTERS_ARE_QUORUM, (entry.seq,), text)
+            count, needed = len(self._quorums.distinct(event.voters)), self._quorums.phase2
+            if count < needed:
+                fields = {"count": count, "needed": needed}
+                return violated(entry, VOTERS_ARE_QUORUM, "too few voters", **fields)
         is_chosen = self._agreement.is_chosen(event.instance, event.value)
         if is_chosen:
             return None
         before = max(self._applied_before_trace, self._acceptors.inherited_up_to)
         if is_chosen is None and 0 < event.instance <= before:
             return None
-        reason = "nothing is chosen there" if is_chosen is None else "another value is chosen there"
-        text = f"{entry.node} learned {brief(event.value)} for #{event.instance}, but {reason}"
-        evidence = (*self._agreement.evidence(event.instance), entry.seq)
-        return Violation(LEARNED_IS_CHOSEN, evidence, text)
+        kind = "learned early" if is_chosen is None else "learned another"
+        return violated(entry, LEARNED_IS_CHOSEN, kind, *self._agreement.evidence(event.instance))
 
 
 class ApplyOrderCheck(InvariantCheck):
@@ -111,8 +106,8 @@ class ApplyOrderCheck(InvariantCheck):
     `IntSet` of applied sequence numbers per session.
     """
 
-    watches: ClassVar[WatchedTypes] = (Applied, Restarted, SnapshotMade)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Applied, Restarted, SnapshotMade)
+    rules = (
         Invariant(
             IN_ORDER,
             '"Paxos Made Simple", 3',
@@ -165,10 +160,7 @@ class ApplyOrderCheck(InvariantCheck):
             self._last_applied[entry.node] = event.instance
         if event.instance == before + 1:
             return None
-        text = (
-            f"{entry.node} applied #{event.instance} after {f'#{before}' if before else 'nothing'}"
-        )
-        return Violation(IN_ORDER, (entry.seq,), text)
+        return violated(entry, IN_ORDER, "out of order" if before else "begins late", before=before)
 
     def _check_state(self, entry: Entry, event: Applied) -> Violation | None:
         rows = self._assembler.add(entry, event)
@@ -192,34 +184,22 @@ class ApplyOrderCheck(InvariantCheck):
             self._states.append(state_hash)
             self._digests.append(value_digest)
             for row in rows:
-                if violation := self._check_applied_once(entry.node, row):
+                if violation := self._check_applied_once(entry, row):
                     return violation
             return None
         if self._digests[index] != value_digest:
-            text = (
-                f"{entry.node} applied {brief(value)} in #{event.instance}, but another value"
-                " was applied there"
-            )
-            return Violation(SAME_PREFIX, (entry.seq,), text)
+            return violated(entry, SAME_PREFIX, "applied another", value=value)
         if self._states[index] == state_hash:
             return None
-        text = (
-            f"{entry.node} has another state after #{event.instance} than the leader that applied"
-            " it first"
-        )
-        return Violation(SAME_PREFIX, (entry.seq,), text)
+        return violated(entry, SAME_PREFIX, "state differs")
 
     def _check_snapshot(self, entry: Entry, applied: int, state: str) -> Violation | None:
         index = applied - 1 - self._base
         if not 0 <= index < len(self._states) or self._states[index] == hash(state):
             return None
-        text = (
-            f"the snapshot of {entry.node} has another state after #{applied} than the leader that"
-            " applied it first"
-        )
-        return Violation(SAME_PREFIX, (entry.seq,), text)
+        return violated(entry, SAME_PREFIX, "snapshot differs", instance=applied)
 
-    def _check_applied_once(self, node: str, row: AppliedRow) -> Violation | None:
+    def _check_applied_once(self, entry: Entry, row: AppliedRow) -> Violation | None:
         seq, event = row
         command = event.command
         if command is None or event.duplicate_of is not None or event.expired:
@@ -229,8 +209,7 @@ class ApplyOrderCheck(InvariantCheck):
         known = self._commands[command.client, command.session]
         if known.add(command.sequence):
             return None
-        text = f"{node} applied {brief(command)} again, in #{event.instance}"
-        return Violation(APPLIED_ONCE, (seq,), text)
+        return violated(replace(entry, seq=seq), APPLIED_ONCE, "applied twice", value=command)
 
 
 class ReplyOnceCheck(InvariantCheck):
@@ -242,8 +221,8 @@ class ReplyOnceCheck(InvariantCheck):
         agreement: the source of chosen values; must observe each entry before this check.
     """
 
-    watches: ClassVar[WatchedTypes] = (Submitted, Answered)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Submitted, Answered)
+    rules = (
         Invariant(
             ONE_ANSWER,
             'Ongaro, "Consensus: Bridging Theory and Practice", 6.3',
@@ -273,29 +252,22 @@ class ReplyOnceCheck(InvariantCheck):
         return None
 
     def _check_reply(self, entry: Entry, event: Answered) -> Violation | None:
-        label = f"{event.client}#{event.sequence}"
         if not self._answered[event.client].add(event.sequence):
-            return Violation(ONE_ANSWER, (entry.seq,), f"{label} was answered a second time")
+            return violated(entry, ONE_ANSWER, "answered twice")
         submitted = self._pending.pop((event.client, event.sequence), ())
         if not submitted:
-            return Violation(ANSWER_IS_TRUE, (entry.seq,), f"{label} was answered, but not asked")
+            return violated(entry, ANSWER_IS_TRUE, "not asked")
         if event.outcome != "chosen":
             return None
         for command in submitted:
             if self._is_chosen(event.instance, command):
                 return None
-        text = f"{label} was answered, but it is not chosen in #{event.instance}"
-        return Violation(ANSWER_IS_TRUE, (entry.seq,), text)
+        return violated(entry, ANSWER_IS_TRUE, "answer unchosen")
 
     def _is_chosen(self, instance: int, command: Command) -> bool:
         found = self._agreement.chosen(instance)
         if found is None:
             return self._agreement.is_chosen(instance, command) is not None
         # Its session may have been opened only after it was submitted.
-        for each in commands_of(found):
-            if each.sequence == command.sequence and (each.client, each.value) == (
-                command.client,
-                command.value,
-            ):
-                return True
-        return False
+        wanted = (command.client, command.sequence, command.value)
+        return any((it.client, it.sequence, it.value) == wanted for it in commands_of(found))

@@ -82,10 +82,6 @@ def all_checks(quorums: Quorums, agreement: AgreementChecker) -> tuple[Invariant
 
 def checks_at(level: TraceLevel, checks: Iterable[InvariantCheck]) -> tuple[InvariantCheck, ...]:
     """Return the checks that can run on a trace of this level, in the same order."""
-    match level:
-        case TraceLevel.EVERYTHING:
-            return tuple(checks)
-        case TraceLevel.PROTOCOL:
-            return tuple(check for check in checks if not check.needs_messages)
-        case TraceLevel.COUNTERS:
-            return ()
+    if level == TraceLevel.COUNTERS:
+        return ()
+    return tuple(it for it in checks if level == TraceLevel.EVERYTHING or not it.needs_messages)

@@ -13,7 +13,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from paxos_engine.checks.applied import AppliedCommands, key_of, result_matches
-from paxos_engine.checks.base import Invariant
+from paxos_engine.checks.base import Invariant, new_violation
 from paxos_engine.checks.linearization_search import (
     NEVER,
     Budget,
@@ -205,15 +205,13 @@ def _violation(key: str, operations: list[Operation], starts: list[KeyState]) ->
             break
         good, bad = (middle, bad) if linearizable else (good, middle)
     culprit = next(o for o in operations if o.answered == answers[bad - 1])
-    text = (
-        f"no order of the commands on {key} explains that {culprit.label}, {culprit.command!r:.60},"
-        f" was answered {culprit.result!r:.60}"
-    )
     shown = {culprit.called, culprit.answered}
     for other in _recent_writes(operations, culprit):
         shown |= {other.called, other.answered}
-    evidence = tuple(sorted(seq for seq in shown if 0 <= seq <= culprit.answered))
-    return Violation(LINEARIZABLE.name, evidence, text)
+    evidence = sorted(seq for seq in shown if 0 <= seq <= culprit.answered)
+    command, result = f"{culprit.command!r:.60}", f"{culprit.result!r:.60}"
+    fields = {"key": key, "label": culprit.label, "command": command, "value": result}
+    return new_violation(LINEARIZABLE.name, "not linearizable", evidence, **fields)
 
 
 def _prefix(operations: list[Operation], seq: int) -> list[Operation]:

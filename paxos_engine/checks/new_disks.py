@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from dataclasses import dataclass
-from typing import ClassVar, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import Invariant, InvariantCheck, violated
 from paxos_engine.checks.history import ApplyOrderCheck
 from paxos_engine.roles.events import (
     AcceptedValue,
@@ -26,7 +26,6 @@ from paxos_engine.roles.events import (
 from paxos_engine.roles.messages import Promise
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.wording import counted
 
 SILENT: Final = "a new disk is silent until it is admitted"
 FRESH: Final = "an admission rests on fresh promises"
@@ -38,7 +37,7 @@ MESSAGES_KEPT: Final = 10_000
 
 _SOURCE: Final = 'Michael and others, "Recovering Shared Objects Without Stable Storage", 2017'
 
-_VERBS: Final = {Promised: "promises", AcceptedValue: "accepts", Prepared: "prepares"}
+_NEED_ADMISSION: Final = (Promised, AcceptedValue, Prepared)
 
 
 @dataclass(slots=True)
@@ -78,8 +77,8 @@ class AdmissionCheck(InvariantCheck):
         quorums: the acceptors and both quorum sizes.
     """
 
-    watches: ClassVar[WatchedTypes] = (NewDisk, Admitted, Restarted, *_VERBS)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (NewDisk, Admitted, Restarted, *_NEED_ADMISSION)
+    rules = (
         Invariant(
             SILENT,
             _SOURCE,
@@ -125,26 +124,22 @@ class AdmissionCheck(InvariantCheck):
         if type(event) is Restarted:
             if disk.admitted_at is not None and event.mark < disk.admitted_at:
                 disk.admitted_at = None  # the admission was not synced
-        elif disk.admitted_at is None and isinstance(event, Promised | AcceptedValue | Prepared):
-            deed = f"{_VERBS[type(event)]} {event.number}"
-            text = f"{entry.node} {deed}, although its new disk has not been admitted"
-            return Violation(SILENT, (disk.seq, entry.seq), text)
+        elif disk.admitted_at is None and isinstance(event, _NEED_ADMISSION):
+            return violated(entry, SILENT, f"{event.name} unadmitted", disk.seq)
         return None
 
     def _check_admission(self, entry: Entry, event: Admitted, disk: _Disk) -> Violation | None:
         if disk.predates_trace and event.number not in self._prepared:
             return None
         fresh = [each for each in self._promises.get(event.number, ()) if each.seq > disk.seq]
-        acceptors = {each.acceptor for each in fresh}
-        if len(acceptors) < self._needed:
-            promises = counted(len(acceptors), "promise")
-            text = f"{entry.node} joins on {promises}, {self._needed} needed"
-        elif len({each.acceptor for each in fresh if each.highest <= event.floor}) < self._needed:
-            highest = max(each.highest for each in fresh)
-            text = f"{entry.node} joins with floor {event.floor}, below #{highest}"
-        else:
-            return None
-        return Violation(FRESH, (disk.seq, *(each.seq for each in fresh), entry.seq), text)
+        evidence = (disk.seq, *(each.seq for each in fresh))
+        count, needed = len({each.acceptor for each in fresh}), self._needed
+        if count < needed:
+            return violated(entry, FRESH, "joins on too few", *evidence, count=count, needed=needed)
+        if len({each.acceptor for each in fresh if each.highest <= event.floor}) < needed:
+            fields = {"floor": event.floor, "highest": max(each.highest for each in fresh)}
+            return violated(entry, FRESH, "floor too low", *evidence, **fields)
+        return None
 
 
 class AdmittedHistoryCheck(InvariantCheck):
@@ -154,8 +149,8 @@ class AdmittedHistoryCheck(InvariantCheck):
         applied: knows how far each leader has got; must observe each entry before this check.
     """
 
-    watches: ClassVar[WatchedTypes] = (Admitted,)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Admitted,)
+    rules = (
         Invariant(
             WITH_HISTORY,
             _SOURCE,
@@ -172,8 +167,8 @@ class AdmittedHistoryCheck(InvariantCheck):
         event, held = entry.event, self._applied.applied_up_to(entry.node)
         if type(event) is not Admitted or not event.has_history or held >= event.floor:
             return None
-        text = f"{entry.node} joins without #{held + 1}, but its floor is {event.floor}"
-        return Violation(WITH_HISTORY, (entry.seq,), text)
+        fields = {"missing": held + 1, "floor": event.floor}
+        return violated(entry, WITH_HISTORY, "joins without history", **fields)
 
 
 class ReplacedDiskCheck(InvariantCheck):
@@ -182,9 +177,9 @@ class ReplacedDiskCheck(InvariantCheck):
     Memory: `MESSAGES_KEPT` promise messages, and one entry per admission.
     """
 
-    watches: ClassVar[WatchedTypes] = (Promise, NewDisk, Admitted, Proposed)
-    needs_messages: ClassVar[bool] = True
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Promise, NewDisk, Admitted, Proposed)
+    needs_messages = True
+    rules = (
         Invariant(
             NOT_REPLACED,
             _SOURCE,
@@ -219,7 +214,6 @@ class ReplacedDiskCheck(InvariantCheck):
             acceptor, sent_seq = self._sent.get(message, ("", 0))
             for number, made_seq, admitted_seq in self._replacements.get(acceptor, ()):
                 if sent_seq < made_seq and number < event.number:
-                    text = f"{entry.node} relies on the old disk of {acceptor}"
-                    evidence = (sent_seq, made_seq, admitted_seq, entry.seq)
-                    return Violation(NOT_REPLACED, evidence, text)
+                    kind, evidence = "cites replaced disk", (sent_seq, made_seq, admitted_seq)
+                    return violated(entry, NOT_REPLACED, kind, *evidence, acceptor=acceptor)
         return None

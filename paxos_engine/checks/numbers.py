@@ -7,9 +7,9 @@ remembers the highest-numbered proposal that it has tried to issue.)
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import ClassVar, Final
+from typing import Final
 
-from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import (
     AcceptedValue,
     BecamePrimary,
@@ -38,8 +38,8 @@ class ProposalNumberCheck(InvariantCheck):
     Memory: one entry per prepared number, and an `IntSet` of its single-instance prepares.
     """
 
-    watches: ClassVar[WatchedTypes] = (Prepared, Proposed, BecamePrimary, Synced, Crashed, NewDisk)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Prepared, Proposed, BecamePrimary, Synced, Crashed, NewDisk)
+    rules = (
         Invariant(
             ONE_OWNER,
             '"Paxos Made Simple", 2.5',
@@ -81,12 +81,10 @@ class ProposalNumberCheck(InvariantCheck):
             if first_seq == entry.seq:
                 self._unsynced.setdefault(entry.node, []).append(number)
                 return None
-            text = f"{entry.node} prepares {number} a second time"
-            return Violation(ONE_USE, (first_seq, entry.seq), text)
+            return violated(entry, ONE_USE, "prepared twice", first_seq)
         if self._singles[number].add(event.from_instance):
             return None
-        text = f"{entry.node} prepares {number} for #{event.from_instance} a second time"
-        return Violation(ONE_USE, (entry.seq,), text)
+        return violated(entry, ONE_USE, "instance prepared twice", instance=event.from_instance)
 
 
 class UniqueProposalCheck(InvariantCheck):
@@ -95,8 +93,8 @@ class UniqueProposalCheck(InvariantCheck):
     Memory: an `IntSet` of instances per proposal number.
     """
 
-    watches: ClassVar[WatchedTypes] = (Proposed, AcceptedValue)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Proposed, AcceptedValue)
+    rules = (
         Invariant(
             ONE_PROPOSAL,
             '"Paxos Made Simple", 2.2',
@@ -117,23 +115,14 @@ class UniqueProposalCheck(InvariantCheck):
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if type(event) is AcceptedValue:
-            if event.instance in self._proposed.get(event.number, ()):
-                return None
-            text = (
-                f"{entry.node} accepted {event.number} for #{event.instance}, which nobody proposed"
-            )
-            return Violation(PROPOSED_FIRST, (entry.seq,), text)
-        if type(event) is Proposed:
-            if self._proposed[event.number].add(event.instance):
-                return None
-            subject = f"for #{event.instance} under {event.number}"
-            text = f"{entry.node} proposes {subject} a second time"
-            return Violation(ONE_PROPOSAL, (entry.seq,), text)
+            if event.instance not in self._proposed.get(event.number, ()):
+                return violated(entry, PROPOSED_FIRST, "not proposed")
+        elif type(event) is Proposed and not self._proposed[event.number].add(event.instance):
+            return violated(entry, ONE_PROPOSAL, "proposed twice")
         return None
 
 
 def _check_owner(entry: Entry, number: ProposalNumber) -> Violation | None:
     if entry.node == number.leader:
         return None
-    text = f"{entry.node} uses {number}, which belongs to {number.leader}"
-    return Violation(ONE_OWNER, (entry.seq,), text)
+    return violated(entry, ONE_OWNER, "foreign number", owner=number.leader)

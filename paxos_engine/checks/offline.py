@@ -14,7 +14,7 @@ from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.roles.events import Entry, Header, Violation
+from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
@@ -167,9 +167,6 @@ def find_evidence(recording: Recording, evidence: Collection[int]) -> list[Proof
         if entry.seq > last:
             break
         if entry.seq in wanted_set:
-            found.append(_proof(recording.line, entry))
+            text = f"{entry.node} {tell(entry.event)}"
+            found.append(Proof(recording.line, entry.seq, entry.t, text))
     return found
-
-
-def _proof(line: int, entry: Entry) -> Proof:
-    return Proof(line, entry.seq, entry.t, f"{entry.node} {tell(entry.event)}")

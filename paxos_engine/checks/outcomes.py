@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import re
-from typing import ClassVar
 
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
 from paxos_engine.checks.base import (
     DURABILITY_EVENTS,
     DurabilityTracker,
-    Invariant,
     InvariantCheck,
-    WatchedTypes,
+    new_violation,
+    violated,
 )
 from paxos_engine.checks.history import LEARNED_IS_CHOSEN, LearnerCheck
 from paxos_engine.roles.events import AcceptedValue, Entry, Learned, Violation
@@ -29,8 +28,8 @@ class OutcomeCheck(InvariantCheck):
         quorum: the votes that choose a value.
     """
 
-    watches: ClassVar[WatchedTypes] = (AcceptedValue, Learned, *DURABILITY_EVENTS)
-    rules: ClassVar[tuple[Invariant, ...]] = tuple(
+    watches = (AcceptedValue, Learned, *DURABILITY_EVENTS)
+    rules = tuple(
         rule
         for rule in (*AgreementChecker.rules, *LearnerCheck.rules)
         if rule.name in (ONE_VALUE, LEARNED_IS_CHOSEN)
@@ -49,8 +48,8 @@ class OutcomeCheck(InvariantCheck):
         if isinstance(event, Learned):
             if event.value in self._chosen:
                 return None
-            text = f"{entry.node} learned {value_text(event.value)}, which is not chosen"
-            return Violation(LEARNED_IS_CHOSEN, (entry.seq,), text)
+            value = value_text(event.value)
+            return violated(entry, LEARNED_IS_CHOSEN, "learned unchosen", value=value)
         self._agreement.observe(entry)
         if isinstance(event, AcceptedValue):
             vote = (event, entry.seq)
@@ -69,11 +68,9 @@ class OutcomeCheck(InvariantCheck):
         if len(self._chosen) == 1:
             return None
         first, (number, votes) = next(iter(self._chosen.items()))
-        text = (
-            f"instance {vote.instance}: {value_text(first)} was chosen under {number},"
-            f" and {value_text(vote.value)} under {vote.number}"
-        )
-        return Violation(ONE_VALUE, tuple(sorted((*votes, *voters.values()))), text)
+        fields = {"instance": vote.instance, "number": vote.number, "other_number": number}
+        fields |= {"value": value_text(vote.value), "other": value_text(first)}
+        return new_violation(ONE_VALUE, "two values", sorted((*votes, *voters.values())), **fields)
 
 
 def without_clients(text: str) -> str:

@@ -8,18 +8,19 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
-from typing import ClassVar, Final
+from typing import Final
 
 from msgspec import Struct
 
 from paxos_engine.checks.acceptor_state import WIPE
 from paxos_engine.checks.base import (
     DURABILITY_EVENTS,
+    MAX_INTERVAL_LENGTH,
     DurabilityTracker,
     IntSet,
     Invariant,
     InvariantCheck,
-    WatchedTypes,
+    violated,
 )
 from paxos_engine.roles.clone import clone
 from paxos_engine.roles.events import (
@@ -36,9 +37,6 @@ from paxos_engine.trace.value_text import format_instance_range
 
 NEVER_LESS: Final = "a promise is never taken back"
 NOT_BELOW: Final = "nothing is accepted below a promise"
-
-MAX_INTERVAL_LENGTH: Final = 65_536
-"""Maximum instances tracked per bounded promise; a trace may claim a range of 2^48."""
 
 
 class _Promise(Struct, frozen=True, gc=False):
@@ -116,10 +114,6 @@ class _PromiseTable:
             return False
         return self._starts[-1] <= instance and not (self._numbers and self._numbers[-1] > number)
 
-    def copy(self) -> _PromiseTable:
-        """Return an independent copy."""
-        return clone(self)
-
     def _add_open_ended(self, promise: _Promise) -> None:
         index = bisect_right(self._starts, promise.first)
         if index and self._open_ended[index - 1].number >= promise.number:
@@ -139,8 +133,8 @@ class PromiseCheck(InvariantCheck):
     Memory: an `IntSet` of instances per acceptor and proposal number.
     """
 
-    watches: ClassVar[WatchedTypes] = (Promised, AcceptedValue, Dropped, *DURABILITY_EVENTS)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Promised, AcceptedValue, Dropped, *DURABILITY_EVENTS)
+    rules = (
         Invariant(
             NEVER_LESS,
             '"Paxos Made Simple", 2.2, phase 1 (b)',
@@ -171,10 +165,10 @@ class PromiseCheck(InvariantCheck):
                 return None
             # Accepting raises the promise of that instance to the number.
             promise = _Promise(number, instance, instance, entry.seq)
-            return self._check_and_add(entry.node, promise, event.mark, NOT_BELOW, "accepted")
+            return self._check_and_add(entry, promise, event.mark, NOT_BELOW, "accepted lower")
         if type(event) is Promised:
             promise = _Promise(event.number, event.from_instance, event.to_instance, entry.seq)
-            return self._check_and_add(entry.node, promise, event.mark, NEVER_LESS, "promised")
+            return self._check_and_add(entry, promise, event.mark, NEVER_LESS, "promised lower")
         if type(event) is Dropped:
             self._compacted[entry.node] = event.up_to
             return None
@@ -184,22 +178,19 @@ class PromiseCheck(InvariantCheck):
         for node, promise in self._written.observe(entry):
             self._durable[node].add(promise)
         if self._written.lost_writes or type(event) is Restarted:
-            self._current[entry.node] = self._durable.get(entry.node, _PromiseTable()).copy()
+            self._current[entry.node] = clone(self._durable.get(entry.node, _PromiseTable()))
         return None
 
     def _check_and_add(
-        self, node: str, promise: _Promise, mark: int, rule: str, verb: str
+        self, entry: Entry, promise: _Promise, mark: int, rule: str, kind: str
     ) -> Violation | None:
-        current = self._current[node]
+        node, current = entry.node, self._current[entry.node]
         before = current.highest(promise.first, promise.last, self._compacted.get(node, 0))
         current.add(promise)
         if self._written.add(node, mark, (node, promise)):
             self._durable[node].add(promise)
         if promise.number >= before.number:
             return None
-        text = (
-            f"{node} {verb} {promise.number} for"
-            f" {format_instance_range(promise.first, promise.last)}, although it"
-            f" had promised {before.number}"
-        )
-        return Violation(rule, (*before.evidence, promise.seq), text)
+        instances = format_instance_range(promise.first, promise.last)
+        fields = {"instances": instances, "highest": before.number}
+        return violated(entry, rule, kind, *before.evidence, **fields)

@@ -11,15 +11,13 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass, field
-from typing import ClassVar, Final
+from typing import Final
 
-from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import Delivered, Entry, Prepared, Proposed, Sent, Violation
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ZERO, ProposalNumber
-from paxos_engine.trace.value_text import brief
-from paxos_engine.trace.wording import counted
 
 QUORUM_PROMISED: Final = "a quorum promises before a value is proposed"
 DEMANDED: Final = "what is proposed is what the promises demand"
@@ -60,34 +58,28 @@ class _Justification:
     """
 
     promises: tuple[str, ...]
-    defect: str = ""  # why a cited message does not count
-    complete: dict[str, _CompletePromise] = field(default_factory=dict)
+    defect: tuple[str, str] = ("too few promises", "")  # a kind, and what is cited in vain
+    complete: dict[str, list[Promise]] = field(default_factory=dict)  # acceptor -> pages
     evidence: tuple[int, ...] = ()
     highest_votes: dict[int, AcceptedReport] = field(default_factory=dict)
 
     def covering(self, instance: int) -> list[str]:
         """Return the acceptors whose complete promise reports on `instance`."""
-        return [name for name, promise in self.complete.items() if promise.covers(instance)]
+        return [name for name, pages in self.complete.items() if _covers(pages, instance)]
 
 
-@dataclass(slots=True)
-class _CompletePromise:
-    """The cited pages of one acceptor's promise, including the final page."""
-
-    pages: list[Promise]
-
-    def covers(self, instance: int) -> bool:
-        """Return whether any page reports on `instance`."""
-        for page in self.pages:
-            if (
-                page.first <= instance
-                and page.cursor <= instance
-                and page.compacted < instance
-                and (page.last is None or instance <= page.last)
-                and (page.covers_to is None or instance <= page.covers_to)
-            ):
-                return True
-        return False
+def _covers(pages: list[Promise], instance: int) -> bool:
+    """Return whether any page reports on `instance`."""
+    for page in pages:
+        if (
+            page.first <= instance
+            and page.cursor <= instance
+            and page.compacted < instance
+            and (page.last is None or instance <= page.last)
+            and (page.covers_to is None or instance <= page.covers_to)
+        ):
+            return True
+    return False
 
 
 class ProposalValueCheck(InvariantCheck):
@@ -97,9 +89,9 @@ class ProposalValueCheck(InvariantCheck):
         quorums: the acceptors and the phase 1 quorum size.
     """
 
-    watches: ClassVar[WatchedTypes] = (Prepared, Proposed, Promise, Delivered)
-    needs_messages: ClassVar[bool] = True
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Prepared, Proposed, Promise, Delivered)
+    needs_messages = True
+    rules = (
         Invariant(
             QUORUM_PROMISED,
             '"Paxos Made Simple", 2.2, phase 2 (a)',
@@ -203,15 +195,15 @@ class ProposalValueCheck(InvariantCheck):
         for message in event.promises:
             page = stored.pages.get(message)
             if page is None:
-                justification.defect = f"{message} is no promise of {event.number}"
+                justification.defect = "cites no promise", message
             elif not page.arrived:
-                justification.defect = f"{message} has not arrived"
+                justification.defect = "cites undelivered", message
             else:
                 pages[page.acceptor].append(page)
         for acceptor, cited in pages.items():
             promise = _assemble(cited)
             if promise is None:
-                justification.defect = f"the promise of {acceptor} is not whole"
+                justification.defect = "cites partial", acceptor
             elif acceptor in self._quorums.acceptors:
                 justification.complete[acceptor] = promise
                 _merge_highest_votes(justification.highest_votes, cited)
@@ -239,7 +231,7 @@ class ProposalValueCheck(InvariantCheck):
             pages = arrived[page.acceptor, page.body.first, page.body.last]
             pages.append(page)
             promise = _assemble(pages) if page.acceptor in self._quorums.acceptors else None
-            if promise is not None and promise.covers(event.instance):
+            if promise is not None and _covers(promise, event.instance):
                 found.complete[page.acceptor] = promise
                 found.evidence += tuple(each.seq for each in pages)
                 _merge_highest_votes(found.highest_votes, pages)
@@ -251,25 +243,19 @@ class ProposalValueCheck(InvariantCheck):
         covering = justification.covering(event.instance)
         if len(covering) >= self._quorums.phase1 or stored.evicted:
             return None
-        why = f": {justification.defect}" if justification.defect else ""
-        text = (
-            f"{entry.node} proposes {brief(event.value)} for #{event.instance} under"
-            f" {event.number} after only {counted(len(covering), 'promise')},"
-            f" {self._quorums.phase1} needed{why}"
-        )
-        return Violation(QUORUM_PROMISED, (*sorted(justification.evidence), entry.seq), text)
+        kind, cited = justification.defect
+        fields = {"count": len(covering), "needed": self._quorums.phase1, "cited": cited}
+        return violated(entry, QUORUM_PROMISED, kind, *sorted(justification.evidence), **fields)
 
 
-def _assemble(pages: list[_PromisePage]) -> _CompletePromise | None:
+def _assemble(pages: list[_PromisePage]) -> list[Promise] | None:
     """Combine one acceptor's pages; None if their ranges differ or none is final.
 
     Pages about other instances are irrelevant to the proposal, and need not be cited.
     """
     bodies = [page.body for page in pages]
     ranges = {(body.first, body.last) for body in bodies}
-    if len(ranges) > 1 or not any(body.final for body in bodies):
-        return None
-    return _CompletePromise(bodies)
+    return bodies if len(ranges) == 1 and any(body.final for body in bodies) else None
 
 
 def _merge_highest_votes(
@@ -287,8 +273,5 @@ def _check_value(entry: Entry, event: Proposed, justification: _Justification) -
     report = justification.highest_votes.get(event.instance)
     if report is None or report.value == event.value:
         return None
-    text = (
-        f"{entry.node} proposes {brief(event.value)} for #{event.instance} under {event.number},"
-        f" although its promises report {report.number} {brief(report.value)} there"
-    )
-    return Violation(DEMANDED, (*sorted(justification.evidence), entry.seq), text)
+    fields = {"other_number": report.number, "other": report.value}
+    return violated(entry, DEMANDED, "report ignored", *sorted(justification.evidence), **fields)

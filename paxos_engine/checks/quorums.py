@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from typing import ClassVar, Final
+from typing import Final
 
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import Entry, Header, Violation
 from paxos_engine.roles.quorum import Quorums
 
@@ -21,8 +21,8 @@ class ConfiguredQuorums(Quorums):
 class QuorumIntersectionCheck(InvariantCheck):
     """Checks that the header's phase 1 and phase 2 quorums intersect."""
 
-    watches: ClassVar[WatchedTypes] = (Header,)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Header,)
+    rules = (
         Invariant(
             QUORUMS_INTERSECT,
             'Howard, Malkhi, Spiegelman, "Flexible Paxos", 3',
@@ -39,5 +39,5 @@ class QuorumIntersectionCheck(InvariantCheck):
             distinct = tuple(dict.fromkeys(entry.event.acceptors))
             Quorums(distinct, *entry.event.quorum)
         except ValueError as error:
-            return Violation(QUORUMS_INTERSECT, (entry.seq,), str(error))
+            return violated(entry, QUORUMS_INTERSECT, "disjoint quorums", error=error)
         return None

@@ -13,26 +13,10 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
 from typing import Any, Final
 
-from paxos_engine.roles.events import (
-    ALL_EVENTS,
-    AcceptedValue,
-    Answered,
-    Applied,
-    Crashed,
-    Delayed,
-    Delivered,
-    Duplicated,
-    Entry,
-    HeartbeatHeard,
-    Lost,
-    Prepared,
-    Promised,
-    Proposed,
-    Restarted,
-    Sent,
-    Submitted,
-    Violation,
-)
+from msgspec.structs import replace
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.roles.messages import Promise
 from paxos_engine.roles.values import MAX_INSTANCE
 
@@ -45,11 +29,11 @@ More would cost speed: retained memory cannot be reused while it is still in the
 MAX_RELATED_ENTRIES: Final = 3
 """Maximum number of related entries added to a violation's evidence; the latest win."""
 
-MESSAGES: Final = {Sent, Delivered, Lost, Duplicated, Delayed, HeartbeatHeard}
+MESSAGES: Final = {ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.HeartbeatHeard}
 
 KINDS_KEPT: Final[tuple[type[Any], ...]] = (
     Promise,
-    *(event for event in ALL_EVENTS if event not in MESSAGES),
+    *(event for event in ev.ALL_EVENTS if event not in MESSAGES),
 )
 """The event types that can be evidence; a message type selects its `Sent` events."""
 
@@ -91,41 +75,43 @@ class RecentEntries:
         evidence = {*violation.evidence}
         related = [e.seq for e in self if e.seq < entry.seq and _is_related(e, entry)]
         evidence.update(related[-MAX_RELATED_ENTRIES:])
-        return Violation(violation.rule, tuple(sorted(evidence)), violation.text)
+        return replace(violation, evidence=tuple(sorted(evidence)))
 
 
 def _is_related(earlier: Entry, entry: Entry) -> bool:
     """Return whether both entries concern the same proposal, instance, command or crash."""
     match earlier.event, entry.event:
-        case Prepared() as one, Prepared() as other:
+        case ev.Prepared() as one, ev.Prepared() as other:
             return (one.number, one.to_instance) == (other.number, other.to_instance)
-        case Proposed() as one, Proposed() as other:
+        case ev.Proposed() as one, ev.Proposed() as other:
             return (one.number, one.instance) == (other.number, other.instance)
-        case Applied() as one, Applied() as other:
+        case ev.Applied() as one, ev.Applied() as other:
             return one.instance == other.instance or _same_command(one, other)
-        case (Submitted() | Answered()) as one, Answered() as other:
+        case (ev.Submitted() | ev.Answered()) as one, ev.Answered() as other:
             return (one.client, one.sequence) == (other.client, other.sequence)
-        case (Promised() | AcceptedValue()) as one, (Promised() | AcceptedValue()) as other:
+        case (ev.Promised() | ev.AcceptedValue()) as one, (
+            ev.Promised() | ev.AcceptedValue()
+        ) as other:
             same = earlier.node == entry.node
             return same and one.number > other.number and _overlap(one, other)
-        case Crashed(), Restarted():
+        case ev.Crashed(), ev.Restarted():
             return earlier.node == entry.node
     return False
 
 
-def _overlap(one: Promised | AcceptedValue, other: Promised | AcceptedValue) -> bool:
+def _overlap(one: ev.Promised | ev.AcceptedValue, other: ev.Promised | ev.AcceptedValue) -> bool:
     low, high = _extent(one)
     first, last = _extent(other)
     return first <= high and low <= last
 
 
-def _extent(event: Promised | AcceptedValue) -> tuple[int, int]:
-    if isinstance(event, AcceptedValue):
+def _extent(event: ev.Promised | ev.AcceptedValue) -> tuple[int, int]:
+    if isinstance(event, ev.AcceptedValue):
         return event.instance, event.instance
     return event.from_instance, MAX_INSTANCE if event.to_instance is None else event.to_instance
 
 
-def _same_command(one: Applied, other: Applied) -> bool:
+def _same_command(one: ev.Applied, other: ev.Applied) -> bool:
     if one.command is None or other.command is None:
         return False
     return (one.command.client, one.command.session, one.command.sequence) == (

@@ -8,16 +8,15 @@ optional, because they reveal nothing about values chosen under lower numbers.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import ClassVar, Final
+from typing import Final
 
 from msgspec import Struct
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker, TrackedAcceptor
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes, digest
+from paxos_engine.checks.base import Invariant, InvariantCheck, digest, violated
 from paxos_engine.roles.events import Crashed, Dropped, Entry, Promised, Restarted, Sent, Violation
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.value_text import brief
 
 TRUE_REPORT: Final = "a promise reports what was accepted"
 
@@ -41,8 +40,8 @@ class PromiseReportCheck(InvariantCheck):
         acceptors: the acceptors' state, which must observe each entry before this check.
     """
 
-    watches: ClassVar[WatchedTypes] = (Promised, Promise, Dropped, Crashed, Restarted)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Promised, Promise, Dropped, Crashed, Restarted)
+    rules = (
         Invariant(
             TRUE_REPORT,
             '"Paxos Made Simple", 2.2, phase 1 (b)',
@@ -79,25 +78,19 @@ class PromiseReportCheck(InvariantCheck):
         up_to, seq = self._dropped.get(entry.node, (0, 0))
         if up_to < page.first or up_to <= page.compacted:
             return None
-        text = f"{entry.node} has dropped up to #{up_to}, and hides that in its promise"
-        return Violation(TRUE_REPORT, (seq, entry.seq), f"{text} of {page.number}")
+        return violated(entry, TRUE_REPORT, "compaction hidden", seq, up_to=up_to)
 
     def _check_page(self, entry: Entry, page: _ReportPage) -> Violation | None:
         state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
         if page.compacted > state.compacted and not state.inherited:
-            text = (
-                f"{entry.node} says that it has compacted everything up to {page.compacted}, but"
-                f" it has done so up to {state.compacted}"
-            )
-            return Violation(TRUE_REPORT, (entry.seq,), text)
+            fields = {"claimed": page.compacted, "up_to": state.compacted}
+            return violated(entry, TRUE_REPORT, "compaction invented", **fields)
         reports = {report.instance: report for report in page.reported}
         for report in reports.values():
-            invented = _check_not_invented(entry, state, report)
-            if invented is not None:
+            if invented := _check_not_invented(entry, state, report):
                 return invented
         for instance, _ in state.latest_votes(page.first, page.last):
-            hidden = _check_not_hidden(entry, state, page, instance, reports.get(instance))
-            if hidden is not None:
+            if hidden := _check_not_hidden(entry, state, page, instance, reports.get(instance)):
                 return hidden
         return None
 
@@ -108,13 +101,12 @@ def _check_not_invented(
     vote = state.vote(report.instance, report.number)
     if vote is not None and vote.digest == digest(report.value):
         return None
-    claim = f"{entry.node} reports {report.number} {brief(report.value)} for #{report.instance}"
+    fields = {"instance": report.instance, "number": report.number, "value": report.value}
     if vote is not None:
-        text = f"{claim}, but under that number it accepted another value"
-        return Violation(TRUE_REPORT, (vote.seq, entry.seq), text)
+        return violated(entry, TRUE_REPORT, "vote altered", vote.seq, **fields)
     if state.may_have_voted(report.instance):
         return None
-    return Violation(TRUE_REPORT, (entry.seq,), f"{claim}, which it never accepted")
+    return violated(entry, TRUE_REPORT, "vote invented", **fields)
 
 
 def _check_not_hidden(
@@ -129,9 +121,8 @@ def _check_not_hidden(
     highest = state.highest_below(instance, page.number)
     if highest is None or (report is not None and report.number >= highest.number):
         return None
-    claim = f"{report.number} {brief(report.value)}" if report else "nothing"
-    text = (
-        f"{entry.node} reports {claim} for #{instance} in its promise of {page.number}, although it"
-        f" had accepted a proposal numbered {highest.number}"
-    )
-    return Violation(TRUE_REPORT, (highest.seq, entry.seq), text)
+    fields = {"instance": instance, "number": page.number, "highest": highest.number}
+    if report is None:
+        return violated(entry, TRUE_REPORT, "vote hidden", highest.seq, **fields)
+    older = {"other_number": report.number, "other": report.value}
+    return violated(entry, TRUE_REPORT, "older vote reported", highest.seq, **fields, **older)

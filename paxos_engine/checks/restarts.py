@@ -6,11 +6,12 @@ that the acceptor must remember.)
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass
-from typing import ClassVar, Final
+from typing import Final
 
 from paxos_engine.checks.acceptor_state import WIPE, AcceptorTracker, TrackedAcceptor
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import (
     Applied,
     Crashed,
@@ -21,7 +22,6 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.values import ZERO
-from paxos_engine.trace.wording import counted
 
 SURVIVES: Final = "what is durable survives a restart"
 NOT_INVENTED: Final = "a restart invents nothing"
@@ -47,8 +47,8 @@ class RestartCheck(InvariantCheck):
         acceptors: the acceptors' state, which must observe each entry after this check.
     """
 
-    watches: ClassVar[WatchedTypes] = (Synced, Applied, SnapshotMade, Crashed, Restarted)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Synced, Applied, SnapshotMade, Crashed, Restarted)
+    rules = (
         Invariant(
             SURVIVES,
             '"Paxos Made Simple", 2.5',
@@ -64,33 +64,27 @@ class RestartCheck(InvariantCheck):
 
     def __init__(self, acceptors: AcceptorTracker) -> None:
         self._acceptors = acceptors
-        self._disks: dict[str, _Disk] = {}
+        self._disks: dict[str, _Disk] = defaultdict(_Disk)
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
         if type(event) is Applied:
             if not event.more:
-                self._disk(entry.node).applied = event.instance
+                self._disks[entry.node].applied = event.instance
         elif type(event) is Synced:
-            disk = self._disk(entry.node)
+            disk = self._disks[entry.node]
             disk.mark, disk.mark_seq = event.mark, entry.seq
             if disk.applied != disk.applied_durably:
                 disk.applied_durably, disk.applied_seq = disk.applied, entry.seq
         elif type(event) is SnapshotMade:
-            disk = self._disk(entry.node)
+            disk = self._disks[entry.node]
             disk.applied = max(disk.applied, event.applied)
         elif type(event) is Crashed and event.kind == WIPE:
             self._disks[entry.node] = _Disk()
         elif type(event) is Restarted:
             return self._check_restart(entry, event)
         return None
-
-    def _disk(self, node: str) -> _Disk:
-        found = self._disks.get(node)
-        if found is None:
-            found = self._disks[node] = _Disk()
-        return found
 
     def _check_restart(self, entry: Entry, event: Restarted) -> Violation | None:
         node, known = entry.node, self._disks.get(entry.node)
@@ -100,18 +94,19 @@ class RestartCheck(InvariantCheck):
             return None  # the node's state predates this trace
         disk, expected = known or _Disk(), state or TrackedAcceptor()
         return (
-            _check_mark(entry, event, disk)
-            or _check_applied(entry, event, disk)
+            _check_disk(entry, event, disk)
             or _check_votes(entry, event, expected)
             or _check_promises(entry, event, expected)
         )
 
 
-def _check_mark(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
-    if event.mark < disk.mark:
-        records = counted(event.mark, "record")
-        text = f"{entry.node} restarts with {records}, but had synced {disk.mark}"
-        return Violation(SURVIVES, (disk.mark_seq, entry.seq), text)
+def _check_disk(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
+    if (found := event.mark) < disk.mark:
+        return violated(entry, SURVIVES, "records lost", disk.mark_seq, found=found, had=disk.mark)
+    if (found := event.applied) < (had := disk.applied_durably):
+        return violated(entry, SURVIVES, "history lost", disk.applied_seq, found=found, had=had)
+    if found > disk.applied:
+        return violated(entry, NOT_INVENTED, "history gained", found=found, had=disk.applied)
     return None
 
 
@@ -119,16 +114,12 @@ def _check_votes(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Viol
     is_acceptor = event.promised is not None
     mark_unknown = state.compaction_in_doubt or state.wiped
     if is_acceptor and event.mark > state.written and not mark_unknown:
-        records = counted(event.mark, "record")
-        text = f"{entry.node} restarts with {records}, but had written {state.written}"
-        return Violation(NOT_INVENTED, (entry.seq,), text)
-    votes, instances = state.votes_up_to(event.mark), counted(event.accepted, "instance")
+        return violated(entry, NOT_INVENTED, "records gained", found=event.mark, had=state.written)
+    votes = state.votes_up_to(event.mark)
     if event.accepted < votes:
-        text = f"{entry.node} restarts with votes in {instances}, but had {votes}"
-        return Violation(SURVIVES, (entry.seq,), text)
+        return violated(entry, SURVIVES, "votes lost", found=event.accepted, had=votes)
     if event.accepted > votes and not (state.inherited or state.compaction_in_doubt):
-        text = f"{entry.node} restarts with votes in {instances}, but had voted in {votes} only"
-        return Violation(NOT_INVENTED, (entry.seq,), text)
+        return violated(entry, NOT_INVENTED, "votes gained", found=event.accepted, had=votes)
     return None
 
 
@@ -138,26 +129,8 @@ def _check_promises(entry: Entry, event: Restarted, state: TrackedAcceptor) -> V
         return None
     binding = state.binding_up_to(event.mark)
     if promised < binding:
-        kept = "no promise" if promised == ZERO else f"promise {promised}"
-        text = f"{entry.node} restarts with {kept}, but had promised {binding}"
-        return Violation(SURVIVES, (entry.seq,), text)
+        kind = "promise lost" if promised == ZERO else "promise lowered"
+        return violated(entry, SURVIVES, kind, found=promised, had=binding)
     if promised > state.highest_up_to(event.mark):
-        text = f"{entry.node} restarts with the promise of {promised}, which it never gave"
-        return Violation(NOT_INVENTED, (entry.seq,), text)
-    return None
-
-
-def _check_applied(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
-    if event.applied < disk.applied_durably:
-        text = (
-            f"{entry.node} restarts with the history applied up to {event.applied}, but"
-            f" {disk.applied_durably} was durable"
-        )
-        return Violation(SURVIVES, (disk.applied_seq, entry.seq), text)
-    if event.applied > disk.applied:
-        text = (
-            f"{entry.node} restarts with the history applied up to {event.applied}, but had"
-            f" applied {disk.applied}"
-        )
-        return Violation(NOT_INVENTED, (entry.seq,), text)
+        return violated(entry, NOT_INVENTED, "promise gained", found=promised)
     return None

@@ -10,11 +10,11 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Iterable
-from typing import ClassVar, Final
+from typing import Final
 
 from msgspec import Struct
 
-from paxos_engine.checks.base import Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import Invariant, InvariantCheck, violated
 from paxos_engine.checks.batches import AppliedRow, BatchAssembler
 from paxos_engine.roles.events import Answered, Applied, Entry, Restarted, Violation
 
@@ -43,8 +43,8 @@ class _Result(Struct, frozen=True, gc=False):
 class ReplyResultCheck(InvariantCheck):
     """Checks each reply against the result of applying its command."""
 
-    watches: ClassVar[WatchedTypes] = (Applied, Answered, Restarted)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Applied, Answered, Restarted)
+    rules = (
         Invariant(
             RIGHT_RESULT,
             '"Paxos Made Simple", 3',
@@ -85,27 +85,22 @@ class ReplyResultCheck(InvariantCheck):
     def _check_reply(self, entry: Entry, event: Answered) -> Violation | None:
         if event.outcome != "chosen":
             return None
-        label = f"{event.client}#{event.sequence}"
         results = self._results.get(event.instance)
         if results is None:
             if event.instance <= self._highest:
                 return None
-            text = f"{label} was answered with instance {event.instance}, which nobody has applied"
-            return Violation(RIGHT_RESULT, (entry.seq,), text)
+            return violated(entry, RIGHT_RESULT, "answer unapplied")
         for index, found in enumerate(results):
             if found.matches(event):
                 del results[index]
                 break
         else:
-            contents = " and ".join(map(str, results)) or "the no-op"
-            text = f"{label} was answered with instance {event.instance}, which holds {contents}"
-            return Violation(RIGHT_RESULT, (*(r.seq for r in results), entry.seq), text)
+            other, evidence = " and ".join(map(str, results)), (each.seq for each in results)
+            kind = "answer of another" if other else "answer of the no-op"
+            return violated(entry, RIGHT_RESULT, kind, *evidence, other=other)
         if not results:
             del self._results[event.instance]
         if found.result == event.result:
             return None
-        text = (
-            f"{label} was answered {event.result!r}, but applying it in #{event.instance} returned"
-            f" {found.result!r}"
-        )
-        return Violation(RIGHT_RESULT, (found.seq, entry.seq), text)
+        fields = {"answer": repr(event.result), "value": repr(found.result)}
+        return violated(entry, RIGHT_RESULT, "wrong result", found.seq, **fields)

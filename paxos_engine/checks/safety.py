@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any, ClassVar, Final, TypeAlias
 
 from paxos_engine.checks.agreement import AgreementChecker
-from paxos_engine.checks.base import Invariant
+from paxos_engine.checks.base import Invariant, InvariantCheck
 from paxos_engine.checks.explain import explain
 from paxos_engine.checks.invariants import INVARIANTS, all_checks, checks_at
 from paxos_engine.checks.outcomes import OutcomeCheck
@@ -100,7 +100,7 @@ class SafetyChecker:
                 recorded = self._record(violation, entry)
                 first = first or recorded
         if type(event) is Skipped:
-            self._check_agreement_only()
+            self._check_only(self.agreement)
         return first
 
     def miss(self, hole: str) -> None:
@@ -110,14 +110,12 @@ class SafetyChecker:
             hole: a description of the missing entries.
         """
         self.agreement.miss(hole)
-        self._check_agreement_only()
+        self._check_only(self.agreement)
 
     def check_outcomes_only(self, quorum: int) -> None:
         """From now on, check only what is chosen and learned. No acceptor may have voted yet."""
-        self.agreement.on_decided = lambda decided: None
-        self.checks = self._active = (OutcomeCheck(self.agreement, quorum),)
-        self.rules = OutcomeCheck.rules
-        self._observers = self._dispatch_table()
+        self._check_only(OutcomeCheck(self.agreement, quorum))
+        self.checks, self.rules = self._active, OutcomeCheck.rules
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
         """Store a violation, and build the explanation if it is the first."""
@@ -132,9 +130,9 @@ class SafetyChecker:
         self.found_at.append(entry.seq)
         return violation
 
-    def _check_agreement_only(self) -> None:
+    def _check_only(self, check: InvariantCheck) -> None:
         self.agreement.on_decided = lambda decided: None
-        self._active = (self.agreement,)
+        self._active = (check,)
         self._observers = self._dispatch_table()
 
     def _dispatch_table(self) -> dict[type[Any], list[_Observe]]:

@@ -10,14 +10,13 @@ unanswered commands.
 from __future__ import annotations
 
 from collections import OrderedDict, defaultdict
-from typing import ClassVar, Final
+from typing import Final
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker, command_digest
 from paxos_engine.checks.agreement import AgreementChecker, Decided
-from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, WatchedTypes
+from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, new_violation
 from paxos_engine.roles.events import Answered, Entry, Submitted, Violation
 from paxos_engine.roles.values import Command, commands_of
-from paxos_engine.trace.value_text import brief
 
 SUBMITTED_FIRST: Final = "what is chosen was submitted"
 
@@ -34,8 +33,8 @@ class ValidityCheck(InvariantCheck):
             Commands accepted before the trace began count as submitted.
     """
 
-    watches: ClassVar[WatchedTypes] = (Submitted, Answered)
-    rules: ClassVar[tuple[Invariant, ...]] = (
+    watches = (Submitted, Answered)
+    rules = (
         Invariant(
             SUBMITTED_FIRST,
             '"Paxos Made Simple", 2.1',
@@ -62,11 +61,8 @@ class ValidityCheck(InvariantCheck):
         """Return a violation if a newly chosen value has a command that was not submitted."""
         for command in commands_of(decided.value):
             if not self._was_submitted(command):
-                text = (
-                    f"{brief(command)} is chosen for instance {decided.instance}, and no client has"
-                    " submitted it"
-                )
-                return Violation(SUBMITTED_FIRST, decided.evidence, text)
+                fields = {"value": command, "instance": decided.instance}
+                return new_violation(SUBMITTED_FIRST, "not submitted", decided.evidence, **fields)
         return None
 
     def _submit(self, event: Submitted) -> None:

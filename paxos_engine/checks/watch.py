@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Protocol
 
+from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.roles.machine import error_text
 from paxos_engine.runner import THREADS, Runner
@@ -20,33 +20,6 @@ YIELD_EVERY = 100
 """Entries checked between calls of `yield_cpu`."""
 
 
-class Checker(Protocol):
-    """The checker interface that `SafetyWatch` uses; `SafetyChecker` implements it."""
-
-    @property
-    def agreed(self) -> int:
-        """How many instances have been seen chosen, each with one value."""
-
-    @property
-    def unchecked(self) -> str:
-        """Why the run cannot be declared safe; empty if every entry was checked."""
-
-    @property
-    def events(self) -> int:
-        """The number of entries checked."""
-
-    @property
-    def explanation(self) -> list[str]:
-        """The first violation in plain words, line by line."""
-
-    @property
-    def violation(self) -> Violation | None:
-        """The first violation."""
-
-    def observe(self, entry: Entry) -> Violation | None:
-        """Check one trace entry, and return the violation that it reveals, if any."""
-
-
 class SafetyWatch:
     """A thread that feeds every trace entry to a checker.
 
@@ -59,7 +32,7 @@ class SafetyWatch:
     def __init__(
         self,
         reader: TraceReader,
-        checker: Checker,
+        checker: SafetyChecker,
         on_violation: Callable[[Violation], None],
     ) -> None:
         self._reader = reader

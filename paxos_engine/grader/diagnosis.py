@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from paxos_engine.checks.history import VOTERS_ARE_QUORUM
+from msgspec.structs import replace
+
+from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.grader.lab import BrokenRule
 from paxos_engine.grader.steps import TIMEOUT, Message
 from paxos_engine.grader.story import MAX_DELIVERIES, Played, Story
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.violation_text import textbook_text
 from paxos_engine.trace.wording import listed
 
 
@@ -73,19 +75,20 @@ def _stall(attempt: Sequence[Played], first: int) -> Stall:
 def rule_detail(story: Story, played: Sequence[Played], broken: BrokenRule) -> str:
     """Return how a rule is broken, in terms of the messages that the story shows."""
     played = played[: broken.step]
-    node = played[-1].move.node
-    if broken.rule == VOTERS_ARE_QUORUM:
-        return _missing_votes(played, story.acceptors // 2 + 1) or broken.text
-    if found := re.fullmatch(r"(.*, although it had) promised (\S+)", broken.text):
-        promised = {_number(message) for message in _sent(played, node, "promise")}
-        if found[2] not in promised:
-            return f"{found[1]} accepted {found[2]}. Accepting a number also promises it"
-    return broken.text
+    found, node = broken.violation, played[-1].move.node
+    if found.kind == "too few voters" and (text := _missing_votes(played, story.acceptors)):
+        return text
+    promised = {_number(message) for message in _sent(played, node, "promise")}
+    is_lower = found.kind in ("promised lower", "accepted lower")
+    if is_lower and dict(found.fields)["highest"] not in promised:
+        text = textbook_text(replace(found, kind=f"{found.kind} than a vote"))
+        return f"{text}. Accepting a number also promises it"
+    return textbook_text(found, lambda value: without_clients(value).replace("no-op", "None"))
 
 
-def _missing_votes(played: Sequence[Played], majority: int) -> str:
+def _missing_votes(played: Sequence[Played], acceptors: int) -> str:
     """Sort a learner's answers into those for its latest number and the others."""
-    node = played[-1].move.node
+    node, majority = played[-1].move.node, acceptors // 2 + 1
     requests = _sent(played, node, "prepare", "accept")
     if not requests:
         return ""

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
-from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.roles import UserAcceptor, UserProposer, user_message
@@ -17,7 +16,6 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.config import Rules
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.rule_set import USER_CODE, RuleSet
-from paxos_engine.why.sentences.textbook import without_log
 
 _MESSAGE_KINDS: Final = {
     ev.Prepared: "prepare",
@@ -33,14 +31,12 @@ class BrokenRule(NamedTuple):
 
     Args:
         step: its number, from 1.
-        rule: the name of the invariant.
-        text: how it was broken.
+        violation: the invariant, and how it was broken.
         kind: the kind of message that broke it, or empty.
     """
 
     step: int
-    rule: str
-    text: str
+    violation: ev.Violation
     kind: str
 
 
@@ -84,7 +80,6 @@ def first_broken_rule(lab: Lab) -> BrokenRule | None:
     checker = SafetyChecker.of(header)
     for entry in (*lab.history(), *lab.entries):
         if violation := checker.observe(entry):
-            text = without_log(without_clients(violation.text)).replace("no-op", "None")
             kind = _MESSAGE_KINDS.get(type(entry.event), "")
-            return BrokenRule(lab.moves_before(entry.seq), violation.rule, text, kind)
+            return BrokenRule(lab.moves_before(entry.seq), violation, kind)
     return None

@@ -132,7 +132,7 @@ def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:
     elif story.fault is not Fault.ERROR and (
         broken := first_broken_rule(play_story(program, story, story.moves))
     ):
-        number, rule, _, kind = broken
+        number, rule, kind = broken.step, broken.violation.rule, broken.kind
         detail = rule_detail(story, played, broken)
     move, before, step, _ = played[number - 1]
     blamed = [line for message, line in step.sent if message[0] == kind]

@@ -3,42 +3,25 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from typing import Final
 
 from paxos_engine.ladder.label_parts import Brevity, LabelPart, text_of
 from paxos_engine.ladder.rows import Row
-
-_ABBREVIATIONS: Final = (
-    (r" in its promise of \d+\.L\d+| under \d+\.L\d+(?!:)| a proposal numbered| \(message .*", ""),
-    (r"(?:complete|distinct) (?=promise|acceptor)", ""),
-    (r"instance (?=\d)", "#"),
-    (r", although(?: it\b)?", " but"),
-    (r"another value (?=was|is)", "another "),
-)
-"""The details of a violation that a narrow row omits, so that the contradiction still fits."""
-
-_QUOTED: Final = re.compile(r"""(?<= )('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
+from paxos_engine.trace.value_text import QUOTED_VALUE
+from paxos_engine.trace.violation_text import sentence_parts
 
 
-def violation_label(row: Row, brevity: Brevity) -> Iterator[LabelPart]:
+def violation_label(row: Row, brevity: Brevity) -> list[LabelPart]:
     """Label a violation: in full, then without details, and at last by the name of its rule."""
-    text = text_of(row.subject)
-    if brevity is Brevity.FULL:
-        yield LabelPart(f"RULE BROKEN: {text}", "wrong")
-        return
-    yield LabelPart("RULE BROKEN:", "wrong")
-    if brevity >= Brevity.TERSE and row.violation is not None:
-        yield LabelPart(row.violation.rule, "what")
-        return
-    pieces = _QUOTED.split(text)
+    if brevity is Brevity.FULL or row.violation is None:
+        return [LabelPart(f"RULE BROKEN: {text_of(row.subject)}", "wrong")]
+    pieces = [""]  # words and quoted values, by turns
+    for text, is_value in sentence_parts(row.violation, narrow=True):
+        words, *rest = QUOTED_VALUE.split(text) if is_value else [text]
+        pieces[-1:] = [pieces[-1] + words, *rest]
+    if brevity >= Brevity.TERSE or not row.violation.text:
+        pieces = [row.violation.rule]
     values = pieces[1::2]
-    for position, piece in enumerate(pieces):
-        if position % 2:
-            yield LabelPart(piece, "value")
-            continue
-        # Equal values differ only in the ids of their commands.
-        short = re.sub(r"C\d+#\d+ $", "", piece) if len({*values}) == len(values) else piece
-        for pattern, replacement in _ABBREVIATIONS:
-            short = re.sub(pattern, replacement, short)
-        yield LabelPart(short.strip(), "what")
+    if len({*values}) == len(values):  # equal values differ only in the ids of their commands
+        pieces[:-1:2] = [re.sub(r"C\d+#\d+ $", "", words) for words in pieces[:-1:2]]
+    parts = (LabelPart(it.strip(), "value" if at % 2 else "what") for at, it in enumerate(pieces))
+    return [LabelPart("RULE BROKEN:", "wrong"), *parts]

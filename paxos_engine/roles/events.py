@@ -566,12 +566,17 @@ class TurnsTaken(Event, frozen=True):
 
 
 class Violation(Event, frozen=True):
-    """A safety rule was broken; `evidence` lists the `seq` of the entries that show it."""
+    """A safety rule was broken; `evidence` lists the `seq` of the entries that show it.
+
+    `text` is for people. Programs read `kind`, and `fields`: pairs of a name and a text.
+    """
 
     name: ClassVar[str] = "violation"
     rule: str
     evidence: tuple[int, ...]
     text: str = ""
+    kind: str = ""
+    fields: tuple[tuple[str, str], ...] = ()
 
 
 class Entry(Struct, frozen=True, gc=False):

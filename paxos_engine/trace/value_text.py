@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from typing import Final
 
 from paxos_engine.roles.values import NOOP, Command, Value, commands_of
+
+QUOTED_VALUE: Final = re.compile(r"""(?<![^ ])('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
+"""Matches the content of a command, as `brief` quotes it."""
 
 
 def words(value: Value) -> str | bytes:

@@ -10,6 +10,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import instance_of
+from paxos_engine.trace.violation_text import textbook_text
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.admission import explain_step
 from paxos_engine.why.command import explain_command
@@ -73,9 +74,9 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
         case ev.FaultsChanged(plan, reason):
             title = because("network", [entry], reason=reason)
             return Explanation(title, (*_partition_quorums(evidence, plan),))
-        case ev.Violation(rule, shown, text):
+        case ev.Violation(rule, shown, text) as violation:
             if evidence.wording.is_textbook:
-                rule, text = textbook.without_log(rule), textbook.without_log(text)
+                rule, text = textbook.RULES.get(rule, rule), textbook_text(violation)
             lines = because("what broke", text=text or rule)._replace(events=shown)
             return Explanation(because("rule broken", [entry], rule=rule), (lines,))
     about = instance_of(entry)

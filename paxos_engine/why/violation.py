@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from paxos_engine.checks.explain import explain_violation, last_instance
+from paxos_engine.checks.explain import explain, last_instance
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.broken_rules import broken_rules
@@ -27,4 +27,4 @@ def find_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
 
 def explain_with_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
     """Describe a violation and the wrong steps before it. This needs the whole run so far."""
-    return explain_violation(violation, run, causes=find_causes(violation, run))
+    return explain(violation, run, causes=find_causes(violation, run))

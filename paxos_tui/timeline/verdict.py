@@ -48,7 +48,6 @@ class SafetyVerdict:
 
 def describe_violation(violation: Violation) -> str:
     """Describe the failure itself; an invariant's name would state the opposite."""
-    where, _, _ = violation.text.partition(":")
-    if violation.rule == ONE_VALUE and where.startswith("instance "):
-        return f"#{where.removeprefix('instance ')} has two chosen values"
+    if violation.rule == ONE_VALUE and (instance := dict(violation.fields).get("instance")):
+        return f"#{instance} has two chosen values"
     return violation.text or violation.rule

@@ -11,6 +11,7 @@ from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import TIMEOUT
 from paxos_engine.grader.story import Fault, Move, Run, Story
+from paxos_engine.trace.violation_text import SENTENCES
 from tests.grader.files import loaded
 
 
@@ -43,6 +44,15 @@ def test_a_vote_is_not_called_a_promise(tmp_path: Path) -> None:
     assert _focus(tmp_path, edits, f"{script}, accept L1 A2").detail == (
         "A2 accepted 1.L1, although it had promised 1.L2"
     )
+
+
+def test_the_diagnosis_does_not_depend_on_the_checkers_words(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setitem(SENTENCES, "accepted lower", "reworded")
+    monkeypatch.setitem(SENTENCES, "accepted lower than a vote", "below the vote {highest}")
+    script = f"{_phase_one('L1', 'A1', 'A2')}, {_phase_one('L2', 'A2', 'A3')}"
+    edits = RARE_BUGS["a vote does not raise the promise"]
+    focus = _focus(tmp_path, edits, f"{script}, accept L2 A1, accept L1 A1")
+    assert focus.detail.startswith("below the vote 1.L2. ")
 
 
 def test_a_learner_is_told_which_answer_was_for_another_number(tmp_path: Path) -> None:

@@ -110,20 +110,11 @@ GLOSSARY: Final = {
 
 ABSENT: Final = re.compile("|".join(term for term, meaning in GLOSSARY.items() if not meaning))
 
-_CHECKER_WORDS: Final = (
-    (r"^instance 1: |C1#\d+ | and instance$", ""),
-    (r" (?:for|in) (?:#|instance )1(?: and later)?\b| there\b", ""),
-    (r"learned instance 1", "learned a value"),
-    (r"leaders apply the same history", "leaders learn the same value"),
-    (r"has another state after #1 than", "learned another value than"),
-    (r"\bapplied\b", "learned"),
-    (r"with votes in 0 instances, but had 1", "without its vote"),
-)
-"""Patterns in the checker's texts that speak of a log, and their replacements."""
-
-
-def without_log(text: str) -> str:
-    """Reword the name of an invariant, or the text of its violation, for a single value."""
-    for pattern, replacement in _CHECKER_WORDS:
-        text = re.sub(pattern, replacement, text)
-    return text
+RULES: Final = {
+    "one value per number and instance": "one value per number",
+    "one proposal per number and instance": "one proposal per number",
+    "applied in order, without holes": "learned in order, without holes",
+    "leaders apply the same history": "leaders learn the same value",
+    "a command is applied once": "a command is learned once",
+}
+"""The invariants whose names speak of a log, and their names for a single value."""

@@ -10,8 +10,11 @@ from collections.abc import Callable
 from typing import Any, Final
 
 from paxos_engine.roles import events as ev
+from paxos_engine.trace.recording.released_text import violations
 
-_TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {}
+_TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {
+    ev.Violation: violations.translate,
+}
 """Each returns its event unchanged if it has the fields already, or if the text is unknown."""
 
 
