@@ -46,6 +46,7 @@ class NodeStatus(Struct, frozen=True):
         fetching: the progress of the snapshot that a leader is fetching.
         extent: how much of the history its disk holds, if that is known.
         promises_needed: how many promises a leader needs before it can propose; 0 for none.
+        awaits_disk: whether it is broken only because its files are missing.
     """
 
     name: str
@@ -71,6 +72,7 @@ class NodeStatus(Struct, frozen=True):
     fetching: TransferProgress | None = None
     extent: Extent | None = None
     promises_needed: int = 0
+    awaits_disk: bool = False
 
     @property
     def takes_part(self) -> bool:

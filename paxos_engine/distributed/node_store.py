@@ -42,9 +42,6 @@ INCARNATION_STRIDE: Final = 1_000_001
 It is odd, so that the low bits, from which message ids are made, differ too.
 """
 
-MISSING_DISK: Final = "the disk of {} is missing"
-"""Begins the error, by which a supervisor knows that the node waits for its disk."""
-
 _READ_ATTEMPTS: Final = 5
 """How often `inspect_running` reads the files, if they change meanwhile."""
 
@@ -107,6 +104,10 @@ class LostDisk(DamagedLog):
     def __init__(self, message: str, *names: str) -> None:
         super().__init__(message)
         self.names = names
+
+
+class MissingDisk(LostDisk):
+    """A node's files are gone. It can start as soon as they are back."""
 
 
 @contextlib.contextmanager
@@ -381,7 +382,7 @@ class NodeStore:
     def missing_disk(self) -> LostDisk:
         """Return the error for a node that once had a disk and has none now."""
         missing = self._state_file if self.has_wal else self._data_dir
-        return LostDisk(f"{MISSING_DISK.format(self.name)} ({missing})", self.name)
+        return MissingDisk(f"the disk of {self.name} is missing ({missing})", self.name)
 
     def superseded_disk(self, witness: str, number: int) -> LostDisk:
         """Return the error that `witness` knows the node with another disk, of this `number`."""

@@ -15,6 +15,7 @@ from typing import Final
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paxos_engine.journal.codec import (
     JournalError,
@@ -24,19 +25,9 @@ from paxos_engine.journal.codec import (
     decompress_block,
     encode,
 )
-from paxos_engine.roles.events import (
-    ALL_EVENTS,
-    Delayed,
-    Duplicated,
-    Entry,
-    Event,
-    Lost,
-    Overflowed,
-    Refused,
-    TurnsTaken,
-    ValueChosen,
-    Waiting,
-)
+from paxos_engine.node.node import CRASHES
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.events import Entry, Event
 from paxos_engine.trace.recording.json_codec import from_line, to_line
 
 VERBATIM: Final = 255
@@ -124,9 +115,26 @@ def _stamps_of(entries: Sequence[Entry], node_index: dict[str, int], verify: boo
     if verify:
         rows = zip(entries, nodes, strict=True)
         event_hashes = array(
-            "q", [0 if at == VERBATIM else hash(e.event) for e, at in rows]
+            "q", [0 if at == VERBATIM else event_hash(e.event) for e, at in rows]
         ).tobytes()
     return Stamps(entries[0].seq, bytes(nodes), times, verbatim, event_hashes)
+
+
+def event_hash(event: Event) -> int:
+    """Hash an event without its sentences, which another version may word differently."""
+    if field := _SENTENCES.get(type(event)):
+        event = replace(event, **{field: ""})
+        if isinstance(event, ev.Crashed) and event.kind not in CRASHES:
+            event = replace(event, kind="")  # the text of an error
+    return hash(event)
+
+
+_SENTENCES: Final[dict[type[Event], str]] = {
+    **dict.fromkeys((ev.Refused, ev.Retried, ev.Suspected, ev.Yielded), "reason"),
+    **dict.fromkeys((ev.Failed, ev.Recovered, ev.Paused, ev.Resumed, ev.Crashed), "forgotten"),
+    ev.Restarted: "note",
+}
+"""The field that holds a sentence, for the events that a replay produces."""
 
 
 def _positions_of(value: int, nodes: bytearray) -> Iterator[int]:
@@ -139,8 +147,8 @@ def _positions_of(value: int, nodes: bytearray) -> Iterator[int]:
 def _encode_verbatim(entry: Entry) -> bytes:
     """Encode an entry in full: as msgpack, or as slower JSON if it has lone surrogates."""
     event = entry.event
-    if type(event) is TurnsTaken:  # the journal already has these inputs
-        event = TurnsTaken(b"")
+    if type(event) is ev.TurnsTaken:  # the journal already has these inputs
+        event = ev.TurnsTaken(b"")
     try:
         return _ENCODER.encode((entry.node, event.name, event))
     except UnicodeEncodeError:
@@ -149,17 +157,17 @@ def _encode_verbatim(entry: Entry) -> bytes:
 
 def _is_replayable(event: Event) -> bool:
     """Return whether the node itself emitted this `Lost` or `Refused` event."""
-    if isinstance(event, Lost):
+    if isinstance(event, ev.Lost):
         return event.reason in DOWN_STATUSES
-    return isinstance(event, Refused) and bool(event.message)  # no id: refused by the pump
+    return isinstance(event, ev.Refused) and bool(event.message)  # no id: refused by the pump
 
 
 _EXTERNAL_EVENTS: Final = frozenset(
-    {Lost, Delayed, Duplicated, Refused, Overflowed, ValueChosen, Waiting}
+    {ev.Lost, ev.Delayed, ev.Duplicated, ev.Refused, ev.Overflowed, ev.ValueChosen, ev.Waiting}
 )
 """Event types that the network, vote counter or submission queue publishes for a node."""
 
-_AMBIGUOUS_EVENTS: Final = frozenset({Lost, Refused})
+_AMBIGUOUS_EVENTS: Final = frozenset({ev.Lost, ev.Refused})
 """The external event types that a node can also emit itself."""
 
 
@@ -199,4 +207,4 @@ def decode_verbatim(data: bytes) -> tuple[str, Event]:
 
 
 _VERBATIM_DECODER: Final = msgspec.msgpack.Decoder(tuple[str, str, msgspec.Raw])
-_BY_NAME: Final[dict[str, type[Event]]] = {event.name: event for event in ALL_EVENTS}
+_BY_NAME: Final[dict[str, type[Event]]] = {event.name: event for event in ev.ALL_EVENTS}

@@ -19,6 +19,7 @@ from paxos_engine.roles.effects import Record, Role
 from paxos_engine.roles.events import Event
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk, DiskFailure, StorageError
+from paxos_engine.trace.recording.released_text.reasons import disk_failure_in
 from paxos_engine.wire.codec import decode_payload
 
 
@@ -271,7 +272,8 @@ class ReplayNode:
             case "new disk":
                 node.new_disk(order.mark)
             case "break down":
-                node.break_down(order.text)
+                failure = order.failure or disk_failure_in(order.text)
+                node.break_down(failure or order.text, by_disk=bool(failure))
             case kind if kind in CRASHES:
                 self._driver.written_off = tuple(order.written_off)
                 node.crash(kind, even_if_broken=True)  # it is recorded only if it happened

@@ -135,8 +135,8 @@ class LaterActions:
             case ev.FaultsChanged(plan):
                 yield from _fault_actions(self._faults, plan)
                 self._faults = plan
-            case ev.WrittenOff(leaders, reason):
-                if not reason.endswith("wiped"):  # the wipe itself writes the leader off
+            case ev.WrittenOff(leaders):
+                if not event.by_wipe:  # the wipe itself writes the leader off
                     yield from (f"write-off {n}" for n in leaders if n not in self._written_off)
                 self._written_off = set(leaders)
             case ev.Answered(result="given up", outcome="unknown"):

@@ -48,7 +48,7 @@ class LeaderRows:
 
     def on_yielded(self, entry: ev.Entry, event: ev.Yielded) -> None:
         """Add a row for a leader that gives way."""
-        why = event.reason.replace("a heartbeat of a higher", "it heard a higher")
+        why = "it heard a higher number" if event.heard_higher else event.reason
         self._table.add_event_row(entry, "gives way", number=event.number, why=why)
 
     def on_fell_silent(self, entry: ev.Entry, event: ev.FellSilent) -> None:

@@ -13,9 +13,6 @@ from paxos_engine.roles import events as ev
 MAX_ROWS: Final = 4_000
 """The number of rows kept; older rows are rebuilt by seeking back."""
 
-SCRIPTED_COMMANDS: Final = ("paxos-tui play ", "paxos-tui lab")
-"""The prefix of the header's command line that identifies a scenario."""
-
 
 class RowTable:
     """The rows of one run, to which every part of the fold adds.
@@ -66,7 +63,7 @@ class RowTable:
         """Keep the header, and decide whether rows are merged."""
         self.header = event
         # Scenarios run on a fast virtual clock, but each of their messages must be visible.
-        self.merges_rows = not event.command.startswith(SCRIPTED_COMMANDS)
+        self.merges_rows = not event.is_scripted
 
     def add(self, row: Row) -> Row:
         """Append a row, evict the oldest if there are too many, and return the new one."""

@@ -101,6 +101,7 @@ class Node:
         self._in_turn = False
         self.status: Status = "up"
         self.defect = ""  # why it is broken
+        self.disk_failed = False  # whether `defect` is a failure of its disk
         self.error: BaseException | None = None  # the exception behind `defect`
         self.disk = disk
         self.incarnation = 1  # incremented by each crash
@@ -163,13 +164,13 @@ class Node:
             self._in_turn = False
             self._journal_turn(now, failure)
         if failure:
-            self._break(f"disk: {failure}")
+            self._break(failure, by_disk=True)
         return deadline
 
     @property
     def needs_disk(self) -> bool:
         """Whether only a new disk brings the node back: its own was wiped or has failed."""
-        return self.defect.startswith("disk: ") if self.status == "broken" else self.disk.wiped
+        return self.disk_failed if self.status == "broken" else self.disk.wiped
 
     def resume(self, other: Node) -> None:
         """Continue from the state of another node between two turns.
@@ -177,7 +178,7 @@ class Node:
         The role has to be a copy of that node's; what is on its disk is not copied.
         """
         self.status, self.defect, self.incarnation = other.status, other.defect, other.incarnation
-        self.disk_number = other.disk_number
+        self.disk_number, self.disk_failed = other.disk_number, other.disk_failed
         self._has_to_start = other._has_to_start
         self._cycle.resume(other._cycle)
 
@@ -234,18 +235,17 @@ class Node:
         if self.status == "broken" and not even_if_broken:
             return
         forgotten = "its failed disk" if self.status == "broken" else self.forgets(kind)
+        had_unsynced = kind == "power cut" and bool(self.disk.pending)
         self.status, self.defect, self.error = "crashed", "", None
         if kind == "wipe":
             try:
                 self.disk.wipe()
             except StorageError as error:
-                self._journal_order(Order(kind, failure=str(error)))
-                self.error = error
-                self._break(f"disk: {error}")
+                self._fail_order(Order(kind, failure=str(error)), error)
                 return
         elif kind == "power cut":
             self.disk.power_cut()
-        self._publish(self.name, Crashed(kind, forgotten))
+        self._publish(self.name, Crashed(kind, forgotten, had_unsynced=had_unsynced))
         # No volatile state may survive: neither the role, nor messages that were waiting for a
         # sync.
         self.incarnation += 1
@@ -268,9 +268,7 @@ class Node:
         try:
             disk.renew([first_record(self.name, number)])
         except StorageError as error:
-            self._journal_order(Order("new disk", mark=number, failure=str(error)))
-            self.error = error
-            self._break(f"disk: {error}")
+            self._fail_order(Order("new disk", mark=number, failure=str(error)), error)
             return
         self._journal_order(Order("new disk", mark=number))
         self._publish(self.name, NewDisk(number), Synced(disk.mark, 1, 0, disk.kind))
@@ -316,7 +314,7 @@ class Node:
             Order("restore", note, is_first, mark, records, (), disk_results, failure)
         )
         if failure:
-            self._break(f"disk: {failure}")
+            self._break(failure, by_disk=True)
             return
         if isinstance(role, PaxosAcceptor | PaxosLeader):
             self.disk_number = max(self.disk_number, disk_of(role.disks, self.name))
@@ -334,14 +332,20 @@ class Node:
         event = Restarted(promised, accepted, applied, disk.mark, note, state, reports, waiting)
         self._publish(self.name, event)
 
-    def break_down(self, reason: str) -> None:
+    def break_down(self, reason: str, *, by_disk: bool = False) -> None:
         """Stop permanently and report `reason`: a wrong answer would be worse than none."""
-        self._journal_order(Order("break down", reason))
-        self._break(reason)
+        self._journal_order(Order("break down", reason, failure=reason if by_disk else ""))
+        self._break(reason, by_disk=by_disk)
 
-    def _break(self, reason: str) -> None:
-        self.status, self.defect = "broken", reason
-        self._publish(self.name, Crashed(reason, "everything in memory"))
+    def _fail_order(self, order: Order, error: StorageError) -> None:
+        self._journal_order(order)
+        self.error = error
+        self._break(order.failure, by_disk=True)
+
+    def _break(self, reason: str, *, by_disk: bool) -> None:
+        self.status, self.disk_failed = "broken", by_disk
+        self.defect = f"disk: {reason}" if by_disk else reason
+        self._publish(self.name, Crashed(self.defect, "everything in memory", disk_failed=by_disk))
 
     def _renew(self) -> None:
         """Begin with an empty disk, if that is allowed; raises StorageError if it is not."""

@@ -198,7 +198,7 @@ class PaxosClient(Role):
         for pending in late:
             pending.timeouts += 1
             pending.redirects = 0
-            self._retransmit(pending, now, effects, "no answer")
+            self._retransmit(pending, now, effects, redirected=False)
             if (other := self._fallback_leader(pending.timeouts)) != self._primary:
                 effects.send(other, Request(pending.command))
         return effects
@@ -259,7 +259,7 @@ class PaxosClient(Role):
         if known and redirect.primary is not None and pending.redirects < len(self.leaders):
             pending.redirects += 1
             self._primary = redirect.primary
-            self._retransmit(pending, now, effects, f"redirected to {redirect.primary}")
+            self._retransmit(pending, now, effects, redirected=True)
         elif redirect.primary is None or known:
             # There is no primary, or the leaders redirect to each other. Retry after a delay, or
             # the request would loop at network speed.
@@ -300,8 +300,12 @@ class PaxosClient(Role):
             effects.emit(Submitted(self.client, 0, pending.command))
             self._send(pending, now, self.flow.timeout, effects)
 
-    def _retransmit(self, pending: _Outstanding, now: float, effects: Effects, reason: str) -> None:
-        effects.emit(Retried(self.client, pending.command.sequence, self._primary, reason))
+    def _retransmit(
+        self, pending: _Outstanding, now: float, effects: Effects, *, redirected: bool
+    ) -> None:
+        sequence, to = pending.command.sequence, self._primary
+        reason = f"redirected to {to}" if redirected else "no answer"
+        effects.emit(Retried(self.client, sequence, to, reason, redirected))
         self._send(pending, now, self.flow.timeout, effects)
 
     def _send(self, pending: _Outstanding, now: float, timeout: float, effects: Effects) -> None:

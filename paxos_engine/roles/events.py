@@ -2,12 +2,13 @@
 
 Roles, pumps, clients and drivers emit these events; the trace stamps each with `seq`, `t` and
 `node` (see `Entry`). Panes, recorder, checkers and replay are folds over them. A field whose name
-Python reserves has a trailing underscore here, but not in JSON.
+Python reserves has a trailing underscore here, but not in JSON. Sentences in events are only for
+people: what code needs to know has a field of its own.
 """
 
 from __future__ import annotations
 
-from typing import Any, ClassVar, Final, TypeAlias
+from typing import Any, ClassVar, Final
 
 from msgspec import Struct
 from msgspec.structs import asdict
@@ -29,7 +30,8 @@ class Header(Event, frozen=True):
     """The first entry of every trace: the configuration of the run.
 
     `ports` maps node names to UDP ports. `retain` is how many instances a leader keeps at the most
-    while snapshots are missing. `level` is how much is recorded, see `trace/level.py`.
+    while snapshots are missing. `level` is how much is recorded, see `trace/level.py`. The run
+    `is_scripted` if it is a scenario or a lab, and `has_wrong_rule` if a scenario is played so.
     """
 
     name: ClassVar[str] = "header"
@@ -45,6 +47,8 @@ class Header(Event, frozen=True):
     format: str = "paxos-tui-trace"
     version: int = 1
     level: str = "everything"
+    is_scripted: bool = False
+    has_wrong_rule: bool = False
 
 
 # --- messages: node is the receiver (for `sent` the sender), `message` the unique id ---------
@@ -338,6 +342,7 @@ class Retried(Event, frozen=True):
     sequence: int
     to: str
     reason: str
+    redirected: bool = False
 
 
 class Answered(Event, frozen=True):
@@ -377,6 +382,7 @@ class Yielded(Event, frozen=True):
     name: ClassVar[str] = "yielded"
     number: ProposalNumber
     reason: str
+    heard_higher: bool = False  # whether the cause is a heartbeat under a higher number
 
 
 class FellSilent(Event, frozen=True):
@@ -421,25 +427,21 @@ class Recovered(Event, frozen=True):
     forgotten: str = "nothing"
 
 
-_PROCESS_LOST: Final = "its memory and its unsynced records (its process ended: "
-
-
 class Crashed(Event, frozen=True):
     """A node stopped by a crash, power cut, wipe or error; `forgotten` describes the lost state."""
 
     name: ClassVar[str] = "crashed"
     kind: str
     forgotten: str
+    exit_reason: str = ""  # how its process ended, such as "killed by SIGKILL"
+    disk_failed: bool = False  # whether the error came from its disk
+    had_unsynced: bool = False  # whether a power cut is known to have taken records
 
     @classmethod
     def by_exit(cls, reason: str) -> Crashed:
         """Return the event for a process that ended; its unsynced records were only in memory."""
-        return cls("power cut", f"{_PROCESS_LOST}{reason})")
-
-    @property
-    def exit_reason(self) -> str:
-        """The `reason` given to `by_exit`, such as "killed by SIGKILL"; empty for other crashes."""
-        return self.forgotten.partition(_PROCESS_LOST)[2].removesuffix(")")
+        forgotten = f"its memory and its unsynced records (its process ended: {reason})"
+        return cls("power cut", forgotten, reason)
 
 
 class Restarted(Event, frozen=True):
@@ -496,6 +498,7 @@ class WrittenOff(Event, frozen=True):
     name: ClassVar[str] = "written_off"
     leaders: tuple[str, ...]
     reason: str
+    by_wipe: bool = False
 
 
 # --- new disks -------------------------------------------------------------------------------
@@ -539,11 +542,13 @@ class Skipped(Event, frozen=True):
     """`count` entries are missing here, because this reader was slower than the cluster.
 
     If there is a `reason`, such as an unreachable node, the number is unknown and `count` is 1.
+    `nodes` are the nodes that the reason names.
     """
 
     name: ClassVar[str] = "skipped"
     count: int
     reason: str = ""
+    nodes: tuple[str, ...] = ()
 
     @property
     def summary(self) -> str:
@@ -588,57 +593,7 @@ class Entry(Struct, frozen=True, gc=False):
     event: Event
 
 
-EVENT_TYPES: TypeAlias = tuple[type[Event], ...]
-
-ALL_EVENTS: EVENT_TYPES = (
-    Header,
-    Sent,
-    Delivered,
-    Lost,
-    Duplicated,
-    Delayed,
-    Refused,
-    Overflowed,
-    TimerRanOut,
-    Prepared,
-    Promised,
-    Proposed,
-    AcceptedValue,
-    ValueChosen,
-    Rejected,
-    Synced,
-    Learned,
-    Applied,
-    SnapshotMade,
-    Dropped,
-    GapFound,
-    GapFilled,
-    CatchUpAsked,
-    Submitted,
-    Waiting,
-    SessionOpened,
-    Retried,
-    Answered,
-    Suspected,
-    BecamePrimary,
-    Yielded,
-    FellSilent,
-    HeartbeatHeard,
-    Failed,
-    Recovered,
-    Crashed,
-    Restarted,
-    Paused,
-    Resumed,
-    FaultsChanged,
-    WrittenOff,
-    NewDisk,
-    Admitted,
-    PromiseDropped,
-    Skipped,
-    TurnsTaken,
-    Violation,
-)
+ALL_EVENTS: Final = tuple(Event.__subclasses__())
 """Every event type, in the order of this module."""
 
 

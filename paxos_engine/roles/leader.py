@@ -62,7 +62,7 @@ from paxos_engine.roles.requests import RequestHandler
 from paxos_engine.roles.retransmit import retransmit_timers
 from paxos_engine.roles.revision import CURRENT_REVISION, HISTORY_FIRST
 from paxos_engine.roles.validation import refusal_reason
-from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber
+from paxos_engine.roles.values import NOOP, ZERO, Command
 
 # Python 3.11 looks up a member of an enum as slowly as it calls a function.
 FOLLOWING: Final = LeaderState.FOLLOWING
@@ -543,8 +543,9 @@ class PaxosLeader(Role):
             unanswered = self._phase_one is not None and self._phase_one.is_unanswered
             if not (unanswered or self.election.yields_to(heartbeat.number, self.number)):
                 return
-            of = "higher number" if heartbeat.number > self.number else "leader that is heard"
-            self._step_down(heartbeat.number, f"a heartbeat of a {of}", now, effects)
+            is_higher = heartbeat.number > self.number
+            reason = f"a heartbeat of a {'higher number' if is_higher else 'leader that is heard'}"
+            self._step_down(Yielded(heartbeat.number, reason, is_higher), now, effects)
         if self.election.heeds(heartbeat.number):
             self.election.on_heartbeat(sender, heartbeat.number, now)
             self._request_handler.on_primary(sender, heartbeat.number, effects)
@@ -584,12 +585,12 @@ class PaxosLeader(Role):
         number, promised = answer.number, answer.promised
         current = number == self.number and self.state is not FOLLOWING
         if current and promised > number and promised.rank != self.election.rank:
-            self._step_down(promised, f"{acceptor} has promised {promised}", now, effects)
+            self._step_down(Yielded(promised, f"{acceptor} has promised {promised}"), now, effects)
         elif current and promised > number:
             # Our own number from before a restart or recovery: there is no rival to yield to.
             self._prepare("outbid by an own number", now, effects)
 
-    def _step_down(self, number: ProposalNumber, reason: str, now: float, effects: Effects) -> None:
+    def _step_down(self, event: Yielded, now: float, effects: Effects) -> None:
         """Become a follower; the next phase 1 finds any proposal that may still be chosen."""
         assert self.state is not FOLLOWING
         self.state = FOLLOWING
@@ -600,7 +601,7 @@ class PaxosLeader(Role):
         self._probe.clear()
         self._heartbeats.stop()
         self.election.back_off(now)
-        effects.emit(Yielded(number, reason))
+        effects.emit(event)
         self._request_handler.redirect_all(self.election.primary, effects)
 
     def _watch_for_gaps(self, now: float, effects: Effects) -> None:

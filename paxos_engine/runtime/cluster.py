@@ -274,7 +274,7 @@ class Cluster:
         if kind != "wipe" or is_down:
             return
         if node in self.leaders and self._write_offs.remaining_without(node):
-            self._write_offs.add(node, f"{node} was wiped")
+            self._write_offs.add(node, f"{node} was wiped", by_wipe=True)
         self._new_disks.on_wipe(node, may_vote=self.config.allow_empty_disk)
 
     def may_wipe(self, node: str) -> None:

@@ -224,7 +224,8 @@ class RunningNode:
         """Stop the node for good because of `error`. A broken node keeps its first reason."""
         if self.node.status != "broken":
             self.node.error = error
-            self.node.break_down(f"disk: {error}" if self.has_failed_disk else error_text(error))
+            by_disk = self.has_failed_disk
+            self.node.break_down(str(error) if by_disk else error_text(error), by_disk=by_disk)
         self._report_break()
 
     def next_turn(self, now: float) -> float | None:

@@ -47,17 +47,17 @@ class WriteOffs:
         """Return the leaders whose snapshots still count if that one is written off."""
         return [name for name in self._leaders if name not in {*self.names, leader}]
 
-    def add(self, leader: str, reason: str) -> None:
+    def add(self, leader: str, reason: str, *, by_wipe: bool = False) -> None:
         """Write a leader off."""
-        self._change({*self.names, leader}, reason)
+        self._change({*self.names, leader}, reason, by_wipe)
 
     def remove(self, leader: str, reason: str) -> None:
         """Cancel the write-off of `leader`, if there is one."""
         if leader in self.names:
             self._change({*self.names} - {leader}, reason)
 
-    def _change(self, names: set[str], reason: str) -> None:
+    def _change(self, names: set[str], reason: str, by_wipe: bool = False) -> None:
         self.names = tuple(sorted(names))
         # Publish first, so that any compaction that this allows comes later in the trace.
-        self._publish(WrittenOff(self.names, reason))
+        self._publish(WrittenOff(self.names, reason, by_wipe))
         self._notify_leaders(self.names)

@@ -88,7 +88,7 @@ class LabWorld(ScriptedWorld):
         self._network: FaultPlan | None = None  # decides fates during `run-on`
         super().__init__(SimulationPlan(0, cut.config, latency=(LATENCY, LATENCY)), sinks)
 
-    def _begin(self, command: str) -> None:
+    def _begin(self, command: str, **header: bool) -> None:
         cut = self._cut
         self.now, self.count = cut.now, cut.seq
         self._held, self._sent = [*cut.in_flight], [*cut.sent]

@@ -60,10 +60,11 @@ class Origin:
     clients_from: int = 0
     code: RuleSet | None = None
 
-    def header(self, command: str = LAB_COMMAND) -> Entry:
-        """Return the run's header with another command line."""
+    def header(self, command: str = LAB_COMMAND, *, has_wrong_rule: bool = False) -> Entry:
+        """Return the run's header, as that of the lab or scenario that continues it."""
         first = self.entries[0]
-        return structs.replace(first, event=structs.replace(first.event, command=command))
+        fields = {"command": command, "is_scripted": True, "has_wrong_rule": has_wrong_rule}
+        return structs.replace(first, event=structs.replace(first.event, **fields))
 
     def history(self, first: int) -> Iterator[Entry]:
         """Yield the entries from number `first` up to the cut."""

@@ -245,8 +245,8 @@ class _ScenarioRunner:
         self._origin = _source_origin(scenario, depth) if scenario.start.source else None
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
-            plan = plan_of(scenario.start, self._rules.classes)
-            self._world = ScriptedWorld(plan, all_sinks, command, self._input_log.write)
+            plan, write = plan_of(scenario.start, self._rules.classes), self._input_log.write
+            self._world = ScriptedWorld(plan, all_sinks, command, write, has_wrong_rule=wrong)
         else:
             self._world = self._continue(self._origin, all_sinks, command)
 
@@ -255,7 +255,7 @@ class _ScenarioRunner:
         world = LabWorld(origin.cut, sinks, self._scenario.code)
         world.interrupt = lambda: self._is_over
         self._checker = world.checker
-        for entry in (origin.header(command), *origin.history(1)):
+        for entry in (origin.header(command, has_wrong_rule=self._wrong), *origin.history(1)):
             for sink in sinks:
                 sink(entry)
         self._max_entries = len(self._entries) + 10 * MAX_ENTRIES  # one run-on can be long

@@ -54,12 +54,15 @@ class ScriptedWorld(World):
         sinks: Iterable[Sink],
         command: str = "",
         write: Callable[[str, Input], None] | None = None,
+        has_wrong_rule: bool = False,
     ) -> None:
         self._latency = plan.latency[0]
         self._message_rules: list[MessageAction] = []  # the newest first
         self._held: list[Envelope] = []
         self._sent: list[Envelope] = []
-        super().__init__(plan, sinks, command, write=write)
+        super().__init__(
+            plan, sinks, command, write=write, is_scripted=True, has_wrong_rule=has_wrong_rule
+        )
 
     def set_up(self, start: Setup) -> str:
         """Elect the primary and open all client sessions; return an error message, or ""."""

@@ -157,8 +157,8 @@ class SimulatedNodes:
             self._remembered[name] = (node.incarnation, role)
         return self._remembered[name][1]
 
-    def header(self, seed: int, faults: dict[str, Any], command: str) -> Entry:
-        """Return the first entry of a trace."""
+    def header(self, seed: int, faults: dict[str, Any], command: str, **fields: Any) -> Entry:
+        """Return the first entry of a trace, with any further `fields` of `Header`."""
         config = self.shape
         header = Header(
             acceptors=config.acceptor_names,
@@ -170,6 +170,7 @@ class SimulatedNodes:
             command=command,
             ports=dict.fromkeys(self.nodes, 0),
             retain=config.retain,
+            **fields,
         )
         return Entry(0, 0.0, "cluster", header)
 
@@ -284,7 +285,8 @@ class SimulatedNodes:
         """Crash a node; if it is a leader and its disk is wiped, also write it off."""
         node.crash(kind)
         if kind == "wipe" and node.name in self.shape.leader_names:
-            self.set_written_off((*self.written_off, node.name), f"{node.name} was wiped")
+            leaders = (*self.written_off, node.name)
+            self.set_written_off(leaders, f"{node.name} was wiped", by_wipe=True)
 
     def _give_new_disk(self, node: Node) -> None:
         """Restart a node with a new disk; a leader's snapshots then count again."""
@@ -296,10 +298,10 @@ class SimulatedNodes:
             others = (name for name in self.written_off if name != node.name)
             self.set_written_off(others, f"{node.name} has a new disk")
 
-    def set_written_off(self, leaders: Iterable[str], reason: str) -> None:
+    def set_written_off(self, leaders: Iterable[str], reason: str, by_wipe: bool = False) -> None:
         """Publish the set of written-off leaders, and pass it to every leader."""
         self.written_off = tuple(dict.fromkeys(leaders))
-        self._publish("cluster", WrittenOff(self.written_off, reason))
+        self._publish("cluster", WrittenOff(self.written_off, reason, by_wipe))
         for name in self.shape.leader_names:
             self.nodes[name].call(Call("write off", self.written_off), 0.0)
 

@@ -141,7 +141,7 @@ class PatternDetector:
             yield "an accept arrives twice"
 
     def _retried(self, _: str, event: ev.Retried) -> Iterator[str]:
-        yield "a client is redirected" if "redirect" in event.reason else "a client retries"
+        yield "a client is redirected" if event.redirected else "a client retries"
 
     # --- phase 1 -------------------------------------------------------------------------
 
@@ -272,10 +272,9 @@ class PatternDetector:
 
     def _crashed(self, node: str, event: ev.Crashed) -> Iterator[str]:
         yield from self._went_down(node, event)
-        forgets = event.kind == "power cut" and "not yet on disk" in event.forgotten
-        if forgets and node in self._tracker.acceptors:
+        if event.had_unsynced and node in self._tracker.acceptors:
             yield "a power cut forgets what was not synced"
-        if event.kind.startswith("disk"):
+        if event.disk_failed:
             yield "a disk is rotten or gone: its node stays out"
 
     def _came_up(self, _: str, __: ev.Event) -> Iterator[str]:
@@ -298,9 +297,9 @@ class PatternDetector:
 
     def _faults(self, _: str, event: ev.FaultsChanged) -> Iterator[str]:
         groups = event.plan.get("groups") or []
-        self._partition_side = tuple(groups[0]) if groups else ()
+        before, self._partition_side = self._partition_side, tuple(groups[0]) if groups else ()
         self._slow = event.plan.get("disk_delay", 0.0) > 0
-        if event.reason.startswith("partition"):
+        if self._partition_side != before:
             for leader in self._tracker.primaries:
                 yield from self._minority(leader)
 

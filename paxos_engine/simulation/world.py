@@ -49,6 +49,7 @@ class World:
         command: the command line that reproduces the run, for the header.
         before_fault: a hook that is called before each fault.
         write: a callback for each input to a node.
+        header: further fields of the header.
     """
 
     def __init__(
@@ -58,6 +59,7 @@ class World:
         command: str = "",
         before_fault: FaultHook = lambda act: lambda: None,
         write: Callable[[str, Input], None] | None = None,
+        **header: bool,
     ) -> None:
         self.plan = plan
         self._before_fault = before_fault
@@ -76,12 +78,12 @@ class World:
         self._base_faults = plan.faults  # restored when a slow link ends
         self.faults = FaultPlan(plan.seed)
         self.cluster = SimulatedNodes(plan.shape, self._publish, self._transmit, write)
-        self._begin(command)
+        self._begin(command, **header)
 
-    def _begin(self, command: str) -> None:
+    def _begin(self, command: str, **header: bool) -> None:
         """Emit the header, schedule the plan and start the nodes."""
         plan = self.plan
-        self._emit(self.cluster.header(plan.seed, self.faults.to_dict(), command))
+        self._emit(self.cluster.header(plan.seed, self.faults.to_dict(), command, **header))
         self.faults.on_change = self._faults_changed
         if plan.faults != PERFECT:
             self.faults.set_everywhere(plan.faults)

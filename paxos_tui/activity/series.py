@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
@@ -219,9 +218,8 @@ class ActivitySeries:
         self._abandon([*self._pending], "events missing")
         self._faults.forget()
         self._is_in_hole, self._hole_at = True, self.end
-        # Only the reason names the nodes that an attached console cannot reach.
         clients = {*(self.header.ports or ())} - {*self.header.leaders, *self.header.acceptors}
-        self._unseen_clients |= clients.intersection(re.findall(r"\w+", event.reason))
+        self._unseen_clients |= clients.intersection(event.nodes)
 
     _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {
         **dict.fromkeys(FAULT_EVENTS, _on_fault),

@@ -122,10 +122,11 @@ EXAMPLES: dict[str, HistoryBuilder] = {
     ),
     "a duplicate is suppressed": lambda h: h.apply("L1", 2, X, duplicate_of=1),
     "a power cut forgets what was not synced": lambda h: h.emit(
-        "A1", ev.Crashed("power cut", "its memory, and 1 promise not yet on disk")
+        "A1",
+        ev.Crashed("power cut", "its memory, and 1 promise not yet on disk", had_unsynced=True),
     ),
     "a disk is rotten or gone: its node stays out": lambda h: h.emit(
-        "A1", ev.Crashed("disk: write failed", "everything in memory")
+        "A1", ev.Crashed("disk: write failed", "everything in memory", disk_failed=True)
     ),
     "a restarted leader takes a new number": lambda h: h.restart("L1", ONE).prepare("L1", n(2)),
     "an acceptor accepts what it never promised": lambda h: h.vote("A3", ONE, 1, X),
@@ -145,7 +146,9 @@ EXAMPLES: dict[str, HistoryBuilder] = {
     "a snapshot is taken": lambda h: h.emit("L1", ev.SnapshotMade("taken", 1, "s1", 9)),
     "a snapshot is installed": lambda h: h.emit("L1", ev.SnapshotMade("installed", 1, "s1", 9)),
     "a node compacts": lambda h: h.emit("L1", ev.Dropped(1)),
-    "a client is redirected": lambda h: h.emit("C1", ev.Retried("C1", 1, "L1", "redirected")),
+    "a client is redirected": lambda h: h.emit(
+        "C1", ev.Retried("C1", 1, "L1", "", redirected=True)
+    ),
     "a client retries": lambda h: h.emit("C1", ev.Retried("C1", 1, "L1", "no answer")),
 }
 
@@ -170,7 +173,12 @@ NEAR_MISSES: dict[str, HistoryBuilder] = {
     "a vote is left behind by another choice": lambda h: h.vote("A3", ONE, 1, X).choose(1, X),
     "a power cut forgets what was not synced": lambda h: h.emit(
         "A1", ev.Crashed("power cut", "its memory, and nothing else: all is on disk")
-    ).emit("L1", ev.Crashed("power cut", "its memory, and 1 chosen value not yet on disk")),
+    ).emit(
+        "L1",
+        ev.Crashed(
+            "power cut", "its memory, and 1 chosen value not yet on disk", had_unsynced=True
+        ),
+    ),
     "an acceptor accepts what it never promised": lambda h: h.lead(ONE).choose(1, X),
     "a primary leads a minority": lambda h: primary(
         h.emit("network", plan("partition L2,A1", groups=[["A1", "L2"]])), "L1"

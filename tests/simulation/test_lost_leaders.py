@@ -37,7 +37,7 @@ def test_a_leader_that_is_wiped_for_good_leaves_the_logs_short_and_no_command_wa
     outcome = run_plan(plan(PlannedFault(0.5, "wipe", (leader,))), (entries.append,))
     assert outcome.good, outcome.verdict
     emitted = [e.event for e in entries if isinstance(e.event, WrittenOff)]
-    assert emitted == [WrittenOff((leader,), f"{leader} was wiped")]
+    assert emitted == [WrittenOff((leader,), f"{leader} was wiped", by_wipe=True)]
     dropped = max(e.event.up_to for e in entries if isinstance(e.event, Dropped))
     assert dropped > COMMANDS - RETAIN
 

@@ -316,7 +316,7 @@ def test_opening_a_session_is_no_command_of_the_person(story: ViewFeeder) -> Non
 
 
 def test_a_broken_node_is_distinguished_from_an_injected_crash(story: ViewFeeder) -> None:
-    story.emit("A1", ev.Crashed("disk: write failed", "everything in memory"))
+    story.emit("A1", ev.Crashed("disk: write failed", "everything in memory", disk_failed=True))
     node = story.view.nodes["A1"]
     assert (node.status, node.standing) == ("broken", "broken")
     assert node.status_reason == "disk: write failed"

@@ -206,7 +206,7 @@ def test_a_command_from_a_hole_makes_the_time_until_its_answer_incomplete() -> N
 
 def test_the_time_in_which_a_client_is_unreachable_is_incomplete() -> None:
     run = RunBuilder().add(1.1, "A1", ev.TimerRanOut(()))
-    run.add(1.2, "trace", ev.Skipped(1, "contact with C1 and A2 was lost"))
+    run.add(1.2, "trace", ev.Skipped(1, "contact with C1 and A2 was lost", ("C1", "A2")))
     run.add(1.3, "A1", ev.TimerRanOut(())).command(3.5, 0.01).add(5, "A1", ev.TimerRanOut(()))
     assert incomplete(run) == ".???."
 

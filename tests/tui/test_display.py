@@ -213,7 +213,7 @@ async def test_a_question_tells_what_would_happen_by_then() -> None:
 
 async def test_a_fault_is_shown_in_the_status_line_and_over_the_column() -> None:
     entries = recorded("fresh")
-    broken = Crashed("disk: write failed", "everything")
+    broken = Crashed("disk: write failed", "everything", disk_failed=True)
     entries.append(Entry(entries[-1].seq + 1, entries[-1].t, "A1", broken))
     async with open_trace(entries) as console:
         assert "A1 is down." in console.status()

@@ -191,9 +191,9 @@ class Collector:
 
     def _lose(self, links: list[NodeLink]) -> None:
         names = [link.rpc.node for link in links if not link.is_lost]
+        some = () if len(names) == len(self.links) else tuple(names)
+        hole = Skipped(1, f"contact with {listed(some or ['the cluster'])} was lost", some)
         for name in names:
-            who = "the cluster" if len(names) == len(self.links) else listed(names)
-            hole = Skipped(1, f"contact with {who} was lost")
             self._merge.feed(name, [(time.monotonic(), "trace", hole)], math.inf)
         for link in links:
             link.status, link.plan = NodeStatus(link.rpc.node, "unreachable"), None

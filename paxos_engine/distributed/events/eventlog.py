@@ -289,7 +289,7 @@ class EventParser:
             events.insert(0, (t, "trace", Skipped(missing)))
         elif missing or self._loss_reason:
             reason = self._loss_reason or f"the event files of {self._node} were replaced"
-            events.insert(0, (t, "trace", Skipped(1, reason)))
+            events.insert(0, (t, "trace", Skipped(1, reason, (self._node,))))
         self._loss_reason = ""
         return events
 

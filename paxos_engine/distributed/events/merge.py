@@ -151,7 +151,7 @@ class CausalMerge:
             sender.awaited_since = sender.complete_until
         if sender.awaited_since is None or sender.complete_until < sender.awaited_since + MAX_WAIT:
             return False
-        skipped = ev.Skipped(1, f"{sender.name} does not write its events")
+        skipped = ev.Skipped(1, f"{sender.name} does not write its events", (sender.name,))
         sender.queue.append((-math.inf, "trace", skipped))
         return True
 
@@ -190,16 +190,17 @@ class CausalMerge:
 
     def _merge_holes(self) -> None:
         """Merge the holes at the heads of all streams, with one `Skipped` for each reason."""
-        counts: dict[str, int] = {}
+        holes: dict[str, ev.Skipped] = {}
         for stream in self._streams.values():
             while stream.queue and isinstance(hole := stream.queue[0][2], ev.Skipped):
                 stream.queue.popleft()
                 stream.after_hole, stream.awaited_since, stream.plan = True, None, self._plan
                 stream.is_crashed = False
-                counts[hole.reason] = 1 if hole.reason else counts.get("", 0) + hole.count
-        for reason, count in counts.items():
-            self._decisions.publish("trace", ev.Skipped(count, reason))
-            self._next_seq += count - 1
+                count = 1 if hole.reason else hole.count + (holes[""].count if "" in holes else 0)
+                holes[hole.reason] = ev.Skipped(count, hole.reason, hole.nodes)
+        for hole in holes.values():
+            self._decisions.publish("trace", hole)
+            self._next_seq += hole.count - 1
 
     def _append(self, node: str, event: ev.Event) -> None:
         self._merged.append(ev.Entry(self._next_seq, self._t, node, event))

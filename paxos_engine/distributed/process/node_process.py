@@ -26,7 +26,7 @@ from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
-from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.node_store import MissingDisk, NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
 from paxos_engine.distributed.process.history_service import (
     MAX_QUEUED_PAGES,
@@ -323,6 +323,13 @@ def _describe(error: BaseException) -> str:
     return printable(str(error) if expected else error_text(error))
 
 
+def broken_status(name: str, reason: str, error: BaseException) -> NodeStatus:
+    """Return the status of a node that `error` has stopped."""
+    # Only a missing disk is awaited: one that a peer disputes can look sound to the supervisor.
+    is_lost, is_missing = isinstance(error, DamagedLog), isinstance(error, MissingDisk)
+    return NodeStatus(name, "broken", reason, disk_lost=is_lost, awaits_disk=is_missing)
+
+
 def main(name: str, descriptor: int) -> int:
     """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
     os.set_inheritable(descriptor, False)
@@ -339,11 +346,8 @@ def main(name: str, descriptor: int) -> int:
     except BaseException as error:  # the user's state machine may call sys.exit
         if not isinstance(error, ConfigError | StorageError | PortInUse):
             logging.getLogger("paxos_engine.distributed").exception("%s is broken", name)
-        report = NodeStatus(
-            name, "broken", _describe(error), disk_lost=isinstance(error, DamagedLog)
-        )
         with contextlib.suppress(OSError):
-            channel.send_bytes(msgspec.msgpack.encode(report))
+            channel.send_bytes(msgspec.msgpack.encode(broken_status(name, _describe(error), error)))
         return 1
     return 0
 

@@ -25,7 +25,7 @@ from paxos_engine.distributed.control import (
 )
 from paxos_engine.distributed.events.eventlog import read_events, record_exit
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.node_store import MISSING_DISK, NodeStore
+from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process import node_process
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
@@ -120,8 +120,7 @@ class Child:
             self._incarnation = self._store.next_incarnation()
             self._spawn()
         except (StorageError, OSError) as error:
-            is_lost = isinstance(error, DamagedLog)
-            self._report = NodeStatus(self.name, "broken", str(error), disk_lost=is_lost)
+            self._report = node_process.broken_status(self.name, str(error), error)
         self._accept_damaged_tail = False  # the user has accepted only the damage known so far
 
     def control(self, action: Action) -> None:
@@ -195,7 +194,7 @@ class Child:
         now = time.monotonic()
         if now >= self._restart_at:
             self.start()
-        elif self._process is None and self._awaits_disk and now >= self._check_disk_at:
+        elif self._process is None and self._report.awaits_disk and now >= self._check_disk_at:
             self._check_disk_at = now + DISK_CHECK_SECONDS
             self._start_if_disk_is_back()
         if self._faults is not None and now >= self._faults_expire_at:
@@ -214,11 +213,6 @@ class Child:
             self._process.end(timeout)
             self._check_exit()
         self._restart_at = math.inf
-
-    @property
-    def _awaits_disk(self) -> bool:
-        # Not after other refusals: a disk that a peer disputes can look sound from here.
-        return self._report.reason.startswith(MISSING_DISK.format(self.name))
 
     def _start_if_disk_is_back(self) -> None:
         previous, self._files_seen = self._files_seen, self._store.file_versions()

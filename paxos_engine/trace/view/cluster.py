@@ -238,10 +238,7 @@ class ClusterView(HistoryView):
             node.counters[event.name] += 1
 
     def _header(self, entry: ev.Entry, event: ev.Header) -> None:
-        # A scenario that continues a lab has no `turns` event to name its rules.
-        self.has_wrong_rule = event.command.startswith("paxos-tui play ") and (
-            event.command.endswith(" --wrong")
-        )
+        self.has_wrong_rule = event.has_wrong_rule
         self.header, self._header_seq = event, entry.seq
         ports = event.ports or {}
         for role, names in (("leader", event.leaders), ("acceptor", event.acceptors)):

@@ -131,8 +131,8 @@ class NodeView:
     @property
     def needs_disk(self) -> bool:
         """Whether the node is wiped, or broken because of its disk and not because of a bug."""
-        has_failed_disk = self.status == "broken" and self.status_reason.startswith("disk: ")
-        return has_failed_disk or self.standing == "wiped"
+        event = self.changed.event if self.changed and self.status == "broken" else None
+        return (isinstance(event, ev.Crashed) and event.disk_failed) or self.standing == "wiped"
 
     @property
     def floor(self) -> int:

@@ -10,9 +10,10 @@ from collections.abc import Callable
 from typing import Any, Final
 
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.recording.released_text import violations
+from paxos_engine.trace.recording.released_text import reasons, violations
 
 _TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {
+    **dict.fromkeys(reasons.EVENTS, reasons.translate),
     ev.Violation: violations.translate,
 }
 """Each returns its event unchanged if it has the fields already, or if the text is unknown."""
