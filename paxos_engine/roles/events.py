@@ -11,7 +11,6 @@ from __future__ import annotations
 from typing import Any, ClassVar, Final
 
 from msgspec import Struct
-from msgspec.structs import asdict
 
 from paxos_engine.roles.messages import AcceptedReport, Message
 from paxos_engine.roles.values import Command, ProposalNumber, Value
@@ -595,26 +594,3 @@ class Entry(Struct, frozen=True, gc=False):
 
 ALL_EVENTS: Final = tuple(Event.__subclasses__())
 """Every event type, in the order of this module."""
-
-
-def describe(event: Event) -> str:
-    """Format an event as one line: its name, then its non-empty fields."""
-    parts = [event.name]
-    for name, value in asdict(event).items():
-        if value is not False and value not in (None, (), ""):
-            parts.append(f"{name.rstrip('_')}={_text(value)}")
-    return " ".join(parts)
-
-
-def _text(value: object) -> str:
-    match value:
-        case AcceptedReport(instance, number, accepted):
-            return f"{instance}: {number} {accepted}"
-        case ProposalNumber():
-            return str(value)
-        case tuple():
-            return f"[{', '.join(_text(item) for item in value)}]"
-        case float():
-            return f"{value:.3f}"
-        case _:
-            return getattr(value, "describe", value.__str__)()

@@ -110,7 +110,7 @@ def tell(
         text = template.format_map(fields)
     else:
         text = _protocol_text(event, about) or _log_text(event) or _environment_text(event)
-    return " ".join((text or ev.describe(event)).splitlines())
+    return " ".join((text or event.name).splitlines())
 
 
 def decision_text(event: ev.Event) -> str:

@@ -27,12 +27,13 @@ from paxos_engine.roles.effects import (
     SnapshotRecord,
 )
 from paxos_engine.roles.election import Election, PortElection, Timing
-from paxos_engine.roles.events import AcceptedValue, Event, Learned, describe
+from paxos_engine.roles.events import AcceptedValue, Event, Learned
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.messages import KINDS, Envelope, Message, span
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
+from tests.roles.event_lines import describe
 
 HIDDEN_KINDS = {"heartbeat", "heartbeat-reply"}
 """Message kinds omitted from the transcript by default, because they repeat constantly."""
