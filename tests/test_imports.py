@@ -167,9 +167,9 @@ def test_allowed_code_is_not_reported(package: str, source: str) -> None:
 @pytest.mark.parametrize("package", FOLDER_ORDER)
 def test_a_subfolder_imports_only_those_before_it(package: str) -> None:
     order = FOLDER_ORDER[package]
-    assert {path.parent.name for path in files(package)} == {name or package for name in order}
-    for path in files(package):
-        own = "" if path.parent.name == package else path.parent.name
+    folders = {path: "".join(path.relative_to(ENGINE).parent.parts[1:2]) for path in files(package)}
+    assert {*folders.values()} == {*order}
+    for path, own in folders.items():
         for module in imports(path.read_text(encoding="utf-8")):
             if module.startswith(f"paxos_engine.{package}."):
                 name = module.split(".")[2]
