@@ -1,4 +1,4 @@
-"""English plurals and lists."""
+"""English plurals, lists and abbreviations."""
 
 from __future__ import annotations
 
@@ -19,3 +19,8 @@ def listed(names: Iterable[str]) -> str:
     """Join names as in "A1, A2 and A4"."""
     *others, last = [*names] or ["nobody"]
     return f"{', '.join(others)} and {last}" if others else last
+
+
+def first_clause(text: str) -> str:
+    """Abbreviate any sentence to what precedes its first comma."""
+    return text.partition(", ")[0]

@@ -9,6 +9,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine import ClusterView, GapLine, words
+from paxos_engine.trace.wording import first_clause
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.text import Quoted, fit, visible
@@ -88,7 +89,7 @@ def _rows(gaps: Sequence[GapLine], width: int) -> list[list[Part]]:
         ]
         reason = _reason(gap)
         if width_of(row) + 2 + len(reason) > width:
-            reason = reason.partition(", so ")[0]
+            reason = first_clause(reason)
         rows.append(clipped([*row, Part(f"  {reason}", "dim")], width))
     return rows
 

@@ -11,8 +11,9 @@ from textual.pilot import Pilot
 from textual.strip import Strip
 
 from paxos_engine import ClusterView, Command, Entry, ProposalNumber
-from paxos_engine.roles.events import Lost, Sent
-from paxos_engine.roles.messages import Accept
+from paxos_engine.roles.events import Delayed, Delivered, Duplicated, Lost, Sent
+from paxos_engine.roles.messages import Accept, Rejoin
+from paxos_engine.trace.view.messagelog import MessageLog
 from paxos_tui.console.themes import DEFAULT_VARIABLES, stylesheet
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.message_log import MessageLogPane, fate_text
@@ -186,20 +187,27 @@ def test_filtering_looks_at_the_beginning_of_large_values_and_once_only(
     assert [line.seq for line in log._rows] == [7]
 
 
+LATE, TWICE = Delayed("L1.1", "L1", "delay", 0.04), Duplicated("L1.1", "L1", "network")
+ARRIVES = Delivered("L1.1", "L1")
+
+
 @pytest.mark.parametrize(
-    ("fate", "width", "shown"),
+    ("events", "width", "shown"),
     [
-        ("lost: cut", 20, "lost: cut"),
-        ("lost: failed, delayed 40 ms", 18, "lost: failed"),
-        ("delivered, delayed 40 ms", 30, "delivered, delayed 40 ms"),
-        ("delivered, delayed 40 ms", 18, "delivered +40ms"),
-        ("delivered, duplicated, delayed 40 ms", 17, "arrived x2 +40ms"),
+        ([Lost("L1.1", "L1", "cut")], 20, "lost: cut"),
+        ([LATE, Lost("L1.1", "L1", "failed")], 18, "lost: failed"),
+        ([LATE, ARRIVES], 30, "delivered, delayed 40 ms"),
+        ([LATE, ARRIVES], 18, "delivered +40ms"),
+        ([TWICE, LATE, ARRIVES], 17, "arrived x2 +40ms"),
+        ([TWICE, LATE], 17, "x2 +40ms"),
     ],
 )
-def test_a_fate_has_short_words_where_there_is_little_room(
-    fate: str, width: int, shown: str
-) -> None:
-    assert fate_text(fate, width) == shown
+def test_a_fate_has_short_words_where_there_is_little_room(events, width, shown) -> None:
+    log = MessageLog()
+    log.sent(1, 0.0, "L1", Sent("L1.1", "A1", Rejoin(2), 0))
+    for event in events:
+        log.fate(event)
+    assert fate_text(log.lines[0], width) == shown
 
 
 @pytest.mark.parametrize("width", [70, 90, 120])

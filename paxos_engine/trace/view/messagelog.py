@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Final
 
@@ -52,13 +52,12 @@ class LogLine:
     delays: str = ""
     fate: str = "in flight"
     cached: str = ""
+    outcome: str = ""  # the name of the event that `fate` describes
+    short_delays: str = ""  # `delays`, abbreviated
 
     def copy(self) -> LogLine:
         """Return an independent copy."""
-        return LogLine(
-            *(self.seq, self.t, self.message, self.from_, self.to, self.body),
-            *(self.delays, self.fate, self.cached),
-        )
+        return replace(self)
 
     @property
     def kind(self) -> str:
@@ -189,10 +188,15 @@ class MessageLog:
             case Refused(reason=reason):
                 line.fate = f"refused: {reason}"
             case Delayed(by=by, seconds=seconds):
-                line.delays += ", held" if by == "hold" else f", delayed {seconds * 1000:.0f} ms"
+                ms = f"{seconds * 1000:.0f}"
+                line.delays += ", held" if by == "hold" else f", delayed {ms} ms"
+                line.short_delays += ", held" if by == "hold" else f" +{ms}ms"
                 line.fate = line.delays[2:]
             case Duplicated():
                 line.delays += ", duplicated"
+                line.short_delays += " x2"
+        if type(event) is not Duplicated:
+            line.outcome = event.name
         self.version += 1
 
     def copy(self) -> MessageLog:

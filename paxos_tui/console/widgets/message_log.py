@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, LogLine
+from paxos_engine.trace.wording import first_clause
 from paxos_tui.console.widgets.drawn import DrawnLine
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
@@ -14,11 +15,11 @@ LOST, DELAYED, DELIVERED, IN_FLIGHT = "✗", "»", "→", "~"
 
 def fate_glyph(line: LogLine) -> tuple[str, str]:
     """Return the glyph and style name for a message's fate."""
-    if line.fate.startswith(("lost", "refused")):
+    if line.outcome in ("lost", "refused"):
         return LOST, "lost"
-    if line.delays or line.fate.startswith("delayed"):
+    if line.delays:
         return DELAYED, "delayed"
-    return (DELIVERED, "plain") if line.fate == "delivered" else (IN_FLIGHT, "dim")
+    return (DELIVERED, "plain") if line.outcome == "delivered" else (IN_FLIGHT, "dim")
 
 
 class MessageLogPane(LineTable):
@@ -84,7 +85,7 @@ class MessageLogPane(LineTable):
         ]
         parts = _shown_columns(parts, width)
         free = remaining_width(parts, width)
-        fate = fate_text(line.fate, free - 2)
+        fate = fate_text(line, free - 2)
         parts.append(Part(fit(f"{glyph} {fate}", free), paint))
         return parts
 
@@ -121,12 +122,11 @@ def _value_width(width: int) -> int:
     return max(4, min(free // 2, free - FATE_CELLS))
 
 
-def fate_text(fate: str, width: int) -> str:
-    """Return `fate`, abbreviated if it exceeds `width`."""
-    if len(fate) <= width:
-        return fate
-    if fate.startswith(("lost", "refused")):
-        return fate.partition(", ")[0]  # omit any delay before the loss
-    short = fate.replace(", delayed ", " +").replace("delayed ", "+").replace(" ms", "ms")
-    short = short.replace(", duplicated", " x2").replace("duplicated", "x2")
-    return short if len(short) <= width else short.replace("delivered", "arrived")
+def fate_text(line: LogLine, width: int) -> str:
+    """Return the fate of a message, abbreviated if it exceeds `width`."""
+    if len(line.fate) <= width:
+        return line.fate
+    if line.outcome == "delivered":
+        short = f"delivered{line.short_delays}"
+        return short if len(short) <= width else f"arrived{line.short_delays}"
+    return line.short_delays.lstrip(", ") if line.outcome == "delayed" else first_clause(line.fate)
