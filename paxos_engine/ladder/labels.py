@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final
@@ -32,7 +31,7 @@ from paxos_engine.ladder.violation_labels import violation_label
 from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
 from paxos_engine.trace.event_text import LOSSES
-from paxos_engine.trace.wording import counted
+from paxos_engine.trace.wording import counted, first_clause
 
 DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
 
@@ -398,4 +397,4 @@ def _event(row: Row) -> Iterator[LabelPart]:
             if row.instances:
                 yield LabelPart(f"up to #{row.instances[-1][1]}", "number")
             if row.why:
-                yield LabelPart(row.why, "why", re.split(" for |, ", row.why)[0])
+                yield LabelPart(row.why, "why", row.short_why or first_clause(row.why))

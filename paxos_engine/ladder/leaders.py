@@ -29,12 +29,13 @@ class LeaderRows:
         self._table.is_single = False
         heard = self._last_heartbeat.get(entry.node)
         why = "it hears no other leader" if entry.node in self._led else "there was no primary yet"
+        duration = ""
         if heard is not None:
             silent = entry.t - heard[0]
-            why = f"no heartbeat from {heard[1]} for {silent:.1f} s"
+            why, duration = f"no heartbeat from {heard[1]}", f" for {silent:.1f} s"
             if silent < Timing().election_timeout:  # probably forced; the event does not say
-                why = f"it wants to replace {heard[1]}"
-        self._table.add_event_row(entry, "tries to lead", why=why)
+                why, duration = f"it wants to replace {heard[1]}", ""
+        self._table.add_event_row(entry, "tries to lead", why=why + duration, short_why=why)
 
     def on_prepared(self, entry: ev.Entry, event: ev.Prepared) -> None:
         """Recognise the textbook case: only there does a takeover begin without an election."""

@@ -132,6 +132,7 @@ class Row:
         quorum: for votes, how many choose a value; for a prepare, how many promises admit its new
             disk. It is 0 if unknown.
         single: whether it belongs to the textbook case, which has no ranges of instances.
+        short_why: `why` in a narrow row, if that is not its first clause.
     """
 
     seq: int
@@ -158,6 +159,7 @@ class Row:
     sent: int = 0
     quorum: int = 0
     single: bool = False
+    short_why: str = ""
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""

@@ -177,13 +177,13 @@ def test_filtering_looks_at_the_beginning_of_large_values_and_once_only(
     log.view = view
     log._painted = None
     for _ in range(3):
-        log.fingerprint(view)
+        log.load(view)
         assert [line.seq for line in log._rows] == [7]
     assert not asked
     assert all(len(line.cached) < 400 for line in view.log)
     view.apply(Entry(99, 0.1, "A1", Lost("L2.7", "L2", "cut")))
     log.filter = "lost value-7"
-    log.fingerprint(view)
+    log.load(view)
     assert [line.seq for line in log._rows] == [7]
 
 
