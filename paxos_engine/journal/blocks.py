@@ -115,18 +115,18 @@ def _stamps_of(entries: Sequence[Entry], node_index: dict[str, int], verify: boo
     if verify:
         rows = zip(entries, nodes, strict=True)
         event_hashes = array(
-            "q", [0 if at == VERBATIM else event_hash(e.event) for e, at in rows]
+            "q", [0 if at == VERBATIM else hash(without_sentences(e.event)) for e, at in rows]
         ).tobytes()
     return Stamps(entries[0].seq, bytes(nodes), times, verbatim, event_hashes)
 
 
-def event_hash(event: Event) -> int:
-    """Hash an event without its sentences, which another version may word differently."""
+def without_sentences(event: Event) -> Event:
+    """Return an event without its sentences, which another version may word differently."""
     if field := _SENTENCES.get(type(event)):
         event = replace(event, **{field: ""})
         if isinstance(event, ev.Crashed) and event.kind not in CRASHES:
             event = replace(event, kind="")  # the text of an error
-    return hash(event)
+    return event
 
 
 _SENTENCES: Final[dict[type[Event], str]] = {

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
-from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim, event_hash
+from paxos_engine.journal.blocks import VERBATIM, Stamps, decode_verbatim, without_sentences
 from paxos_engine.journal.codec import NodeInput, version_error
 from paxos_engine.journal.input_queue import NodeCheckpoint
 from paxos_engine.journal.replay_node import ReplayNode
@@ -133,7 +133,7 @@ class JournalReplay:
                     if replayed is None:
                         return  # the journal ends in the middle of this node's turn
                     node, event = self.nodes[index].role.name, replayed
-                    if hashes and event_hash(event) != hashes[seq - stamps.first]:
+                    if hashes and hash(without_sentences(event)) != hashes[seq - stamps.first]:
                         raise version_error(f"{node} does something else at event {seq:,}")
                 if seq >= first:
                     self.seq, self.now = seq, t

@@ -10,6 +10,7 @@ import pytest
 
 from paxos_engine import Hole, JournalError, Skipped, read_past, read_trace
 from paxos_engine.journal import past as past_module
+from paxos_engine.journal.blocks import without_sentences
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.roles import election
 from paxos_engine.roles.config import ProtocolConfig
@@ -52,12 +53,17 @@ def test_a_failed_write_leaves_a_marked_hole(
         past.roles(past.newest)
 
 
+def facts(entries):
+    """Return the entries without their sentences, which a replay words as today's nodes do."""
+    return [(e.seq, e.t, e.node, without_sentences(e.event)) for e in without_turns(entries)]
+
+
 def test_after_the_last_turns_there_are_events_but_no_roles(tmp_path: Path) -> None:
     path = saved(tmp_path, LINES[: max(at for at, line in enumerate(LINES) if b"applied" in line)])
     past = read_past(path)
     with pytest.raises(Hole, match="do not reach"):
         past.roles(past.newest)
-    assert without_turns(past.entries(0, past.newest)) == without_turns(read_trace(path))
+    assert facts(past.entries(0, past.newest)) == facts(read_trace(path))
     assert past.view(past.newest + 5).skipped == 5
 
 
@@ -83,7 +89,7 @@ def test_another_version_is_named_and_the_events_stay_readable(
     past = read_past(RECORDING)
     with pytest.raises(JournalError, match="another version"):
         past.roles(past.newest)
-    assert without_turns(past.entries(0, past.newest)) == without_turns(read_trace(RECORDING))
+    assert facts(past.entries(0, past.newest)) == facts(read_trace(RECORDING))
 
 
 def test_fields_that_an_older_recording_lacks_get_their_defaults() -> None:

@@ -366,7 +366,7 @@ def test_a_replaced_log_is_refused_even_if_the_manifest_is_a_backup(tmp_path: Pa
     with small(data_dir=data) as cluster:
         assert cluster.status("A1") == "broken"
         assert "disk 1 of A1, which disk 2 has replaced" in cluster.why_down("A1")
-        assert cluster.why_down("A1").startswith("disk: this is"), "so that the console offers D"
+        assert cluster._node("A1").node.needs_disk, "so that the console offers D"
         cluster.new_disk("A1").result(WAIT_TIMEOUT)
         assert incr(cluster) == 11
 
