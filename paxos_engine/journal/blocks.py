@@ -28,7 +28,7 @@ from paxos_engine.journal.codec import (
 from paxos_engine.node.node import CRASHES
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.events import Entry, Event
-from paxos_engine.trace.recording.json_codec import from_line, to_line
+from paxos_engine.trace.recording.json_codec import EVENTS_BY_NAME, from_line, to_line
 
 VERBATIM: Final = 255
 """The node index that marks a verbatim entry; no cluster has this many nodes."""
@@ -106,8 +106,7 @@ def _stamps_of(entries: Sequence[Entry], node_index: dict[str, int], verify: boo
     nodes = bytearray(map(node_index.get, map(_NODE, entries), repeat(VERBATIM)))
     external = map(_EXTERNAL_EVENTS.__contains__, map(type, map(_EVENT, entries)))
     for at in compress(range(len(entries)), external):
-        event = entries[at].event
-        if type(event) not in _AMBIGUOUS_EVENTS or not _is_replayable(event):
+        if not _is_replayable(entries[at].event):
             nodes[at] = VERBATIM
     times = array("d", map(_TIME, entries)).tobytes()
     verbatim = [_encode_verbatim(entries[at]) for at in _positions_of(VERBATIM, nodes)]
@@ -156,7 +155,7 @@ def _encode_verbatim(entry: Entry) -> bytes:
 
 
 def _is_replayable(event: Event) -> bool:
-    """Return whether the node itself emitted this `Lost` or `Refused` event."""
+    """Return whether the node itself emitted this event, whose type is usually external."""
     if isinstance(event, ev.Lost):
         return event.reason in DOWN_STATUSES
     return isinstance(event, ev.Refused) and bool(event.message)  # no id: refused by the pump
@@ -166,9 +165,6 @@ _EXTERNAL_EVENTS: Final = frozenset(
     {ev.Lost, ev.Delayed, ev.Duplicated, ev.Refused, ev.Overflowed, ev.ValueChosen, ev.Waiting}
 )
 """Event types that the network, vote counter or submission queue publishes for a node."""
-
-_AMBIGUOUS_EVENTS: Final = frozenset({ev.Lost, ev.Refused})
-"""The external event types that a node can also emit itself."""
 
 
 def pack_block(inputs: Iterable[NodeInput], stamps: list[Stamps]) -> bytes:
@@ -201,10 +197,9 @@ def decode_verbatim(data: bytes) -> tuple[str, Event]:
         return entry.node, entry.event
     try:
         node, name, event = _VERBATIM_DECODER.decode(data)
-        return node, msgspec.msgpack.decode(event, type=_BY_NAME[name])
+        return node, msgspec.msgpack.decode(event, type=EVENTS_BY_NAME[name])
     except (msgspec.MsgspecError, KeyError) as error:
         raise JournalError(f"no event ({error!s:.80})") from error
 
 
 _VERBATIM_DECODER: Final = msgspec.msgpack.Decoder(tuple[str, str, msgspec.Raw])
-_BY_NAME: Final[dict[str, type[Event]]] = {event.name: event for event in ev.ALL_EVENTS}

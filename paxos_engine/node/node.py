@@ -13,6 +13,7 @@ from typing import Final, Literal, TypeAlias
 
 from paxos_engine.node.cycle import NodeCycle, Publish, Transport
 from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn, dispatch_call, written_off
+from paxos_engine.roles import events as ev
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.disks import FIRST_DISK, disk_of
 from paxos_engine.roles.effects import (
@@ -24,17 +25,6 @@ from paxos_engine.roles.effects import (
     Record,
     Role,
     earliest,
-)
-from paxos_engine.roles.events import (
-    Crashed,
-    Failed,
-    Lost,
-    NewDisk,
-    Paused,
-    Recovered,
-    Restarted,
-    Resumed,
-    Synced,
 )
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import AcceptedReport, Envelope
@@ -66,6 +56,12 @@ MAX_REPORTED_BYTES: Final = 100_000
 """Limits on the instances, and value bytes, in the `Restarted` event at the start of a trace."""
 
 CRASHES: Final = ("crash", "power cut", "wipe")
+
+_RECORD_NAMES: Final[dict[type[Record], str]] = {
+    PromiseRecord: "promise",
+    AcceptRecord: "accepted value",
+    ChosenRecord: "chosen value",
+}
 
 
 class Node:
@@ -197,7 +193,7 @@ class Node:
 
     def forgets(self, kind: str) -> str:
         """Describe in one line the state that a crash of this kind would lose now."""
-        counts = Counter(_record_label(record) for record in [*self.disk.pending])
+        counts = Counter(_RECORD_NAMES.get(type(each), "record") for each in [*self.disk.pending])
         unsynced = ", ".join(f"{n} {word}{'s' if n > 1 else ''}" for word, n in counts.items())
         waiting = f"{unsynced} not yet on disk" if unsynced else "nothing else: all is on disk"
         match kind:
@@ -217,7 +213,7 @@ class Node:
             return
         self._journal_order(Order("fail"))
         self.status = "failed"
-        self._publish(self.name, Failed())
+        self._publish(self.name, ev.Failed())
 
     def pause(self) -> None:
         """Stop running."""
@@ -225,7 +221,7 @@ class Node:
             return
         self._journal_order(Order("pause"))
         self.status = "paused"
-        self._publish(self.name, Paused())
+        self._publish(self.name, ev.Paused())
 
     def crash(self, kind: str, *, even_if_broken: bool = False) -> None:
         """Lose the memory (`crash`), unsynced records too (`power cut`), or the disk (`wipe`).
@@ -245,7 +241,7 @@ class Node:
                 return
         elif kind == "power cut":
             self.disk.power_cut()
-        self._publish(self.name, Crashed(kind, forgotten, had_unsynced=had_unsynced))
+        self._publish(self.name, ev.Crashed(kind, forgotten, had_unsynced=had_unsynced))
         # No volatile state may survive: neither the role, nor messages that were waiting for a
         # sync.
         self.incarnation += 1
@@ -271,7 +267,7 @@ class Node:
             self._fail_order(Order("new disk", mark=number, failure=str(error)), error)
             return
         self._journal_order(Order("new disk", mark=number))
-        self._publish(self.name, NewDisk(number), Synced(disk.mark, 1, 0, disk.kind))
+        self._publish(self.name, ev.NewDisk(number), ev.Synced(disk.mark, 1, 0, disk.kind))
 
     def recover(self) -> None:
         """Resume a failed or paused node, or restart a crashed node from its WAL."""
@@ -281,11 +277,11 @@ class Node:
             case "failed":
                 self._journal_order(Order("recover"))
                 self.status, self._has_to_start = "up", True
-                self._publish(self.name, Recovered())
+                self._publish(self.name, ev.Recovered())
             case "paused":
                 self._journal_order(Order("recover"))
                 self.status = "up"
-                self._publish(self.name, Resumed())
+                self._publish(self.name, ev.Resumed())
 
     def restore(self, note: str = "", *, is_first: bool = False) -> None:
         """Sync any pending records, then replay the WAL into the role.
@@ -305,7 +301,7 @@ class Node:
             unsynced = len(disk.pending)
             if unsynced:
                 disk_results.append(written := disk.sync())
-                self._publish(self.name, Synced(disk.mark, unsynced, written, disk.kind))
+                self._publish(self.name, ev.Synced(disk.mark, unsynced, written, disk.kind))
             records = disk.records()
             role.restore(records, disk.mark)
         except StorageError as error:
@@ -329,7 +325,7 @@ class Node:
             newest = role.log.newest()
         reports = _limit_reports(newest) if is_first else ()
         waiting = self.disk_number if is_first and self.is_joining else 0
-        event = Restarted(promised, accepted, applied, disk.mark, note, state, reports, waiting)
+        event = ev.Restarted(promised, accepted, applied, disk.mark, note, state, reports, waiting)
         self._publish(self.name, event)
 
     def break_down(self, reason: str, *, by_disk: bool = False) -> None:
@@ -345,7 +341,9 @@ class Node:
     def _break(self, reason: str, *, by_disk: bool) -> None:
         self.status, self.disk_failed = "broken", by_disk
         self.defect = f"disk: {reason}" if by_disk else reason
-        self._publish(self.name, Crashed(self.defect, "everything in memory", disk_failed=by_disk))
+        self._publish(
+            self.name, ev.Crashed(self.defect, "everything in memory", disk_failed=by_disk)
+        )
 
     def _renew(self) -> None:
         """Begin with an empty disk, if that is allowed; raises StorageError if it is not."""
@@ -379,7 +377,7 @@ class Node:
         for envelope in envelopes:
             self._consumed += 1
             if self._traces_messages:
-                self._publish(self.name, Lost(envelope.id, envelope.sender, self.status))
+                self._publish(self.name, ev.Lost(envelope.id, envelope.sender, self.status))
 
     def _journal_turn(self, now: float, failure: str) -> None:
         """Pass the inputs of this turn to `on_input`."""
@@ -417,15 +415,3 @@ def _limit_reports(newest: Iterable[AcceptedReport]) -> tuple[AcceptedReport, ..
             break
         reports.append(report)
     return tuple(reversed(reports))
-
-
-def _record_label(record: Record) -> str:
-    match record:
-        case PromiseRecord():
-            return "promise"
-        case AcceptRecord():
-            return "accepted value"
-        case ChosenRecord():
-            return "chosen value"
-        case _:
-            return "record"

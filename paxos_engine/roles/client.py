@@ -222,13 +222,8 @@ class PaxosClient(Role):
         self._primary = sender
         self._in_flight_bytes -= pending.cost
         # The RTT of a retransmitted request is ambiguous (Karn and Partridge, 1987).
-        since = (
-            pending.first_sent
-            if pending.acknowledged
-            else None
-            if pending.timeouts
-            else pending.sent_at
-        )
+        unambiguous_send = None if pending.timeouts else pending.sent_at
+        since = pending.first_sent if pending.acknowledged else unambiguous_send
         rtt = None if since is None else now - since
         self.flow.on_reply(rtt, utf8_size(reply.result))
         if pending.command.opens_session:

@@ -12,13 +12,14 @@ import codecs
 import json
 import types
 import typing
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from functools import cache
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from msgspec import NODEFAULT
 from msgspec.structs import fields
 
-from paxos_engine.roles.events import ALL_EVENTS, Entry, Event, Restarted, Sent
+from paxos_engine.roles.events import ALL_EVENTS, Entry, Restarted, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Prepare, Promise, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.recording.json_schema import decode_usual
@@ -35,6 +36,9 @@ _DECODE: Final = json.JSONDecoder(parse_constant=_reject_constant).decode
 
 TIME_DECIMALS: Final = 6
 """Decimal places of the timestamp `t` in a file (microsecond precision)."""
+
+EVENTS_BY_NAME: Final = {event.name: event for event in ALL_EVENTS}
+MESSAGES_BY_KIND: Final[dict[str, type[Any]]] = {kind: message for message, kind in KINDS.items()}
 
 
 class TraceFormatError(ValueError):
@@ -137,7 +141,7 @@ def from_json(raw: dict[str, Any]) -> Entry:
         seq, t, node, name = raw["seq"], raw["t"], raw["node"], _text(raw["event"])
     except KeyError as error:
         raise TraceFormatError(f"an entry lacks {error}") from error
-    kind = _BY_NAME.get(name)
+    kind = EVENTS_BY_NAME.get(name)
     if kind is None:
         raise UnknownEvent(f"unknown event {name!r:.60}", _integer(seq))
     values = _read_fields(kind, name, raw)
@@ -153,14 +157,14 @@ def _message(raw: dict[str, Any], seq: int) -> Message:
     if "kind" not in raw:
         raise TraceFormatError("sent lacks 'kind'")
     name = _text(raw["kind"])
-    kind = _BY_KIND.get(name)
+    kind = MESSAGES_BY_KIND.get(name)
     if kind is None:
         raise UnknownMessage(f"{name!r:.60}", seq)
     message: Message = kind(**_read_fields(kind, name, raw))
     return message
 
 
-def _read_fields(kind: type[Any], name: str, raw: dict[str, Any]) -> dict[str, Any]:
+def _read_fields(kind: type, name: str, raw: dict[str, Any]) -> dict[str, Any]:
     values: dict[str, Any] = {}
     for field, key, _, read, default in _fields(kind):
         if key in raw:
@@ -175,22 +179,16 @@ def _read_fields(kind: type[Any], name: str, raw: dict[str, Any]) -> dict[str, A
     return values
 
 
-def _fields(kind: type[Any]) -> tuple[_Field, ...]:
-    """Return the cached field codecs of an event or message class, except `Sent.body`."""
-    known = _FIELD_CACHE.get(kind)
-    if known is None:
-        known = _FIELD_CACHE[kind] = tuple(_build_fields(kind))
-    return known
-
-
-def _build_fields(kind: type[Any]) -> Iterator[_Field]:
-    hints = typing.get_type_hints(kind)
+@cache
+def _fields(kind: type) -> tuple[_Field, ...]:
+    """Return the field codecs of an event or message class, except `Sent.body`."""
+    hints, found = typing.get_type_hints(kind), []
     for field in fields(kind):
-        if kind is Sent and field.name == "body":
-            continue
-        key = field.name.rstrip("_")
-        write, read = _QUORUM if key == "quorum" else _coder(hints[field.name])
-        yield _Field(field.name, key, write, read, field.default)
+        if kind is not Sent or field.name != "body":
+            key = field.name.rstrip("_")
+            write, read = _QUORUM if key == "quorum" else _coder(hints[field.name])
+            found.append(_Field(field.name, key, write, read, field.default))
+    return tuple(found)
 
 
 # --- the coders: for each type how it is written, and how it is read -------------------------
@@ -393,8 +391,3 @@ _CODERS: Final[dict[Any, tuple[Coder, Coder]]] = {
     AcceptedReport: (_write_report, _read_report),
     Reply: (_write_reply, _read_reply),
 }
-
-_BY_NAME: Final[dict[str, type[Event]]] = {event.name: event for event in ALL_EVENTS}
-_BY_KIND: Final[dict[str, type[Any]]] = {kind: message for message, kind in KINDS.items()}
-
-_FIELD_CACHE: Final[dict[type[Any], tuple[_Field, ...]]] = {}

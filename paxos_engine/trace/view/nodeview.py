@@ -76,12 +76,8 @@ class NodeView:
 
     def copy(self) -> NodeView:
         """Return an independent copy."""
-        heartbeats, counters, items = (
-            self.heartbeats.copy(),
-            self.counters.copy(),
-            self.items.copy(),
-        )
-        return replace(self, heartbeats=heartbeats, counters=counters, items=items)
+        heartbeats, counters = self.heartbeats.copy(), self.counters.copy()
+        return replace(self, heartbeats=heartbeats, counters=counters, items=self.items.copy())
 
     def beat(self, t: float, sender: str, sent_at: float | None = None) -> None:
         """Record a heartbeat that the node received or sent.
