@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any, Final
 
 from paxos_engine.ladder.network import cut_off, describe_change
-from paxos_engine.ladder.rows import FaultState
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 
@@ -43,7 +43,7 @@ class FaultRows:
         """Add a row for a node that is back."""
         self._update_fault_state(down=self._table.fault_state.down - {entry.node})
         last = self._table.last
-        is_new = last is not None and (last.what, last.node) == ("gets a new disk", entry.node)
+        is_new = last is not None and (last.event, last.node) == (ev.NewDisk, entry.node)
         why = "joining, so it does not count yet" if is_new else ""
         self._table.add_event_row(entry, "is back", why=why)
 
@@ -80,8 +80,9 @@ class FaultRows:
         self._update_fault_state(
             cut_off=frozenset(cut_off(event.plan, nodes, self._table.header.acceptors))
         )
-        if text := describe_change(self._plan_before, event.plan, nodes):
-            self._table.add_event_row(entry, "network", subject=text)
+        if text := describe_change(self._plan_before, event.plan, nodes, split="network splits  "):
+            short = describe_change(self._plan_before, event.plan, nodes, split="split: ")
+            self._table.add_event_row(entry, "network", subject=text, short=short)
 
     def on_overflow(self, entry: ev.Entry, event: ev.Overflowed) -> None:
         """Add a row for a full receive buffer."""
@@ -95,7 +96,4 @@ class FaultRows:
         self._table.add_event_row(entry, "missing", count=event.count, why=event.reason)
 
     def _update_fault_state(self, **changes: frozenset[str]) -> None:
-        known = self._table.fault_state
-        self._table.fault_state = FaultState(
-            changes.get("down", known.down), changes.get("cut_off", known.cut_off)
-        )
+        self._table.fault_state = replace(self._table.fault_state, **changes)

@@ -26,6 +26,10 @@ class LabelPart(NamedTuple):
     short: str | None = None
 
 
+class InFlightPart(LabelPart):
+    """A part that says no more than the arrows of messages in flight do."""
+
+
 MAX_LISTED: Final = 4
 """The maximum number of values that a label lists individually."""
 

@@ -9,6 +9,7 @@ from typing import Final
 from paxos_engine.ladder.label_parts import (
     MAX_LISTED,
     Brevity,
+    InFlightPart,
     LabelPart,
     chosen_part,
     format_instances,
@@ -29,6 +30,7 @@ from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, RESPONSE_KINDS, req
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_engine.ladder.violation_labels import violation_label
 from paxos_engine.roles.disks import describe_table
+from paxos_engine.roles.events import BecamePrimary
 from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
 from paxos_engine.trace.event_text import LOSSES
 from paxos_engine.trace.wording import counted, first_clause
@@ -37,10 +39,6 @@ DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
 
 DOWN_REASONS: Final = frozenset({"failed", "paused", "crashed", "broken"})
 """The loss reasons that mean that the receiver was not up."""
-
-REPORTED: Final = "a promise reported this value"
-NOT_REPORTED: Final = "no promise reported a value"
-"""Why a leader proposes a value that no client has just asked for."""
 
 
 def row_label(
@@ -140,15 +138,12 @@ def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart
         return
     receivers = {message.to for message in in_flight}
     if len(in_flight) == len(links):
-        yield LabelPart("in flight", "why")
+        yield InFlightPart("in flight", "why")
     elif len(in_flight) == sum(message.to in receivers for message in links):
-        yield LabelPart(
-            f"in flight to {format_nodes(message.to for message in in_flight)}", "why", ""
-        )
+        yield InFlightPart(f"in flight to {format_nodes(receivers)}", "why", "")
     else:
-        yield LabelPart(
-            f"in flight from {format_nodes(message.sender for message in in_flight)}", "why", ""
-        )
+        senders = format_nodes(message.sender for message in in_flight)
+        yield InFlightPart(f"in flight from {senders}", "why", "")
 
 
 _NOUNS: Final = {
@@ -298,10 +293,7 @@ def _accept(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
     if row.again and row.count == 1 and (tries := _tries(messages)) > 1:
         yield LabelPart(f"{tries} tries", "why", "")
     if row.why:
-        short = "as reported" if row.why == REPORTED else "fills a gap"
-        if row.wrong:
-            short = f"WRONG: must be {row.why.partition(' had reported ')[2]}"
-        yield LabelPart(row.why, "wrong" if row.wrong else "why", short)
+        yield LabelPart(row.why, "wrong" if row.wrong else "why", row.short_why)
 
 
 def _reply(row: Row) -> Iterator[LabelPart]:
@@ -330,13 +322,11 @@ def _pre_vote_reply(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]
 
 _PHRASES: Final = {
     "pre-vote": ("asks who is primary", "heartbeats are missing"),
-    "nack": ("nack", ""),
     "decision": ("says that", ""),
     "catch-up-request": ("asks what was chosen in", ""),
     "catch-up-reply": ("sends what was chosen in", ""),
     "compacted": ("has dropped", "it is chosen, and in a snapshot"),
     "snapshot": ("fetches the snapshot of", ""),
-    "heartbeat": ("heartbeat", ""),
     "heartbeat-reply": ("heartbeat reply", ""),
 }
 """For the remaining row kinds, the text before and after the number and instances."""
@@ -356,7 +346,7 @@ def _other(row: Row) -> Iterator[LabelPart]:
     if not row.instances:
         what = _PHRASES_WITHOUT_INSTANCE.get(row.what, what)
     if row.again and row.what == "catch-up-request":
-        what = what.replace("asks", "asks again", 1)
+        what = "asks again what was chosen in"
     yield LabelPart(what, "what", _SHORT_PHRASES.get(row.what) if row.instances else None)
     if row.number is not None and row.what in ("nack", "heartbeat"):
         yield LabelPart(str(row.number), "number")
@@ -373,8 +363,7 @@ def _other(row: Row) -> Iterator[LabelPart]:
 def _event(row: Row) -> Iterator[LabelPart]:
     match row.what:
         case "network":
-            text = text_of(row.subject)
-            yield LabelPart(text, "what", text.replace("network splits  ", "split: "))
+            yield LabelPart(text_of(row.subject), "what", row.short or None)
         case "chosen":
             yield instances_part(row)
             yield chosen_part(row, 1)
@@ -390,9 +379,8 @@ def _event(row: Row) -> Iterator[LabelPart]:
             yield instances_part(row)
             yield LabelPart("later ones are known", "why", "")
         case what:
-            short = what.partition(" to leaders")[0]
-            yield LabelPart(f"{row.node} {what}", "what", f"{row.node} {short}")
-            if row.number is not None and what != "leads":
+            yield LabelPart(f"{row.node} {what}", "what", f"{row.node} {row.short or what}")
+            if row.number is not None and row.event is not BecamePrimary:
                 yield LabelPart(f"to {row.number}", "number")
             if row.instances:
                 yield LabelPart(f"up to #{row.instances[-1][1]}", "number")

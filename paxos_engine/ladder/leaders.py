@@ -59,6 +59,7 @@ class LeaderRows:
             self._table.add_event_row(
                 entry,
                 "sends heartbeats to leaders again",
+                short="sends heartbeats",
                 why=counted(len(event.heard), "acceptor", "answer"),
             )
         else:

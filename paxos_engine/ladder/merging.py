@@ -7,9 +7,7 @@ from itertools import islice
 from typing import Final
 
 from paxos_engine.ladder.label_parts import MAX_LISTED, text_of
-from paxos_engine.ladder.rounds import (
-    RESPONSE_KINDS,
-)
+from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row
 from paxos_engine.ladder.table import RowTable
 

@@ -165,7 +165,8 @@ class MessageRows:
         """Annotate a row with the reason for its message, and the client's latency."""
         match body:
             case Accept(number=number, instance=instance) | Accepts(number=number, first=instance):
-                row.why, row.wrong = self._reasons.get(number, instance)
+                why = self._reasons.get(number, instance)
+                row.why, row.short_why, row.wrong = why.text, why.short or "", why.tone == "wrong"
             case Prepare(disks=disks) if disks and self._table.header is not None:
                 row.quorum = max(self._table.header.quorum)
             case Reply() as reply:

@@ -18,12 +18,8 @@ def cut_off(plan: Mapping[str, Any], nodes: Sequence[str], acceptors: Sequence[s
         acceptors: whose majority counts.
     """
     groups = [set(group) for group in plan.get("groups") or ()]
-    if not groups:
-        return set()
-    rest = set(nodes) - set().union(*groups)
-    sides = [side for side in (*groups, rest) if side]
-    largest = max(sides, key=lambda side: len(side & set(acceptors)))
-    return set(nodes) - largest
+    candidates = filter(None, (*groups, set(nodes).difference(*groups)))
+    return set(nodes) - max(candidates, key=lambda side: len(side & set(acceptors)), default=set())
 
 
 def sides(plan: Mapping[str, Any], nodes: Sequence[str]) -> list[list[str]]:
@@ -37,13 +33,13 @@ def sides(plan: Mapping[str, Any], nodes: Sequence[str]) -> list[list[str]]:
 
 
 def describe_change(
-    before: Mapping[str, Any], after: Mapping[str, Any], nodes: Sequence[str]
+    before: Mapping[str, Any], after: Mapping[str, Any], nodes: Sequence[str], split: str
 ) -> str:
-    """Describe briefly how two fault plans differ; empty if there is no visible change."""
+    """Describe how two fault plans differ, if visibly; `split` goes before a partition's sides."""
     parts = []
     if after.get("groups") != before.get("groups"):
         sides_text = " | ".join(" ".join(side) for side in sides(after, nodes))
-        parts.append(f"network splits  {sides_text}" if sides_text else "network is whole again")
+        parts.append(f"{split}{sides_text}" if sides_text else "network is whole again")
     if after.get("profile") != before.get("profile"):
         parts.append(f"network is {after.get('profile', 'calm')}")
     cuts = [*map(tuple, after.get("cuts") or ())]

@@ -11,6 +11,7 @@ from typing import Final
 
 from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP, instances_of
 from paxos_engine.ladder.rows import Row, RowMessage, Spans
+from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepted, Accepts, Message, Prepare, Promise
 
 MAX_OPEN_ROWS: Final = 200
@@ -18,7 +19,8 @@ MAX_OPEN_ROWS: Final = 200
 
 LAST_INSTANCE: Final = 1 << 64
 
-LEADERSHIP: Final = frozenset({"tries to lead", "leads", "gives way"})
+LEADERSHIP: Final = frozenset({ev.Suspected, ev.BecamePrimary, ev.Yielded})
+DOWN_OR_UP: Final = (ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted)
 
 
 class OpenRows(dict[int, Row]):
@@ -45,12 +47,12 @@ class OpenRows(dict[int, Row]):
         for later in self.below(row):
             if nodes.isdisjoint(later.active):
                 continue
-            if later.goes_down or later.what == "is back":
+            if later.event in DOWN_OR_UP:
                 return True
             if later.what == "violation" and isinstance(message.body, Accepted | Promise):
                 return True  # the leader may have acted without a quorum
             # The answers beyond a quorum follow at once, and are not worth a row of their own.
-            if later.what in LEADERSHIP and now > later.t + MAX_MESSAGE_GAP:
+            if later.event in LEADERSHIP and now > later.t + MAX_MESSAGE_GAP:
                 return True
             at_sender = message.sender in nodes and message.sender in later.active
             scope = scope or _scope(message.body)
@@ -78,12 +80,13 @@ class OpenRows(dict[int, Row]):
         if not held and type(message.body) is not Promise:
             return False
         for later in self.below(row):
-            if later.what == "leads" and later.node == message.to and _reports_more(row, message):
+            has_won = later.event is ev.BecamePrimary and later.node == message.to
+            if has_won and _reports_more(row, message):
                 return True
             if held and (
                 message.to in later.active
-                or later.goes_down
-                or later.what in ("network", "is back", "prepare")
+                or later.event in DOWN_OR_UP
+                or later.what in ("network", "prepare")
                 or (message.sender == later.node and _concerns(later, _scope(message.body)))
             ):
                 return True

@@ -5,14 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
-from paxos_engine.ladder.label_parts import text_of
-from paxos_engine.ladder.labels import NOT_REPORTED, REPORTED
+from paxos_engine.ladder.label_parts import LabelPart, text_of
 from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import (
-    AcceptedReport,
-    Promise,
-)
+from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import NoOp, ProposalNumber
 from paxos_engine.trace.value_text import words
 
@@ -31,17 +27,15 @@ class ProposalReasons:
         self._reported: BoundedDict[str, tuple[str, dict[int, AcceptedReport]]] = BoundedDict(
             MAX_PROMISES
         )
-        self._reasons: BoundedDict[tuple[ProposalNumber, int], tuple[str, bool]] = BoundedDict(
-            max_rows
-        )
+        self._reasons: BoundedDict[tuple[ProposalNumber, int], LabelPart] = BoundedDict(max_rows)
 
     def copy_from(self, source: ProposalReasons) -> None:
         """Take over the state of `source`."""
         self._reported, self._reasons = source._reported.copy(), source._reasons.copy()
 
-    def get(self, number: ProposalNumber, instance: int) -> tuple[str, bool]:
-        """Return the reason for a proposal, which may be empty, and whether it breaks the rule."""
-        return self._reasons.get((number, instance), ("", False))
+    def get(self, number: ProposalNumber, instance: int) -> LabelPart:
+        """Return the reason for a proposal, which may be empty; its tone says if it is wrong."""
+        return self._reasons.get((number, instance), LabelPart("", "why"))
 
     def record_promise(self, message: RowMessage, body: Promise) -> None:
         """Remember the votes that a promise reports."""
@@ -56,14 +50,15 @@ class ProposalReasons:
         # Only the promises of its quorum bind a leader: others may be lost, or still in flight.
         promises = [self._reported[ident] for ident in event.promises if ident in self._reported]
         found = [(name, had[event.instance]) for name, had in promises if event.instance in had]
-        why, wrong = "", False
-        if found:
-            acceptor, report = max(found, key=lambda each: each[1].number)
-            wrong = report.value != event.value
-            why = REPORTED
-            if wrong:
-                why = f"WRONG: {acceptor} had reported {text_of(words(report.value))}"
-        elif type(event.value) is NoOp:
-            why = NOT_REPORTED
-        if why:
-            self._reasons.put((event.number, event.instance), (why, wrong))
+        if not found:
+            if type(event.value) is NoOp:
+                why = LabelPart("no promise reported a value", "why", "fills a gap")
+                self._reasons.put((event.number, event.instance), why)
+            return
+        acceptor, report = max(found, key=lambda each: each[1].number)
+        why = LabelPart("a promise reported this value", "why", "as reported")
+        if report.value != event.value:
+            value = text_of(words(report.value))
+            text = f"WRONG: {acceptor} had reported {value}"
+            why = LabelPart(text, "wrong", f"WRONG: must be {value}")
+        self._reasons.put((event.number, event.instance), why)

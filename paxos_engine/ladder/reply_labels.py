@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.ladder.label_parts import (
     Brevity,
+    InFlightPart,
     LabelPart,
     chosen_part,
     format_nodes,
@@ -193,7 +194,7 @@ def _copies(row: Row, own: Receipts, copies: Sequence[Receipts], at: int) -> Ite
         yield LabelPart(f"{noun} to {receivers} lost", "why", "")
     waiting = [it for each in running for it in _held_back(each.in_flight, at)]
     if waiting and not own.in_flight:
-        yield LabelPart(f"in flight to {format_nodes(each.to for each in waiting)}", "why", "")
+        yield InFlightPart(f"in flight to {format_nodes(each.to for each in waiting)}", "why", "")
 
 
 def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterator[LabelPart]:
@@ -206,13 +207,7 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
         yield _count_part(len(_heard(row, replies)), acceptors, brevity)
     else:
         yield from _heard_part(row, replies, acceptors, brevity)
-    reports = [*report_parts(replies.arrived, single=row.single)]
-    if brevity >= Brevity.TERSE and sum(part.tone == "value" for part in reports) > 1:
-        reports = [
-            it._replace(short="") if it.text.startswith("#") and it.tone == "number" else it
-            for it in reports
-        ]
-    for part in reports:
+    for part in report_parts(replies.arrived, single=row.single, terse=brevity >= Brevity.TERSE):
         if part.short == NO_VOTES and is_plain and not missing and brevity <= Brevity.SHORT:
             yield part._replace(short="nothing accepted")
         elif part.short == NO_VOTES and missing:
@@ -222,13 +217,16 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
     yield from missing
 
 
-def report_parts(messages: Sequence[RowMessage], *, single: bool) -> Iterator[LabelPart]:
-    """Label what the promises among `messages` report."""
+def report_parts(
+    messages: Sequence[RowMessage], *, single: bool, terse: bool = False
+) -> Iterator[LabelPart]:
+    """Label what the promises among `messages` report; `terse` drops a disputed instance."""
     promises = [message.body for message in messages if isinstance(message.body, Promise)]
     if not promises:
         return
     asked, dropped = promises[0].cursor, max(promise.compacted for promise in promises)
-    reported = _reported(messages, max(asked, dropped + 1), promises[0].last, single=single)
+    start = max(asked, dropped + 1)
+    reported = _reported(messages, start, promises[0].last, single=single, terse=terse)
     if dropped < asked:
         yield from reported
     else:  # this matters most: the leader needs a snapshot before it may propose anything
@@ -240,7 +238,7 @@ def report_parts(messages: Sequence[RowMessage], *, single: bool) -> Iterator[La
 
 
 def _reported(
-    messages: Sequence[RowMessage], start: int, last: int | None, *, single: bool
+    messages: Sequence[RowMessage], start: int, last: int | None, *, single: bool, terse: bool
 ) -> Iterator[LabelPart]:
     """Label the reported votes from `start` on, preferring an instance with two values."""
     reports: dict[int, dict[str, AcceptedReport]] = {}
@@ -260,7 +258,7 @@ def _reported(
         who = "" if reporters == _senders(messages) else f"{format_nodes(reporters)} "
         yield LabelPart(f"{who}had accepted", "why", "reports")
     if not single:
-        yield LabelPart(f"#{best.instance}", "number")
+        yield LabelPart(f"#{best.instance}", "number", "" if terse and disputed else None)
     yield LabelPart(text_of(words(best.value)), "value")
     yield LabelPart(str(best.number), "number", "")
     if disputed:

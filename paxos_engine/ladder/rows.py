@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from paxos_engine.roles.events import Entry, Violation
+from paxos_engine.roles.events import Crashed, Entry, Event, Failed, Paused, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.store.packed import Shared
@@ -133,6 +133,8 @@ class Row:
             disk. It is 0 if unknown.
         single: whether it belongs to the textbook case, which has no ranges of instances.
         short_why: `why` in a narrow row, if that is not its first clause.
+        event: the type of the event that a row without messages shows, however `what` words it.
+        short: what a narrow row says instead of `what` or `subject`.
     """
 
     seq: int
@@ -160,6 +162,8 @@ class Row:
     quorum: int = 0
     single: bool = False
     short_why: str = ""
+    event: type[Event] | None = None
+    short: str = ""
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""
@@ -169,7 +173,7 @@ class Row:
     @property
     def goes_down(self) -> bool:
         """Whether its node stops here."""
-        return self.what.startswith(("fails", "crashes", "is paused", "goes down"))
+        return self.event in (Failed, Paused, Crashed)
 
     @property
     def is_round(self) -> bool:

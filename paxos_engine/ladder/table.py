@@ -82,5 +82,5 @@ class RowTable:
 
     def add_event_row(self, entry: ev.Entry, what: str, **fields: Any) -> None:
         """Add a row for an event that is not a message."""
-        node = entry.node
+        node, fields = entry.node, {"event": type(entry.event), **fields}
         self.add(Row(entry.seq, entry.t, what, self.fault_state, node, active={node}, **fields))

@@ -50,8 +50,8 @@ class ViolationRows:
         """Add a row for a violation found at `entry`, now or at a later entry."""
         self._broken.add(violation.rule)
         if isinstance(entry.event, ev.Proposed):
-            _, wrong = self._reasons.get(entry.event.number, entry.event.instance)
-            if wrong:
+            why = self._reasons.get(entry.event.number, entry.event.instance)
+            if why.tone == "wrong":
                 return  # the accept row already shows the violation
         if self._votes.will_show_second_value(entry):
             return  # and so does the row of the votes for a second value

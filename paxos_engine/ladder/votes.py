@@ -10,10 +10,7 @@ from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.rows import Row, RowMessage, VoteTally
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import (
-    Accepted,
-    Promise,
-)
+from paxos_engine.roles.messages import Accepted, Promise
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.decisions import VoteCounter
 
@@ -102,7 +99,7 @@ class VoteRows:
         ]:
             second = self._unshown_choices.pop(instance).second
             self._table.add_event_row(
-                entry, "chosen", instances=((instance, instance),), second=second
+                entry, "chosen", instances=((instance, instance),), second=second, event=None
             )
 
     def _tally(self, instance: int, number: ProposalNumber) -> VoteTally:

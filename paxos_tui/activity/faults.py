@@ -16,11 +16,11 @@ FAULT_EVENTS: Final = (
 )
 
 _DOWN_WORDS: Final = {
-    "fail": "fails",
-    "pause": "is paused",
-    "crash": "crashes",
-    "power cut": "loses power",
-    "wipe": "loses its disk",
+    "fail": ("fails", "fail"),
+    "pause": ("is paused", "are paused"),
+    "crash": ("crashes", "crash"),
+    "power cut": ("loses power", "lose power"),
+    "wipe": ("loses its disk", ""),
 }
 
 
@@ -54,16 +54,16 @@ class FaultTracker:
         match event:
             case ev.Failed() | ev.Paused() | ev.Crashed():
                 self._down.setdefault(node, t)
-                words = _DOWN_WORDS.get(event.kind, "goes down")
+                words, plural = _DOWN_WORDS.get(event.kind, ("goes down", ""))
                 if isinstance(event, ev.Crashed) and event.exit_reason:
-                    words = f"goes down: {event.exit_reason}"
-                return Mark(t, "failure", node, f"{node} {words}")
+                    words, plural = f"goes down: {event.exit_reason}", ""
+                return Mark(t, "failure", node, f"{node} {words}", plural)
             case ev.Recovered() | ev.Resumed() | ev.Restarted():
                 was_down = self._down.pop(node, None) is not None
                 is_restart = isinstance(event, ev.Restarted)  # nodes also report their first start
                 self._has_yielded |= is_restart and node == self.primary
                 if (was_down or not is_restart) and node not in self._joining:
-                    return Mark(t, "recovery", node, f"{node} is back")
+                    return Mark(t, "recovery", node, f"{node} is back", "are back")
             case ev.NewDisk():
                 self._joining.add(node)
             case ev.Admitted():
@@ -85,7 +85,7 @@ class FaultTracker:
 
     def _change_plan(self, t: float, plan: dict[str, Any]) -> Mark | None:
         before, self._plan = self._plan, plan
-        text = describe_change(before, plan, self._nodes).replace("  ", ": ")
+        text = describe_change(before, plan, self._nodes, split="network splits: ")
         kind: MarkKind = "network"
         if _barriers(plan) != _barriers(before):
             kind = "partition" if any(_barriers(plan)) else "recovery"

@@ -35,6 +35,7 @@ class Mark(NamedTuple):
     kind: MarkKind
     node: str
     text: str
+    plural: str = ""  # the verb for several nodes, if their marks may share a phrase
 
 
 class LatencyHistogram:

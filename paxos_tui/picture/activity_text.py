@@ -20,14 +20,6 @@ _ENDINGS: Final[dict[OutageEnd, str]] = {
     "not over": " It is not over.",
 }
 
-_PLURALS: Final = {
-    "fails": "fail",
-    "crashes": "crash",
-    "is paused": "are paused",
-    "loses power": "lose power",
-    "is back": "are back",
-}
-
 
 def run_summary(window: ActivityWindow) -> list[str]:
     """Return the totals of a run as phrases, the most important first."""
@@ -68,12 +60,12 @@ def _waits(interval: Interval, note: str = "") -> list[str]:
 def describe_marks(marks: Sequence[Mark], omitted: int = 0) -> str:
     """List marks with their times; nodes to which the same happens in a row share a phrase."""
     texts = []
-    for verb, run in groupby(marks, key=lambda mark: mark.text.removeprefix(f"{mark.node} ")):
+    for plural, run in groupby(marks, key=lambda mark: mark.plural):
         group = [*run]
-        if len(group) > 1 and verb in _PLURALS:
+        if len(group) > 1 and plural:
             nodes = listed(sorted(str(visible(mark.node)) for mark in group))
             times = dict.fromkeys(f"{mark.t:,.3f}" for mark in (group[0], group[-1]))
-            texts.append(f"{nodes} {_PLURALS[verb]} at {'-'.join(times)} s")
+            texts.append(f"{nodes} {plural} at {'-'.join(times)} s")
         else:
             texts += [f"{visible(mark.text)} at {mark.t:,.3f} s" for mark in group]
     return "; ".join([*texts, *([f"{omitted:,} more"] if omitted else [])])

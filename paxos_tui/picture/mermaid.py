@@ -7,8 +7,9 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine import Header
-from paxos_engine.ladder.label_parts import LabelPart
+from paxos_engine.ladder.label_parts import InFlightPart, LabelPart
 from paxos_engine.ladder.labels import row_label
+from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.plain import nodes_of
@@ -25,11 +26,6 @@ ENTITIES: Final = {
 
 MAX_CHARACTERS: Final = 50_000
 """Mermaid's default `maxTextSize`: it refuses to draw a longer diagram."""
-
-MULTI_SENDER_KINDS: Final = frozenset(
-    {"promise", "accepted", "nack", "compacted", "pre-vote-reply"}
-)
-"""Row kinds with several senders. Their combined label becomes a note, not an arrow label."""
 
 ARROWS: Final = {"delivered": "->>", "refused": "->>", "lost": "-x"}
 IN_FLIGHT: Final = "--)"
@@ -52,7 +48,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
         previous = row.seq
         pieces = row_label(row, len(header.acceptors))
         # Each arrow says for itself whether it is in flight; a note on replies names their senders.
-        pieces = [it for it in pieces if not (it.tone == "why" and it.text.startswith("in flight"))]
+        pieces = [it for it in pieces if not isinstance(it, InFlightPart)]
         text = _escaped(_sentence(pieces))
         messages, kind = _one_per_link(row, header), _escaped(pieces[0].text)
         if row.what == "arrival":
@@ -64,7 +60,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
             over = _id(row.node) if row.node in nodes else f"{_id(nodes[0])},{_id(nodes[-1])}"
             yield f"    Note over {over}: {text}"
         for position, message in enumerate(messages):
-            is_first = position == 0 and row.what not in MULTI_SENDER_KINDS
+            is_first = position == 0 and row.what not in RESPONSE_KINDS
             is_back = row.what == "request" and message.sender != row.node
             label = "redirect" if is_back else kind
             label = text if is_first else label
@@ -72,7 +68,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
             if arrow == IN_FLIGHT:
                 label += ", in flight"
             yield f"    {_id(message.sender)}{arrow}{_id(message.to)}: {label}"
-        if messages and row.what in MULTI_SENDER_KINDS:
+        if messages and row.what in RESPONSE_KINDS:  # the label is about several arrows
             yield f"    Note over {_id(messages[0].to)}: {text}"
     yield from _narration(notes.get(previous, ()), nodes)
 

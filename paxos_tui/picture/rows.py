@@ -12,6 +12,7 @@ from paxos_engine.ladder.label_parts import Brevity, LabelPart
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
+from paxos_engine.roles.events import BecamePrimary, Suspected
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.text import fit, visible
@@ -26,8 +27,6 @@ PAINTS: Final = {
     "rejoin": "promised",
     "admit": "promised",
     "nack": "fault",
-    "leads": "primary",
-    "tries to lead": "primary",
     "network": "fault",
 }
 """Row kind -> the style of its arrows and first word."""
@@ -64,7 +63,7 @@ def draw(
     elif row.is_round:
         _messages(canvas, row, at, columns, glyphs)
     elif row.node in columns.positions:
-        mark = glyphs.leads if row.what == "leads" else glyphs.other
+        mark = glyphs.leads if row.event is BecamePrimary else glyphs.other
         styled_glyph = (glyphs.fails, "down") if row.goes_down else (mark, "primary")
         canvas.put(columns.positions[row.node], *styled_glyph)
     _time(canvas, row.t, columns)
@@ -91,6 +90,8 @@ def _wording(row: Row, acceptors: int, at: int, width: int) -> tuple[list[LabelP
 
 
 def _paint(row: Row) -> str:
+    if row.event in (Suspected, BecamePrimary):
+        return "primary"
     return "down" if row.goes_down else PAINTS.get(row.kind or row.what, "plain")
 
 

@@ -10,6 +10,7 @@ from textual.binding import Binding, BindingType
 
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rows import NOW, Row
+from paxos_engine.roles.events import BecamePrimary
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
@@ -75,7 +76,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def shows(self, row: Row) -> bool:
         """Return whether a row matches the filter and has not been cleared."""
-        if row.seq <= self.cleared_seq or (row.what == "leads" and not self.shows_elections):
+        if row.seq <= self.cleared_seq or (row.event is BecamePrimary and not self.shows_elections):
             return False
         if not self.filter_text:
             return True

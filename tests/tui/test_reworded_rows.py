@@ -1,0 +1,35 @@
+"""The words of a row decide neither its place, nor its glyphs, nor its colours."""
+
+from __future__ import annotations
+
+from paxos_engine.ladder.table import RowTable
+from paxos_tui.picture.columns import lay_out
+from paxos_tui.picture.plain import nodes_of, rows_of
+from paxos_tui.picture.rows import draw
+from tests.ladder.runs import storm
+
+KINDS = {"network", "chosen", "missing", "overflows", "misses", "violation"}
+"""The values of `Row.what` that are never shown."""
+
+
+def pictures(entries):
+    header, rows = entries[0].event, [*rows_of(entries)]
+    columns = lay_out(nodes_of(header, rows), 300)
+    return [draw(row, columns, len(header.acceptors)) for row in rows]
+
+
+def test_rewording_the_rows_of_events_changes_only_their_words(monkeypatch):
+    runs = [storm(seed) for seed in (1, 2)]
+    before = [pictures(entries) for entries in runs]
+    add, reworded = RowTable.add_event_row, set()
+
+    def shout(table, entry, what, **fields):
+        reworded.add(what)
+        add(table, entry, what if what in KINDS else what.upper(), **fields)
+
+    def folded(rows):
+        return [[(part.text.lower(), part.paint) for part in row] for row in rows]
+
+    monkeypatch.setattr(RowTable, "add_event_row", shout)
+    assert [folded(pictures(entries)) for entries in runs] == [*map(folded, before)]
+    assert len(reworded - KINDS) >= 5
