@@ -139,7 +139,7 @@ class LaterActions:
                 if not event.by_wipe:  # the wipe itself writes the leader off
                     yield from (f"write-off {n}" for n in leaders if n not in self._written_off)
                 self._written_off = set(leaders)
-            case ev.Answered(result="given up", outcome="unknown"):
+            case ev.Answered(instance=0, outcome="unknown"):  # the client gave up
                 yield f"give-up {node}"
             case ev.Prepared(reason="on demand"):
                 yield f"fill-gaps {node}"

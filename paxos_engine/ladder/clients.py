@@ -36,7 +36,7 @@ class ClientRows:
     def on_answered(self, entry: ev.Entry, event: ev.Answered | ev.SessionOpened) -> None:
         """Complete the reply's row, or add a row if the client gives up."""
         if isinstance(event, ev.Answered) and event.outcome != "chosen":
-            why = "" if event.result == "given up" else event.result
+            why = event.result if event.instance else ""  # without one, no leader gave a reason
             self._table.add_event_row(entry, "gives up", why=why)
         elif (reply := self.replies.get(entry.node)) is not None:
             reply.end = entry.seq  # a reply counts as arrived once the client has handled it
