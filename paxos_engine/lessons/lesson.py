@@ -100,7 +100,8 @@ class Lesson:
         try:
             self.lab_after(count)
         except LabError as error:
-            raise self._error(line, str(error).removeprefix(f"{self.scenario.file}: ")) from error
+            problem = error.__cause__.problem if isinstance(error.__cause__, ScenarioError) else ""
+            raise self._error(line, problem or str(error)) from error
 
     def _error(self, line: int, text: str) -> ScenarioError:
         return ScenarioError(f"{self.scenario.file}:{line}: {text}")

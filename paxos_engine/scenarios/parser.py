@@ -69,6 +69,8 @@ T = TypeVar("T")
 class ScenarioError(ValueError):
     """A scenario file that cannot be played; the text names file and line, and what is expected."""
 
+    problem = ""  # the text without the file, if it names no line
+
 
 def read_scenario(path: Path, *, pipes: bool = True) -> Scenario:
     """Read and parse a scenario file, which must be a regular one unless `pipes` is set.

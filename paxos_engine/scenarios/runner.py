@@ -204,8 +204,10 @@ def _source_origin(scenario: Scenario, depth: int) -> Origin:
             raise LabError(f"{path} is not a regular file")
         return recording_origin(path, start.at)
     except (LabError, ScenarioError) as error:
-        prefix = "" if depth else f"{scenario.file}: cannot start from {start.source!r}: "
-        raise ScenarioError(f"{prefix}{error}") from error
+        problem = f"cannot start from {start.source!r}: {error}"
+        failure = ScenarioError(str(error) if depth else f"{scenario.file}: {problem}")
+        failure.problem = problem
+        raise failure from error
 
 
 def _expected(scenario: Scenario, wrong: bool) -> Expectations:
