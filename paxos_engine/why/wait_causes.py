@@ -172,16 +172,15 @@ def cut_off(wait: WaitContext) -> Cause | None:
     """Return a cause if no leader reaches a quorum of acceptors."""
     if wait.candidates:
         return None
-    view, reachability = wait.view, wait.reachability
-    best = max(wait.up, key=lambda node: (node.is_primary, len(reachability.acceptors(node))))
-    count, total = len(reachability.acceptors(best)), len(view.acceptors)
-    fields = {
-        "leader": best.name,
-        "count": count,
-        "total": total,
-        "needed": required_quorum(view, best),
-    }
-    return Cause(wait.fault_reason("cut off", [best.silent], **fields), ("heal",))
+    best = max(wait.up, key=lambda node: (node.is_primary, len(wait.reachability.acceptors(node))))
+    return Cause(_reach_reason(wait, "cut off", best), ("heal",))
+
+
+def _reach_reason(wait: WaitContext, kind: str, leader: NodeView) -> Reason:
+    """Return a sentence on how many acceptors `leader` reaches, and how many it needs."""
+    count, total = len(wait.reachability.acceptors(leader)), len(wait.view.acceptors)
+    fields = {"count": count, "total": total, "needed": required_quorum(wait.view, leader)}
+    return wait.fault_reason(kind, [leader.silent], leader=leader.name, **fields)
 
 
 def client_cut_off(wait: WaitContext) -> Cause | None:
@@ -313,6 +312,4 @@ def _stale_primary(wait: WaitContext, leader: NodeView) -> Cause:
     """Return the cause for a primary that is down or cut off but has not stepped down."""
     if leader.status != "up":
         return Cause(because("leader gone", [leader.changed], leader=leader.name))
-    reached, total = wait.reachability.acceptors(leader), len(wait.view.acceptors)
-    fields = {"count": len(reached), "total": total, "needed": required_quorum(wait.view, leader)}
-    return Cause(wait.fault_reason("leader cut off", [leader.silent], leader=leader.name, **fields))
+    return Cause(_reach_reason(wait, "leader cut off", leader))
