@@ -74,6 +74,13 @@ def test_a_mistake_names_file_and_line(
         assert complaint in text
 
 
+def test_a_lesson_whose_start_is_missing_names_its_file_once(tmp_path: Path) -> None:
+    file = tmp_path / "a.toml"
+    file.write_text(EXAMPLE.replace('from = "single"', 'from = "gone.jsonl"'))
+    with pytest.raises(ScenarioError, match=r"a\.toml:\d+: cannot start from 'gone\.jsonl': "):
+        read_course(file).lessons[0].verify()
+
+
 def test_a_mangled_lesson_is_valid_or_names_its_file(tmp_path: Path) -> None:
     rng, file = random.Random(1), tmp_path / "a.toml"
     for _ in range(40):
