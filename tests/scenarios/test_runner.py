@@ -22,6 +22,7 @@ from paxos_engine.roles.events import (
     Synced,
 )
 from paxos_engine.roles.messages import KINDS, Envelope
+from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.scenarios import runner
 from paxos_engine.scenarios.parser import parse_scenario
 from paxos_engine.scenarios.runner import Performance, perform
@@ -314,7 +315,8 @@ class Brittle(PaxosAcceptor):
 
 
 def test_a_node_whose_own_code_fails_stops_and_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("paxos_engine.scenarios.runner.RIGHT", Rules(acceptor=Brittle))
+    brittle = RuleSet(classes=Rules(acceptor=Brittle))
+    monkeypatch.setattr("paxos_engine.scenarios.wrong_rules.RIGHT_RULES", brittle)
     done = play(step("submit X at L1") + step("submit Y at L1"))
     assert done.verdict.startswith("A1 broke: RuntimeError: a vote too many; A2 broke")
     assert [e.event.kind for e in _at(done, "A1", Crashed)] == ["RuntimeError: a vote too many"]

@@ -220,8 +220,7 @@ class ConsoleDriver:
     def rows(self, name: str, width: int = 80) -> list[str]:
         """Return the text of each row of a list, row 0 first."""
         table = self.pane(name)
-        table.view = self.view
-        table.fingerprint(self.view)
+        table.load(self.view)
         count = table.row_count()
         return ["".join(part.text for part in table.row(n, width)) for n in range(count)]
 

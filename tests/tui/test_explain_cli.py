@@ -118,7 +118,8 @@ def test_a_recording_that_names_a_wrong_rule_gets_no_guarantee(
 def test_without_named_rules_a_violation_ends_the_guarantee(tmp_path: Path) -> None:
     performance = played("S04", True)
     header, *rest = performance.entries
-    file = written(tmp_path, [replace(header, event=replace(header.event, command="")), *rest])
+    unnamed = replace(header.event, command="", has_wrong_rule=False)
+    file = written(tmp_path, [replace(header, event=unnamed), *rest])
     first = str(max(performance.violations[0].evidence))
     assert "can never hold" in call("explain", file, "--instance", "1", "--at", "120").stdout
     assert "right rules" in call("explain", file, "--instance", "1", "--at", first).stdout
