@@ -378,8 +378,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
-            has_keys = self._scheduler.key_waits or self._frame_rate.expects_key
-            home.index.postpones_checkpoints = has_keys
+            home.postpone_checkpoints(self._scheduler.key_waits or self._frame_rate.expects_key)
             end = self._clock() + INDEX_SECONDS
             home.index_until(lambda: self._scheduler.key_waits or self._clock() >= end)
 

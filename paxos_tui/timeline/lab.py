@@ -58,7 +58,7 @@ class LabTimeline(Timeline):
         progress: called with the events read and their total; may raise to cancel.
     """
 
-    is_recorded, has_clock, takes_moves = False, False, True
+    has_clock, takes_moves = False, True
 
     def __init__(
         self,

@@ -46,7 +46,6 @@ class Timeline:
 
     is_live = False  # a cluster is running
     is_attached = False  # that cluster belongs to other processes
-    is_recorded = True  # the run is over: it can be played, but not changed
     has_clock = True  # time passes by itself, so there is a chart and a cluster's status
     takes_moves = False  # the user decides what happens next, with the keys of the lab
     has_fixed_rules = False
@@ -72,6 +71,11 @@ class Timeline:
         self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
 
     # --- queries -------------------------------------------------------------------------
+
+    @property
+    def is_recorded(self) -> bool:
+        """Whether the run can only be played, and not changed."""
+        return not (self.is_live or self.takes_moves)
 
     @property
     def rules_played(self) -> RuleSet:
@@ -193,16 +197,18 @@ class Timeline:
     @property
     def verdict(self) -> SafetyVerdict:
         """The safety verdict for the events up to the cursor."""
-        cursor, index = self.cursor, self.cursor.index
-        line = cursor.place.line
-        first = min(index.violation_lines.values(), default=None)
-        if first is not None and line >= first:
+        index = self.cursor.index
+        if any(line <= self.cursor.place.line for line in index.violation_lines.values()):
             return SafetyVerdict(violation=index.violation)
-        is_missing = index.unchecked_from is not None and line >= index.unchecked_from
-        unchecked = index.unchecked if is_missing else ""
+        return SafetyVerdict(self._unchecked(), rules=index.rules)
+
+    def _unchecked(self) -> str:
+        """Return why the events up to the cursor are not all checked; "" if they are."""
+        cursor, index = self.cursor, self.cursor.index
         if cursor.damage and cursor.is_at_end:
-            unchecked = cursor.damage
-        return SafetyVerdict(unchecked, rules=index.rules)
+            return cursor.damage
+        is_missing = index.unchecked_from is not None and cursor.place.line >= index.unchecked_from
+        return index.unchecked if is_missing else ""
 
     @property
     def notes(self) -> list[str]:
@@ -405,17 +411,17 @@ class Timeline:
         """
         if not self.player.playing:
             return
-        self.player.stop_at = self._stop_at()
+        line = self._violation_line()
+        self.player.stop_at = line if line is not None and line > self.cursor.place.line else None
         while self.player.advance(elapsed, CHUNK):
             elapsed = 0.0
             if is_late():
                 self.player.drop_lag()
                 return
 
-    def _stop_at(self) -> int | None:
-        """Return the line of the first violation if it is still ahead; playback stops there."""
-        line = min(self.cursor.index.violation_lines.values(), default=None)
-        return line if line is not None and line > self.cursor.place.line else None
+    def _violation_line(self) -> int | None:
+        """Return the line of the violation at which playback stops, if it is indexed."""
+        return min(self.cursor.index.violation_lines.values(), default=None)
 
 
 class LiveTimeline(Timeline):
@@ -425,21 +431,19 @@ class LiveTimeline(Timeline):
         cluster: not started yet.
     """
 
-    is_live, is_recorded = True, False
+    is_live = True
 
     def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past if isinstance(cluster.past, Past) else None
 
-    @property
-    def verdict(self) -> SafetyVerdict:
-        """The verdict of the cluster's own checker, up to the cursor."""
-        index = self.index
-        first = min(index.violation_lines.values(), default=None)
-        if first is not None and self.cursor.place.line >= first:
-            return SafetyVerdict(violation=index.violation)
-        return SafetyVerdict(index.unchecked, rules=index.rules)
+    def postpone_checkpoints(self, postpone: bool) -> None:
+        """Put off checkpoints of the index, which would delay a key, or allow them again."""
+        self.index.postpones_checkpoints = postpone
+
+    def _unchecked(self) -> str:
+        return self.index.unchecked  # the cluster's own checker knows
 
     @property
     def notes(self) -> list[str]:
@@ -497,9 +501,8 @@ class ScenarioTimeline(Timeline):
 
         The violation that the scenario demonstrates takes precedence once the cursor reaches it.
         """
-        violation = self.violation
-        if violation is not None and self._has_passed(violation):
-            return SafetyVerdict(violation=violation)
+        if self._has_passed_violation():
+            return SafetyVerdict(violation=self.violation)
         return super().verdict
 
     def go_to_event_of_interest(self, step: int) -> None:
@@ -532,18 +535,16 @@ class ScenarioTimeline(Timeline):
         self.cursor.go_to_event(self.story.performance.begins)
         return False
 
-    def _has_passed(self, violation: Violation) -> bool:
+    def _has_passed_violation(self) -> bool:
         """Return whether the cursor has reached the violation, or else its last evidence."""
-        line = self.cursor.index.violation_lines.get(violation.rule)
-        if line is not None:
+        if (line := self._violation_line()) is not None:
             return self.cursor.place.line >= line
         shown = self.story.violation_seq
         return shown is not None and self.seq >= shown
 
-    def _stop_at(self) -> int | None:
-        violation = self.violation
-        line = self.cursor.index.violation_lines.get(violation.rule) if violation else None
-        return line if line is not None and line > self.cursor.place.line else None
+    def _violation_line(self) -> int | None:
+        lines = self.cursor.index.violation_lines
+        return lines.get(self.violation.rule) if self.violation else None
 
 
 def row_at(rows: list[Row], seq: int) -> int:
