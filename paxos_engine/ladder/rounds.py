@@ -9,31 +9,7 @@ from typing import Any, Final, TypeAlias
 from msgspec import Struct
 
 from paxos_engine.ladder.rows import FaultState, Row, RowMessage, Spans, merged
-from paxos_engine.roles.messages import (
-    KINDS,
-    Accept,
-    Accepted,
-    Accepts,
-    Admit,
-    CatchUpReply,
-    CatchUpRequest,
-    Compacted,
-    Decision,
-    Message,
-    Nack,
-    Prepare,
-    PreVoteReply,
-    Promise,
-    Redirect,
-    Rejoin,
-    Replies,
-    Reply,
-    Request,
-    Requests,
-    SnapshotChunk,
-    SnapshotRequest,
-    TakeSnapshot,
-)
+from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.value_text import words
 
@@ -46,13 +22,13 @@ MAX_MESSAGE_GAP: Final = 0.05
 MAX_PRE_VOTE_GAP: Final = 2.0
 """The same limit for pre-votes, which a leader repeats for as long as it is cut off."""
 
-ROW_KINDS: Final[dict[type[Message], str]] = {
-    **KINDS,
-    Requests: "request",
-    Accepts: "accept",
-    Replies: "reply",
-    SnapshotRequest: "snapshot",
-    SnapshotChunk: "snapshot",
+ROW_KINDS: Final[dict[type[msg.Message], str]] = {
+    **msg.KINDS,
+    msg.Requests: "request",
+    msg.Accepts: "accept",
+    msg.Replies: "reply",
+    msg.SnapshotRequest: "snapshot",
+    msg.SnapshotChunk: "snapshot",
 }
 """The row kind of each message type; a coalesced message has the kind of its parts."""
 
@@ -70,28 +46,28 @@ def topic_of(message: RowMessage) -> Hashable:
     body: Any = message.body
     kind = type(body)
     match body:
-        case Promise() | Prepare():
+        case msg.Promise() | msg.Prepare():
             key: Hashable = (body.number, body.first, body.last)
-        case Nack():
+        case msg.Nack():
             key = (body.number, body.instance, body.promised)
-        case Compacted() | Accept():
+        case msg.Compacted() | msg.Accept():
             key = (body.number, body.instance)
-        case Accepted() | Decision():
+        case msg.Accepted() | msg.Decision():
             key = (body.number, body.intervals)
-        case Accepts():
+        case msg.Accepts():
             key = (body.number, body.first, body.last)
-        case Request() | Requests():
+        case msg.Request() | msg.Requests():
             key = _key(body.commands[0])
-        case Redirect():
-            return Request, (body.client, body.sequence), message.to
-        case Reply() | Replies():
-            reply = body.replies[0] if isinstance(body, Replies) else body
+        case msg.Redirect():
+            return msg.Request, (body.client, body.sequence), message.to
+        case msg.Reply() | msg.Replies():
+            reply = body.replies[0] if isinstance(body, msg.Replies) else body
             key = (reply.client, reply.sequence)
-        case SnapshotRequest() | SnapshotChunk():
+        case msg.SnapshotRequest() | msg.SnapshotChunk():
             return "snapshot", frozenset((message.sender, message.to))
-        case CatchUpRequest() | CatchUpReply():
+        case msg.CatchUpRequest() | msg.CatchUpReply():
             key = (message.to, body.first)
-        case PreVoteReply():
+        case msg.PreVoteReply():
             key = (message.to, body.number)
         case _:
             key = _other_key(message)
@@ -100,9 +76,9 @@ def topic_of(message: RowMessage) -> Hashable:
 
 def _other_key(message: RowMessage) -> Hashable:
     body = message.body
-    if isinstance(body, Rejoin | Admit):
+    if isinstance(body, msg.Rejoin | msg.Admit):
         return message.to, body
-    return body.up_to if isinstance(body, TakeSnapshot) else getattr(body, "number", None)
+    return body.up_to if isinstance(body, msg.TakeSnapshot) else getattr(body, "number", None)
 
 
 @lru_cache(1_024)  # thousands of rounds share the same few sets
@@ -137,7 +113,7 @@ class Round(Struct, frozen=True, gc=False):
             return False
         if row.what == "snapshot" or row.what in REPEATED_KINDS:
             return True
-        if isinstance(message.body, Redirect):
+        if isinstance(message.body, msg.Redirect):
             return is_last or row.again  # otherwise it may result from later rows
         if row.what in ("request", "accept", "catch-up-request") and row.again:
             return True
@@ -162,7 +138,7 @@ def _is_counted(row: Row, message: RowMessage) -> bool:
     In a large cluster, the copies of one round for the other leaders already fill a row.
     """
     body = message.body
-    is_whole = type(body) is Accepted and body.intervals == row.instances
+    is_whole = type(body) is msg.Accepted and body.intervals == row.instances
     return is_whole and row.number is not None and message.to == row.number.leader
 
 
@@ -173,49 +149,53 @@ def start_row(message: RowMessage, fault_state: FaultState) -> Row:
     row.number = getattr(body, "number", None)
     row.kind, row.instances = row.what, instances_of(body)
     match body:
-        case Accept(value=value) | Request(command=value):
+        case msg.Accept(value=value) | msg.Request(command=value):
             row.subject = words(value)
-        case Reply(result=result):
+        case msg.Reply(result=result):
             row.subject = result
-        case Nack(promised=promised):
+        case msg.Nack(promised=promised):
             row.why = f"has promised {promised}"
-        case Accepted(intervals=intervals) | Decision(intervals=intervals):
+        case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):
             row.count = sum(high - low + 1 for low, high in intervals)
-        case Accepts(values=items) | CatchUpReply(entries=items):
+        case msg.Accepts(values=items) | msg.CatchUpReply(entries=items):
             row.count = len(items)
-        case Requests(commands=items) | Replies(replies=items):
+        case msg.Requests(commands=items) | msg.Replies(replies=items):
             row.count = len(items)
     return row
 
 
-def instances_of(body: Message) -> Spans:
+def instances_of(body: msg.Message) -> Spans:
     """Return the instances that a message is about, as pairs of first and last."""
     match body:
-        case Accept(instance=instance) | Nack(instance=instance) | Reply(instance=instance):
+        case (
+            msg.Accept(instance=instance)
+            | msg.Nack(instance=instance)
+            | msg.Reply(instance=instance)
+        ):
             return ((instance, instance),)
-        case Accepted(intervals=intervals) | Decision(intervals=intervals):
+        case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):
             return intervals
-        case Prepare(first=first, last=last) | Promise(first=first, last=last):
+        case msg.Prepare(first=first, last=last) | msg.Promise(first=first, last=last):
             return ((first, last or first),)
-        case Accepts(first=first, last=last) | CatchUpRequest(first=first, last=last):
+        case msg.Accepts(first=first, last=last) | msg.CatchUpRequest(first=first, last=last):
             return ((first, last),)
-        case CatchUpReply(first=first, entries=entries) if entries:
+        case msg.CatchUpReply(first=first, entries=entries) if entries:
             return ((first, first + len(entries) - 1),)
-        case Compacted(up_to=up_to):
+        case msg.Compacted(up_to=up_to):
             return ((1, up_to),)
-        case SnapshotChunk(applied=applied) | SnapshotRequest(applied=applied) if applied:
+        case msg.SnapshotChunk(applied=applied) | msg.SnapshotRequest(applied=applied) if applied:
             return ((1, applied),)
-        case Replies(replies=replies):
+        case msg.Replies(replies=replies):
             return merged((reply.instance, reply.instance) for reply in replies)
     return ()
 
 
-def requested_keys(body: Message) -> Sequence[tuple[str, int]]:
+def requested_keys(body: msg.Message) -> Sequence[tuple[str, int]]:
     """Return the (client, sequence) of each command in a request; empty for other messages."""
     match body:
-        case Request(command=command):
+        case msg.Request(command=command):
             return (_key(command),)
-        case Requests(commands=commands):
+        case msg.Requests(commands=commands):
             return [*map(_key, commands)]
     return ()
 

@@ -10,35 +10,8 @@ from typing import Any, Final
 
 from msgspec.structs import astuple
 
+from paxos_engine.roles import messages as msg
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable
-from paxos_engine.roles.messages import (
-    Accept,
-    Accepted,
-    AcceptedReport,
-    Accepts,
-    Admit,
-    CatchUpReply,
-    CatchUpRequest,
-    Compacted,
-    Decision,
-    Heartbeat,
-    HeartbeatReply,
-    Message,
-    Nack,
-    Prepare,
-    PreVote,
-    PreVoteReply,
-    Promise,
-    Redirect,
-    Rejoin,
-    Replies,
-    Reply,
-    Request,
-    Requests,
-    SnapshotChunk,
-    SnapshotRequest,
-    TakeSnapshot,
-)
 from paxos_engine.roles.values import (
     MAX_BATCH,
     NOOP,
@@ -104,13 +77,13 @@ def read_command(raw: Any) -> Command:
     return Command(read_name(client), read_instance(sequence), value, oldest, session)
 
 
-def read_reports(raw: Any) -> tuple[AcceptedReport, ...]:
+def read_reports(raw: Any) -> tuple[msg.AcceptedReport, ...]:
     """Return the votes of a promise, in ascending order of instance, or raise WireError."""
     reports = []
     previous = 0
     for item in read_list(raw):
         instance, number, value = read_list(item, 3)
-        report = AcceptedReport(read_instance(instance), read_number(number), read_value(value))
+        report = msg.AcceptedReport(read_instance(instance), read_number(number), read_value(value))
         if report.instance <= previous:
             raise WireError(f"instance {report.instance} reported after {previous}")
         previous = report.instance
@@ -174,10 +147,10 @@ def read_disks(raw: Any) -> DiskTable:
     return table
 
 
-SCHEMA: Final[tuple[tuple[type[Message], tuple[FieldReader, ...]], ...]] = (
-    (Prepare, (read_number, read_first, read_last, read_first, read_disks)),
+SCHEMA: Final[tuple[tuple[type[msg.Message], tuple[FieldReader, ...]], ...]] = (
+    (msg.Prepare, (read_number, read_first, read_last, read_first, read_disks)),
     (
-        Promise,
+        msg.Promise,
         (
             read_number,
             read_first,
@@ -190,48 +163,48 @@ SCHEMA: Final[tuple[tuple[type[Message], tuple[FieldReader, ...]], ...]] = (
             read_disks,
         ),
     ),
-    (Accept, (read_number, read_first, read_value, read_instance)),
-    (Accepted, (read_number, read_intervals)),
-    (Nack, (read_number, read_first, read_number)),
-    (Heartbeat, (read_number, read_instance, read_instance, read_bool)),
-    (HeartbeatReply, (read_number, read_number, read_instance)),
-    (CatchUpRequest, (read_first, read_instance)),
-    (CatchUpReply, (read_first, read_rows, read_instance, read_instance)),
-    (Compacted, (read_number, read_first, read_instance)),
-    (SnapshotRequest, (read_instance, read_instance)),
+    (msg.Accept, (read_number, read_first, read_value, read_instance)),
+    (msg.Accepted, (read_number, read_intervals)),
+    (msg.Nack, (read_number, read_first, read_number)),
+    (msg.Heartbeat, (read_number, read_instance, read_instance, read_bool)),
+    (msg.HeartbeatReply, (read_number, read_number, read_instance)),
+    (msg.CatchUpRequest, (read_first, read_instance)),
+    (msg.CatchUpReply, (read_first, read_rows, read_instance, read_instance)),
+    (msg.Compacted, (read_number, read_first, read_instance)),
+    (msg.SnapshotRequest, (read_instance, read_instance)),
     (
-        SnapshotChunk,
+        msg.SnapshotChunk,
         (read_first, read_state, read_instance, read_bytes, read_instance, read_bytes),
     ),
-    (Request, (read_command,)),
-    (Redirect, (read_name, read_instance, read_primary)),
-    (Reply, (read_name, read_instance, read_first, read_text, read_name)),
-    (Requests, (read_commands,)),
-    (Replies, (read_replies,)),
-    (Accepts, (read_number, read_first, read_values, read_instance)),
-    (Decision, (read_number, read_intervals)),
-    (PreVote, (read_number,)),
-    (PreVoteReply, (read_number, read_instance)),
-    (Rejoin, (read_disk,)),
-    (Admit, (read_number, read_instance, read_disks)),
-    (TakeSnapshot, (read_first,)),
+    (msg.Request, (read_command,)),
+    (msg.Redirect, (read_name, read_instance, read_primary)),
+    (msg.Reply, (read_name, read_instance, read_first, read_text, read_name)),
+    (msg.Requests, (read_commands,)),
+    (msg.Replies, (read_replies,)),
+    (msg.Accepts, (read_number, read_first, read_values, read_instance)),
+    (msg.Decision, (read_number, read_intervals)),
+    (msg.PreVote, (read_number,)),
+    (msg.PreVoteReply, (read_number, read_instance)),
+    (msg.Rejoin, (read_disk,)),
+    (msg.Admit, (read_number, read_instance, read_disks)),
+    (msg.TakeSnapshot, (read_first,)),
 )
 """The message class and field readers for each tag; the tag is the position in this tuple."""
 
 _FIRST_BEFORE: Final = ("last", "cursor")
 
 
-def to_plain(message: Message) -> tuple[Any, ...]:
+def to_plain(message: msg.Message) -> tuple[Any, ...]:
     """Return a message as (tag, *fields), for msgpack with the `encode_value` hook."""
     kind = _TAGS[type(message)]
-    if type(message) is Requests:
+    if type(message) is msg.Requests:
         return kind, columns_of_commands(message.commands)
-    if type(message) is Replies:
+    if type(message) is msg.Replies:
         return kind, columns_of_replies(message.replies)
-    if type(message) is Accepts and {*map(type, message.values)} == {Command}:
+    if type(message) is msg.Accepts and {*map(type, message.values)} == {Command}:
         columns = columns_of_commands(message.values)  # type: ignore[arg-type]
         return kind, message.number, message.first, columns, message.chosen_up_to
-    if (type(message) is Prepare or type(message) is Promise) and not message.disks:
+    if (type(message) is msg.Prepare or type(message) is msg.Promise) and not message.disks:
         return kind, *astuple(message)[:-1]  # as versions without disk tables wrote it
     return kind, *astuple(message)
 
@@ -257,19 +230,20 @@ def encode_value(value: Any) -> Any:
 class _MessageReader:
     """The precomputed checks for decoding one message type."""
 
-    def __init__(self, message: type[Message], checks: tuple[FieldReader, ...]) -> None:
+    def __init__(self, message: type[msg.Message], checks: tuple[FieldReader, ...]) -> None:
         names = message.__struct_fields__
         self.message = message
         self.checks = checks
         self.items = 1 + len(checks)
-        self.min_items = self.items - (message in (Prepare, Promise))  # an empty table is left out
+        # An empty table of disks is left out.
+        self.min_items = self.items - (message in (msg.Prepare, msg.Promise))
         self.ordered = [
             (names.index("first"), high, names.index(high))
             for high in _FIRST_BEFORE
             if high in names and "first" in names
         ]
 
-    def read(self, items: list[Any]) -> Message:
+    def read(self, items: list[Any]) -> msg.Message:
         """Validate `items` and build the message, or raise WireError."""
         if not self.min_items <= len(items) <= self.items:
             raise WireError(f"a list of {len(items)} items where {self.items} belong")
@@ -284,7 +258,7 @@ _READERS: Final = tuple(_MessageReader(*entry) for entry in SCHEMA)
 _TAGS: Final = {message: at for at, (message, _) in enumerate(SCHEMA)}
 
 
-def from_plain(raw: Any) -> Message:
+def from_plain(raw: Any) -> msg.Message:
     """Build a message from a decoded list of its tag and fields.
 
     Raises:
