@@ -34,7 +34,10 @@ MAY_IMPORT = {
         *("roles", "node", "trace", "checks", "faults", "journal", "simulation", "why"),
         "tomlfile",
     },
-    "lab": {"roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"},
+    "lab": {
+        *("roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"),
+        "tomlfile",
+    },
     "lessons": {"roles", "trace", "scenarios", "lab"},
     "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
 }

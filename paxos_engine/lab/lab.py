@@ -18,7 +18,7 @@ from paxos_engine.journal.past import Past
 from paxos_engine.lab.branches import Branch, BranchEnd, branch_name, compare, decisions
 from paxos_engine.lab.choices import Choice, list_choices
 from paxos_engine.lab.moves import actions_of, match_by_content, parse_line, submit_move
-from paxos_engine.lab.save import SavedBranch, save_branch
+from paxos_engine.lab.save import SavedBranch, portable_branch, save_branch
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Role
@@ -642,9 +642,18 @@ class Lab:
             FileExistsError: a file exists, and `overwrite` is not set.
             LabError: the files cannot be written.
         """
+        return save_branch(self._origin, self._saved_branch(), Path(path), overwrite, progress)
+
+    def export(self, name: str) -> tuple[str, str]:
+        """Return the moves as the text of a scenario `name` that holds no path.
+
+        The second result is the name of a file that must lie beside it, or "" if it needs none.
+        """
+        return portable_branch(self._origin, self._saved_branch(), name)
+
+    def _saved_branch(self) -> SavedBranch:
         moves = (f"rules {self._first_rule}", *self.moves) if self._first_rule else self.moves
-        branch = SavedBranch(moves, self.entries, self.chosen(), self._main_violation())
-        return save_branch(self._origin, branch, Path(path), overwrite, progress)
+        return SavedBranch(moves, self.entries, self.chosen(), self._main_violation())
 
 
 def _built_in(source: str, acceptors: int, leaders: int) -> Origin:

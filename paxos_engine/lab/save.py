@@ -20,9 +20,11 @@ from paxos_engine.lab.narration import describe_move
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin
+from paxos_engine.scenarios.parser import ScenarioError, parse_scenario
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import CHUNK, Progress
+from paxos_engine.tomlfile import parse_toml, read_text_file
 from paxos_engine.trace.recording.recorder import RecorderError, TraceWriter
 
 RECORDING_SUFFIX: Final = ".jsonl.zst"
@@ -74,6 +76,41 @@ def save_branch(
     return [*files]
 
 
+def portable_branch(origin: Origin, branch: SavedBranch, name: str) -> tuple[str, str]:
+    """Return a branch as a scenario for another machine; see `Lab.export`."""
+    start, needed = origin.start, ""
+    if origin.past is not None:
+        raise LabError("this lab continues a recording, so it cannot be exported as one file")
+    if not _is_built_in(start.source):
+        if (opening := _opening(start)) is None:
+            needed = Path(start.source).name
+            start = replace(start, source=needed)
+        else:
+            start, branch = opening[0], branch._replace(moves=(*opening[1], *branch.moves))
+    return _scenario_text(Path(name), start, branch), needed
+
+
+def _opening(start: Setup) -> tuple[Setup, list[str]] | None:
+    """Return a built-in start and the moves that lead from it to `start`, if there are such."""
+    try:
+        text = read_text_file(Path(start.source), pipes=False)
+        scenario = parse_scenario(text, start.source)
+    except (OSError, ScenarioError):
+        return None
+    steps = scenario.steps[: start.after or 0]
+    only_moves = start.at is None and not start.wrong and all(step.when is None for step in steps)
+    if not only_moves or scenario.start.hold or not _is_built_in(scenario.start.source):
+        return None
+    tables = parse_toml(text, start.source).get("step", [])
+    played = zip(steps, tables, strict=False)
+    moves = [table["do"] for step, table in played if step.do and step.under != "wrong"]
+    return scenario.start, [move if isinstance(move, str) else "\n".join(move) for move in moves]
+
+
+def _is_built_in(source: str) -> bool:
+    return source in BUILT_IN_STARTS or shipped_scenario(source) is not None
+
+
 def is_saved_branch(scenario: Scenario) -> bool:
     """Return whether a scenario still has the title or the question that `save_branch` gave it."""
     return scenario.title == _TITLE or scenario.question == _QUESTION
@@ -95,7 +132,7 @@ def _write(
 
 def _relative_start(start: Setup, path: Path) -> Setup:
     """Return `start` with the path of its scenario as seen from the new file."""
-    if start.source in BUILT_IN_STARTS or shipped_scenario(start.source) is not None:
+    if _is_built_in(start.source):
         return start
     source = Path(start.source)
     if not source.is_file():
