@@ -102,7 +102,7 @@ class Shutdown:
         if self._code is not None:
             self._exit_when_ready(self._code)
             return True
-        if not self._app.is_headless:
+        if not (self._app.is_headless or self._app.is_web):
             self._app.set_interval(TERMINAL_POLL_SECONDS, self._exit_if_hung_up)
         return False
 

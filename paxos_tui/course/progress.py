@@ -53,9 +53,12 @@ class CourseProgress:
         self.path = user_state_path("paxos-tui") / FILE_NAME
         self.problem = ""
         self._lessons = course.lessons
-        self._key = _BUILT_IN_KEY if course.is_built_in else course.folder.resolve().as_uri()
-        self._fingerprints = {each.scenario.id: _fingerprint(each) for each in course.lessons}
+        self._key = course_key(course)
+        self._fingerprints = {each.scenario.id: lesson_fingerprint(each) for each in course.lessons}
         self._statuses: dict[str, Status] = {}
+        self._load()
+
+    def _load(self) -> None:
         try:
             results, is_damaged = _read_results(self.path)
         except OSError as error:
@@ -127,7 +130,12 @@ class CourseProgress:
         return self.path.rename(next(name for name in names if not os.path.lexists(name)))
 
 
-def _fingerprint(lesson: Lesson) -> str:
+def course_key(course: Course) -> str:
+    """Identify a course by its folder."""
+    return _BUILT_IN_KEY if course.is_built_in else course.folder.resolve().as_uri()
+
+
+def lesson_fingerprint(lesson: Lesson) -> str:
     """Identify a lesson by what it asks, so that its hints and pages may change."""
     texts = (lesson.scenario.title, lesson.scenario.question, lesson.puzzle.task)
     return sha256(json.dumps(texts).encode()).hexdigest()[:16]

@@ -92,9 +92,12 @@ class CourseHandler(Handler):
             self._show(last)
             return
         try:
-            self._show(LessonSession(course, lesson, progress))
+            self._show(self._start(course, lesson, progress))
         except LabError as error:  # its source has changed since the course was checked
             self.dialogs.show_status(visible(sentence(error), full=True), warning=True)
+
+    def _start(self, course: Course, lesson: Lesson, progress: CourseProgress) -> LessonSession:
+        return LessonSession(course, lesson, progress)
 
     def _show(self, session: LessonSession) -> None:
         self._last = session

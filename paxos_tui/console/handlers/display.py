@@ -188,10 +188,13 @@ class DisplayHandler(Handler):
         width, glyphs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
         opened = self.main.ladder.expanded_rows
         text = "\n".join(lines(header, rows, width, glyphs, opened, notes)) + "\n"
-        stem = _unused_stem(f"paxos-tui-ladder-{name}")
+        drawn = "\n".join(diagram(header, rows, notes)) + "\n"
+        self._write_rows(f"paxos-tui-ladder-{name}", text, drawn)
+
+    def _write_rows(self, name: str, text: str, drawn: str) -> None:
+        stem = _unused_stem(name)
         try:
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
-            drawn = "\n".join(diagram(header, rows, notes)) + "\n"
             stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
         except OSError as error:
             self.dialogs.show_status(f"The rows cannot be saved: {error.strerror}.", warning=True)
