@@ -11,11 +11,26 @@ from paxos_engine.distributed.extent import Extent
 from paxos_engine.node.node import Status
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable
 from paxos_engine.roles.transfer import TransferProgress
+from paxos_engine.roles.values import ProposalNumber
 
 Action: TypeAlias = Literal["kill", "pause", "fail", "recover", "fill gaps"]
 
 ProcessStatus: TypeAlias = Status | Literal["starting", "unresponsive", "unreachable", "refused"]
 """An unresponsive process has stopped reporting. The last two are set by the caller."""
+
+
+class ProtocolPosition(Struct, frozen=True):
+    """What a reader needs to know to find the end of the history without a command.
+
+    Args:
+        at: when this was true, on the `clock` of the node's status.
+        number: a leader's own proposal number, or the highest that an acceptor has promised.
+        last_assigned: see `PaxosLeader.last_assigned`; 0 for an acceptor.
+    """
+
+    at: float
+    number: ProposalNumber
+    last_assigned: int = 0
 
 
 class NodeStatus(Struct, frozen=True):
@@ -47,6 +62,7 @@ class NodeStatus(Struct, frozen=True):
         extent: how much of the history its disk holds, if that is known.
         promises_needed: how many promises a leader needs before it can propose; 0 for none.
         awaits_disk: whether it is broken only because its files are missing.
+        position: where a leader or acceptor stands in the protocol. Version 0.3.0 does not say.
     """
 
     name: str
@@ -73,6 +89,7 @@ class NodeStatus(Struct, frozen=True):
     extent: Extent | None = None
     promises_needed: int = 0
     awaits_disk: bool = False
+    position: ProtocolPosition | None = None
 
     @property
     def takes_part(self) -> bool:

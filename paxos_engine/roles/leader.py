@@ -183,6 +183,11 @@ class PaxosLeader(Role):
         return 0 if self._phase_one is None else self._phase_one.compacted
 
     @property
+    def last_assigned(self) -> int:
+        """A primary's last instance in use. No number up to its own has chosen a later one."""
+        return self._next_instance - 1
+
+    @property
     def phase_one_quorum(self) -> int:
         """The number of promises that the running phase 1 needs; 0 if none runs."""
         return 0 if self._phase_one is None else self._phase_one.needed

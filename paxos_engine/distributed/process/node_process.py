@@ -21,7 +21,7 @@ import msgspec
 import zmq
 
 from paxos_engine.distributed.client_limits import FileReserve
-from paxos_engine.distributed.control import Control, NodeStatus, SetFaults
+from paxos_engine.distributed.control import Control, NodeStatus, ProtocolPosition, SetFaults
 from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.keys import ClusterKey
@@ -291,12 +291,21 @@ class NodeProcess:
             heard_at=contacts.heard_at,
             joining=self._running.node.is_joining,
             extent=self._extent(),
+            position=self._position(),
             promises_needed=_promises_needed(role) if isinstance(role, PaxosLeader) else 0,
         )
         if status.leading:
             self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))
+
+    def _position(self) -> ProtocolPosition | None:
+        role = self._running.role
+        if isinstance(role, PaxosLeader):
+            return ProtocolPosition(time.monotonic(), role.number, role.last_assigned)
+        if isinstance(role, PaxosAcceptor):
+            return ProtocolPosition(time.monotonic(), role.highest)
+        return None
 
     def _extent(self) -> Extent | None:
         role = self._running.role
