@@ -87,8 +87,12 @@ class ClientLimit:
         self._admitted: dict[bytes, tuple[int, object]] = {}  # connection -> descriptor, address
         self._sweep_at = 0.0
 
-    def refusal(self, connection: bytes, descriptor: int) -> str:
-        """Return why a connection is not served; empty if it is."""
+    def refusal(self, connection: bytes, descriptor: int, is_exempt: bool = False) -> str:
+        """Return why a connection is not served; empty if it is.
+
+        An exempt one counts, but is refused only for lack of descriptors. Backups are exempt, and
+        so are subscriptions that any leader has served: they must survive the loss of that leader.
+        """
         if connection in self._admitted:
             return ""
         if descriptor in self._reserve.descriptors:
@@ -98,7 +102,7 @@ class ClientLimit:
             )
         if len(self._admitted) >= MAX_CLIENTS:
             self._forget_closed()
-        if len(self._admitted) >= MAX_CLIENTS:
+        if len(self._admitted) >= MAX_CLIENTS and not is_exempt:
             return f"{self._node} has too many clients: it serves at most {MAX_CLIENTS} at a time"
         if (address := _peer_address(descriptor)) is not None:
             self._admitted[connection] = (descriptor, address)

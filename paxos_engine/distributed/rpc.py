@@ -52,6 +52,7 @@ class _Request(msgspec.Struct, array_like=True):
     fingerprint: str
     node: str
     body: msgspec.Raw
+    is_exempt: bool = False  # from the limit on the number of clients
 
 
 class Response(msgspec.Struct, array_like=True):
@@ -112,7 +113,9 @@ class RpcServer:
                 if (request.fingerprint, request.node) != (self._spec.fingerprint, self._node):
                     self._send(caller, None, "the cluster files differ", self._spec.settings)
                 elif self._limit and (
-                    reason := self._limit.refusal(connection, _descriptor(sender))
+                    reason := self._limit.refusal(
+                        connection, _descriptor(sender), request.is_exempt
+                    )
                 ):
                     self._send(caller, None, reason, is_full=True)
                 elif (reply := handle(caller, self._decoder.decode(request.body))) is not None:
@@ -164,11 +167,15 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         """Return whether a request could be sent now."""
         return self._dialer.check()
 
-    def send(self, request: object) -> int | None:
-        """Send a request and return its id; None if the connection is down."""
+    def send(self, request: object, *, is_exempt: bool = False) -> int | None:
+        """Send a request and return its id; None if the connection is down.
+
+        With `is_exempt`, the node serves it even if it has `MAX_CLIENTS` already.
+        """
         number = next(self._ids)
         body = msgspec.Raw(msgspec.msgpack.encode(request))
-        data = msgspec.msgpack.encode(_Request(number, self._spec.fingerprint, self.node, body))
+        envelope = _Request(number, self._spec.fingerprint, self.node, body, is_exempt)
+        data = msgspec.msgpack.encode(envelope)
         return number if self._dialer.check() and self._dialer.send(data) else None
 
     def receive(self) -> Response | None:

@@ -9,10 +9,11 @@ import threading
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple, Self, TypeAlias
 
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
+from paxos_engine.runtime.async_condition import AsyncCondition
 from paxos_engine.runtime.failures import ClusterFailed
 
 _log = logging.getLogger(__name__)
@@ -48,7 +49,7 @@ class BaseSubscription(ABC):
         elif from_instance < 1:
             raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
         self._next = (from_instance, 0)  # instance, and index within its batch
-        self._changed = threading.Condition()
+        self._changed = AsyncCondition()
         self._closed = False
         self._finished = False  # the history will not grow any more
         self._make_error: Callable[[], ClusterFailed] | None = None
@@ -62,23 +63,29 @@ class BaseSubscription(ABC):
         """
         end = None if timeout is None else time.monotonic() + timeout
         with self._changed:
-            while not self._closed:
-                found = self._advance()
-                if found is not None:
-                    return found
-                if self._make_error is not None:
-                    raise self._make_error()
-                if self._finished:
-                    return None
+            while not (found := self._poll()):
                 # A wake-up without a new command must not restart the timeout.
                 remaining = None if end is None else end - time.monotonic()
                 if (remaining is not None and remaining <= 0) or not self._changed.wait(remaining):
                     return None
-        return None
+        return None if isinstance(found, bool) else found
 
     def __iter__(self) -> Iterator[ChosenCommand | StateReached]:
         while (found := self.get()) is not None:
             yield found
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> ChosenCommand | StateReached:
+        """Await the next command. If the task is cancelled, it stays for the next reader."""
+        import asyncio  # noqa: PLC0415 - slow, and most programs never await
+
+        await asyncio.sleep(0)  # a long backlog must not starve the other tasks
+        found = await self._changed.wait_for_async(self._poll)
+        if isinstance(found, bool):
+            raise StopAsyncIteration
+        return found
 
     @property
     def is_calling(self) -> bool:
@@ -91,6 +98,16 @@ class BaseSubscription(ABC):
             self._closed = True
             self._changed.notify_all()
         self._join()
+
+    def _poll(self) -> ChosenCommand | StateReached | bool:
+        """Return the next command, or else whether the end is reached. Hold the lock."""
+        if self._closed:
+            return True
+        if (found := self._advance()) is not None:
+            return found
+        if self._make_error is not None:
+            raise self._make_error()
+        return self._finished
 
     def _finish(self, make_error: Callable[[], ClusterFailed] | None) -> None:
         """End after the last command, with an error if one is given."""
@@ -129,9 +146,9 @@ class BaseSubscription(ABC):
 class Subscription(BaseSubscription):
     """The chosen commands, in order: it neither blocks the cluster nor skips a command.
 
-    Iterate over it, or call `get`. No-ops and duplicates of retried commands are left out. Where
-    the history has been dropped, it returns a `StateReached`, and continues from there. When the
-    cluster stops, the remaining commands are still delivered.
+    Read it with `for`, `async for` or `get`. No-ops and duplicates of retried commands are left
+    out. Where the history has been dropped, it returns a `StateReached`, and continues from there.
+    When the cluster stops, the remaining commands are still delivered.
 
     Args:
         logs: returns the leaders' histories; the longest one is read.

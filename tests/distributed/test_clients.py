@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import errno
 import socket
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import Mock
@@ -15,9 +17,12 @@ from unittest.mock import Mock
 import psutil
 import pytest
 
-from paxos_engine import ClusterFailed, StateReached, connect
+from paxos_engine import ClusterFailed, Connection, StateReached, connect
 from paxos_engine.distributed import client_limits
+from paxos_engine.distributed.client import remote_subscription
 from paxos_engine.distributed.client_limits import ClientLimit, FileReserve
+from paxos_engine.distributed.init.create import plan_cluster
+from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process import history_service
 from paxos_engine.distributed.process.history_service import (
     HistoryPage,
@@ -25,12 +30,14 @@ from paxos_engine.distributed.process.history_service import (
     ReadHistory,
 )
 from paxos_engine.distributed.process.services import PAGE_BYTES
-from paxos_engine.distributed.rpc import Caller
+from paxos_engine.distributed.rpc import Caller, RpcServer
 from paxos_engine.distributed.spec import Options
 from paxos_engine.distributed.status import cluster_status
+from paxos_engine.distributed.transport import Listeners
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.values import NOOP, ProposalNumber
+from tests.async_programs import check_awaiting
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.work_budget import one_in
 
@@ -148,6 +155,8 @@ def test_a_client_beyond_the_limit_is_refused_until_another_leaves(
         assert limit.refusal(b"first", first.fileno()) == ""
         assert "at most 1 at a time" in limit.refusal(b"second", second.fileno())
         assert limit.refusal(b"first", first.fileno()) == ""
+        with connected() as (_, third):
+            assert limit.refusal(b"third", third.fileno(), is_exempt=True) == ""
         first.close()
         assert limit.refusal(b"second", second.fileno()) == ""
 
@@ -223,14 +232,66 @@ def test_a_state_beyond_the_limit_is_reported_and_commands_continue(tmp_path: Pa
         assert report in cluster_status(cluster.spec, cluster.key, TIMEOUT).warning
 
 
-def test_a_subscription_cannot_begin_now_without_a_primary(tmp_path: Path) -> None:
+def test_tasks_await_a_connection_and_cannot_begin_now_without_a_primary(tmp_path: Path) -> None:
     with (
         LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, on_thread=True) as cluster,
         connect(cluster.directory, timeout=3) as program,
     ):
+        asyncio.run(check_awaiting(program, threads=1))
         cluster.control("L1", "kill")
         with pytest.raises(ConnectionError, match="no primary answers"):
             program.subscribe(from_instance="now")
+
+
+class LimitedLeaders:
+    """The service ports of two leaders, which have applied `last` commands."""
+
+    def __init__(self, directory: Path, stack: contextlib.ExitStack) -> None:
+        self.spec, self.key = plan_cluster(directory), ClusterKey.generate()
+        self.serving, self.last = {"L1"}, 1
+        self.served: dict[str, set[bytes]] = {"L1": set(), "L2": set()}
+        listeners = stack.enter_context(contextlib.closing(Listeners(self.key)))
+        self._servers = {
+            name: RpcServer(listeners, self.spec, name, "service", ReadHistory)
+            for name in self.served
+        }
+
+    def serve_until(self, condition: Callable[[], object]) -> None:
+        def step() -> object:
+            for name in self.serving:
+                self._servers[name].serve(partial(self._read, name))
+            return condition()
+
+        wait_for(step)
+
+    def _read(self, name: str, caller: Caller, request: ReadHistory) -> HistoryPage:
+        self.served[name].add(caller.connection)
+        commands = [(n, b"tx") for n in range(request.instance or self.last + 1, self.last + 1)]
+        return HistoryPage((self.last + 1, 0), True, commands)
+
+
+def test_a_served_subscription_counts_at_every_leader_and_may_move_to_a_full_one(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(client_limits, "MAX_CLIENTS", 1)
+    monkeypatch.setattr(remote_subscription, "PAGE_TIMEOUT", 0.2)
+    with contextlib.ExitStack() as stack:
+        leaders = LimitedLeaders(tmp_path, stack)
+        program = stack.enter_context(Connection(leaders.spec, leaders.key))
+        first = stack.enter_context(contextlib.closing(program.subscribe()))
+        leaders.serve_until(lambda: first.get(0))
+        leaders.serving = {"L1", "L2"}
+        leaders.serve_until(lambda: first.get(0) or leaders.served["L2"])
+        leaders.serving, refused = {"L2"}, program.subscribe()
+        with pytest.raises(ClusterFailed, match="L2 has too many clients"):
+            leaders.serve_until(lambda: refused.get(0))
+
+        monkeypatch.setattr(client_limits, "MAX_CLIENTS", 2)
+        second = stack.enter_context(contextlib.closing(program.subscribe()))
+        leaders.serve_until(lambda: second.get(0))
+        monkeypatch.setattr(client_limits, "MAX_CLIENTS", 0)
+        leaders.serving, leaders.last = {"L1"}, 2
+        leaders.serve_until(lambda: second.get(0) == (2, "x"))
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="psutil reads limits only on Linux")

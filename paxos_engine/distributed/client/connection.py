@@ -22,6 +22,7 @@ from paxos_engine.runtime.subscription import (
 )
 
 if TYPE_CHECKING:
+    from paxos_engine.distributed.client.background_loop import BackgroundLoop
     from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
     from paxos_engine.distributed.keys import ClusterKey
     from paxos_engine.distributed.spec import ClusterSpec
@@ -67,6 +68,7 @@ class Connection:
         self._lock = threading.Lock()
         self._closed = False
         self._subscriptions: weakref.WeakSet[RemoteSubscription] = weakref.WeakSet()
+        self._fetch_loop: BackgroundLoop | None = None  # on first use: asyncio is slow to import
         self._monitor = FailureMonitor(spec, key)
         self._submitter = Submitter(spec, key, timeout, self._monitor, eager=self._eager)
 
@@ -124,16 +126,19 @@ class Connection:
         Raises:
             ConnectionError: `from_instance` is "now", and no primary answered in time.
         """
+        from paxos_engine.distributed.client.background_loop import BackgroundLoop
         from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
 
         self._refuse_fork()
         with self._lock:
+            self._fetch_loop = self._fetch_loop or BackgroundLoop()
             subscription = RemoteSubscription(
                 self._spec,
                 self._key,
                 from_instance,
                 callback,
                 self._monitor,
+                self._fetch_loop,
                 self._submitter.last_instance,
             )
             self._subscriptions.add(subscription)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import io
+import itertools
 import logging
 import math
 import threading
@@ -12,14 +14,16 @@ import weakref
 from collections import deque
 from collections.abc import Callable
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
+from paxos_engine.distributed.client.background_loop import BackgroundLoop, wait_readable
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.process.services import unpack_value
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, TooManyClients
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.runtime.async_condition import AsyncCondition
 from paxos_engine.runtime.failures import ClusterFailed
 from paxos_engine.runtime.subscription import (
     BaseSubscription,
@@ -31,19 +35,35 @@ from paxos_engine.runtime.subscription import (
 PAGE_TIMEOUT: Final = 3.0
 """Seconds after which the next leader is asked."""
 
-CHECK_MILLISECONDS: Final = 100
+CHECK_SECONDS: Final = 0.1
 """How often a waiting subscription wakes; a program may have hundreds of them."""
 
 _log = logging.getLogger(__name__)
 
 
+class FetchProgress(NamedTuple):
+    """How far a subscription has fetched.
+
+    Args:
+        instance: the last instance of which it has every command.
+        received: the bytes that it has of a snapshot.
+        size: the bytes of that snapshot; 0 if it fetches none.
+    """
+
+    instance: int
+    received: int = 0
+    size: int = 0
+
+
 class RemoteSubscription(BaseSubscription):
     """Keeps one page ahead of its reader, so a slow reader costs the cluster nothing.
 
-    Its thread and sockets end when it is closed, or when nothing refers to it any more.
+    Its sockets are released when it is closed, or when nothing refers to it any more.
 
     Args:
+        loop: where it fetches.
         answered: the instance of the connection's last reply, which lies before "now".
+        is_exempt: whether leaders serve it even beyond their limit.
     """
 
     def __init__(
@@ -53,17 +73,30 @@ class RemoteSubscription(BaseSubscription):
         from_instance: FromInstance,
         callback: Callable[[ChosenCommand | StateReached], None] | None,
         monitor: FailureMonitor,
+        loop: BackgroundLoop,
         answered: int = 0,
+        *,
+        is_exempt: bool = False,
     ) -> None:
         super().__init__(from_instance)
         first = PRESENT if from_instance == "now" else from_instance
-        self._fetcher = _Fetcher(first, answered, monitor, self._changed)
+        self._fetcher = _Fetcher(first, answered, monitor, self._changed, is_exempt)
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)
-        self._fetcher_thread = threading.Thread(
-            target=self._fetcher.run, args=(spec, key), name="paxos-history", daemon=True
-        )
-        self._fetcher_thread.start()
+        loop.start(partial(self._fetcher.run, spec, key))
         self._start_callback(callback)
+
+    @property
+    def progress(self) -> FetchProgress:
+        """How far it has fetched."""
+        return FetchProgress(self._fetcher.position[0] - 1, *self._fetcher.snapshot_progress)
+
+    def has_delivered(self, instance: int) -> bool:
+        """Return whether the reader has had every command up to `instance`."""
+        with self._changed:
+            items = self._fetcher.items
+            if items:
+                return isinstance(items[0], ChosenCommand) and items[0].instance > instance
+            return self._fetcher.position[0] > instance
 
     def wait_for_start(self, timeout: float) -> None:
         """Wait until it is known where "now" is; else close, and raise ConnectionError."""
@@ -89,7 +122,8 @@ class RemoteSubscription(BaseSubscription):
 
     def join(self) -> None:
         """Wait until fetching has ended and the callback has had every command."""
-        self._fetcher_thread.join()
+        with self._changed:
+            self._changed.wait_for(lambda: self._fetcher.has_ended)
         self._join()
 
     def _advance(self) -> ChosenCommand | StateReached | None:
@@ -105,18 +139,26 @@ class RemoteSubscription(BaseSubscription):
 
 
 class _Fetcher:
-    """The work of a subscription's thread. It must not refer to the subscription."""
+    """A subscription's task in the background. It must not refer to the subscription."""
 
     def __init__(
-        self, first: int, answered: int, monitor: FailureMonitor, changed: threading.Condition
+        self,
+        first: int,
+        answered: int,
+        monitor: FailureMonitor,
+        changed: AsyncCondition,
+        is_exempt: bool,
     ) -> None:
         self.items: deque[ChosenCommand | StateReached] = deque()
         self.position = (first, 0)
+        self.snapshot_progress = (0, 0)  # bytes received, and in all
         self.has_ended = False
         self.failure = ""
         self._answered, self._monitor, self._changed = answered, monitor, changed
         self._last_instance: float = math.inf
         self._deadline = math.inf
+        self._is_exempt = is_exempt  # also once a leader has served it
+        self._registered: dict[str, bool] = {}  # leader -> `_is_exempt` when it was last told
 
     def stop(self, after_instance: int = -1, timeout: float = math.inf) -> None:
         with self._changed:
@@ -124,11 +166,11 @@ class _Fetcher:
             self._deadline = time.monotonic() + timeout
             self._changed.notify_all()
 
-    def run(self, spec: ClusterSpec, key: ClusterKey) -> None:
+    async def run(self, spec: ClusterSpec, key: ClusterKey) -> None:
         try:
             with contextlib.ExitStack() as sockets:
                 connect = partial(RpcClient, spec, key, port="service")
-                self._fetch(deque(sockets.enter_context(connect(n)) for n in spec.leaders))
+                await self._fetch(deque(sockets.enter_context(connect(n)) for n in spec.leaders))
         except Exception as error:
             start = "now" if self.position[0] == PRESENT else f"instance {self.position[0]}"
             self.failure = f"the history cannot be read from {start} on: {error}"
@@ -141,17 +183,25 @@ class _Fetcher:
     def _wants_more(self) -> bool:
         return self.position[0] <= self._last_instance
 
-    def _fetch(self, leaders: deque[RpcClient]) -> None:
+    async def _fetch(self, leaders: deque[RpcClient]) -> None:
         refusals, misses, waiting_since = 0, 0, time.monotonic()
+        has_warned = False
         while self._wants_more:
             if time.monotonic() > self._deadline:
                 raise TimeoutError("no leader sent it in time")
+            self._register(leaders)
             try:
-                stay, refusals = self._fetch_page(leaders[0]), 0
-            except RpcError as error:
+                stay, refusals = await self._fetch_page(leaders[0]), 0
+            except TooManyClients as error:
+                # Subscriptions register with every leader, so the others have no room either.
+                if not self._is_exempt:
+                    raise
+                if not has_warned:
+                    _log.warning("a subscription waits for a leader with room: %s", error)
+                stay, has_warned = False, True
+            except RpcError:
                 stay, refusals = False, refusals + 1
-                # Every subscription connects to every leader, so the others have no room either.
-                if refusals == len(leaders) or isinstance(error, TooManyClients):
+                if refusals == len(leaders):
                     raise
             if stay:
                 misses, waiting_since = 0, time.monotonic()
@@ -161,13 +211,23 @@ class _Fetcher:
             if misses >= len(leaders) and (failure := self._monitor.check(waiting_since)):
                 raise ClusterFailed(failure)
             leaders.rotate()
-            time.sleep(POLL_MILLISECONDS / 1000)
+            await asyncio.sleep(POLL_MILLISECONDS / 1000)
 
-    def _fetch_page(self, leader: RpcClient) -> bool:
+    def _register(self, leaders: deque[RpcClient]) -> None:
+        """Take a place at each leader that is not asked now, so that all count the same clients."""
+        for leader in itertools.islice(leaders, 1, None):
+            if not leader.is_connected():
+                self._registered.pop(leader.node, None)
+            elif self._registered.get(leader.node) != self._is_exempt:
+                leader.send(ReadHistory(PRESENT), is_exempt=self._is_exempt)
+                self._registered[leader.node] = self._is_exempt
+
+    async def _fetch_page(self, leader: RpcClient) -> bool:
         """Fetch the next page of the log; return False if another leader should be tried."""
-        page = self._request(leader, ReadHistory(*self.position))
+        page = await self._request(leader, ReadHistory(*self.position))
         if page is None:
             return False
+        self._is_exempt = True
         if self.position[0] == PRESENT:
             if not page.leading:
                 return False
@@ -177,34 +237,34 @@ class _Fetcher:
             ChosenCommand(instance, unpack_value(value)) for instance, value in page.commands
         ]
         if page.snapshot is not None:
-            if (state := self._fetch_snapshot(leader, page)) is None:
+            if (state := await self._fetch_snapshot(leader, page)) is None:
                 return False
             items.append(state)
         has_moved = page.position != self.position
+        await self._changed.wait_for_async(lambda: not self.items or self._last_instance < math.inf)
         with self._changed:
-            while self.items and self._last_instance == math.inf:
-                self._changed.wait()
             self.items += items
-            self.position = page.position
+            self.position, self.snapshot_progress = page.position, (0, 0)
             self._changed.notify_all()
         return has_moved or page.leading
 
-    def _fetch_snapshot(self, leader: RpcClient, first: HistoryPage) -> StateReached | None:
+    async def _fetch_snapshot(self, leader: RpcClient, first: HistoryPage) -> StateReached | None:
         """Fetch the rest of a snapshot; None if the leader is gone or no longer has it."""
         applied, state = first.position[0] - 1, io.BytesIO()
         state.write(first.snapshot or b"")
         while state.tell() < first.snapshot_size:
-            part = self._request(leader, ReadHistory(*self.position, state.tell(), applied))
+            self.snapshot_progress = (state.tell(), first.snapshot_size)
+            part = await self._request(leader, ReadHistory(*self.position, state.tell(), applied))
             if part is None or not part.snapshot or part.position != first.position:
                 return None
             state.write(part.snapshot)
         return StateReached(applied, state.getvalue())
 
-    def _request(self, leader: RpcClient, request: ReadHistory) -> HistoryPage | None:
-        number = leader.send(request)
+    async def _request(self, leader: RpcClient, request: ReadHistory) -> HistoryPage | None:
+        number = leader.send(request, is_exempt=self._is_exempt)
         deadline = time.monotonic() + PAGE_TIMEOUT
         while number and self._wants_more and leader.is_connected() and time.monotonic() < deadline:
-            leader.socket.poll(CHECK_MILLISECONDS)
+            await wait_readable(leader.socket, CHECK_SECONDS)
             if (response := leader.receive()) is not None and response.id == number:
                 return response.result(HistoryPage)
         return None

@@ -1,0 +1,70 @@
+"""One thread with an event loop, on which all subscriptions of a connection fetch."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+import zmq
+
+from paxos_engine.distributed.transport import Socket, is_readable
+
+
+class BackgroundLoop:
+    """Runs coroutines for any thread. Its own thread exists only while one of them runs."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._running = 0
+        self._tasks: set[asyncio.Task[None]] = set()  # a loop refers to its tasks only weakly
+
+    def start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Run `work()` in the background."""
+        with self._lock:
+            if self._loop is None:
+                loop = asyncio.SelectorEventLoop()
+                threading.Thread(
+                    target=_run, args=[loop], name="paxos-history", daemon=True
+                ).start()
+                self._loop = loop
+            self._running += 1
+            self._loop.call_soon_threadsafe(self._create_task, work)
+
+    def _create_task(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        task = asyncio.create_task(work())
+        self._tasks.add(task)
+        task.add_done_callback(self._on_done)
+
+    def _on_done(self, task: asyncio.Task[None]) -> None:
+        self._tasks.remove(task)
+        with self._lock:
+            self._running -= 1
+            if not self._running:
+                self._loop = None
+                task.get_loop().stop()
+
+
+async def wait_readable(socket: Socket, timeout: float) -> None:
+    """Return when a message waits, or after `timeout` seconds. It may also return early."""
+    if is_readable(socket):  # ZeroMQ's descriptor signals only changes
+        await asyncio.sleep(0)
+        return
+    loop, descriptor = asyncio.get_running_loop(), int(socket.get(zmq.FD))
+    woken = asyncio.Event()
+    loop.add_reader(descriptor, woken.set)
+    timer = loop.call_later(timeout, woken.set)
+    try:
+        await woken.wait()
+    finally:
+        timer.cancel()
+        loop.remove_reader(descriptor)
+
+
+def _run(loop: asyncio.AbstractEventLoop) -> None:
+    try:
+        loop.run_forever()
+    finally:
+        loop.close()
