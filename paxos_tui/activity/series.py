@@ -37,7 +37,7 @@ class Outage:
     start: float
     end: float = 0.0
     ending: OutageEnd = "not over"
-    waiting: int = 0  # commands, at its end
+    waiting: int = 0  # the commands that waited in it, even if they were given up before its end
     causes: list[str] = field(default_factory=list)
     marks: list[Mark] = field(default_factory=list)
 
@@ -132,7 +132,7 @@ class ActivitySeries:
 
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
         causes = self._causes(stall) or [self._faults.fallback_cause(stall.start)]
-        return replace(stall, end=end, ending=ending, waiting=len(self._pending), causes=causes)
+        return replace(stall, end=end, ending=ending, causes=causes)
 
     def _end_stall(self, ending: OutageEnd) -> None:
         stall, self._stall = self._stall, None
@@ -147,10 +147,12 @@ class ActivitySeries:
     # --- event handlers ------------------------------------------------------------------
 
     def _add_pending(self, key: _CommandKey) -> None:
-        if len(self._pending) < MAX_PENDING:
-            self._pending.setdefault(key, self.end)
         if self._stall is None:
-            self._stall = Outage(self.end)
+            self._stall = Outage(self.end, waiting=len(self._pending))
+        if key not in self._pending:
+            self._stall.waiting += 1
+            if len(self._pending) < MAX_PENDING:
+                self._pending[key] = self.end
 
     def _abandon(self, keys: list[_CommandKey], ending: OutageEnd) -> None:
         """Stop waiting for commands that have no answer."""
@@ -193,7 +195,7 @@ class ActivitySeries:
         self._pending.pop(key, None)
         self._unseen_commands.discard(key)
         if self._pending:
-            self._stall = Outage(self.end)
+            self._stall = Outage(self.end, waiting=len(self._pending))
 
     def _on_fault(self, entry: ev.Entry, event: ev.Event) -> None:
         interval, stall = self._current(), self._stall

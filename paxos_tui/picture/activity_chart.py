@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
-from itertools import count
 from typing import Final
 
 from paxos_tui.activity.intervals import Interval
@@ -14,7 +13,6 @@ from paxos_tui.picture.activity_parts import (
     TimeAxis,
     baseline_sign,
     format_duration,
-    format_rate,
     is_long,
     mark_signs,
     primary_paint,
@@ -22,6 +20,7 @@ from paxos_tui.picture.activity_parts import (
     wait_paint,
 )
 from paxos_tui.picture.parts import ASCII, Canvas, Glyphs, Part, width_of
+from paxos_tui.picture.value_axes import TICK, RateAxis, WaitAxis
 from paxos_tui.text import visible
 
 LEFT: Final = 9
@@ -31,7 +30,6 @@ FIXED_LINES: Final = 5
 """Lines besides the plots: two headings, the marks, the time axis and its labels."""
 
 MIN_TICK_DISTANCE: Final = 9
-MAX_LABELS: Final = 5
 SPACIOUS_FROM: Final = 16
 """Rows of plots from which on a blank line stands above each heading."""
 
@@ -141,40 +139,28 @@ class ActivityChartPicture:
 
     def _answer_rows(self, rows: int) -> Iterator[list[Part]]:
         window = self._window
-        highest = max(1.0, *(interval.rate for interval in window.intervals))
-        # A round step takes whole rows, so that the labels are evenly spaced.
-        min_rows = max(2, rows // MAX_LABELS)
-        steps = (digit * 10.0**power for power in count(-1) for digit in (1, 2, 2.5, 3, 4, 5))
-        step = next(each for each in steps if each * rows >= min_rows * highest)
-        step_rows = int(step * rows / highest)
-        labels = {
-            n * step_rows - 1: f"{format_rate(n * step)}/s" for n in range(1, rows // step_rows + 1)
-        }
-        plot = self._plot(rows, {**labels, 0: "0"})
+        axis = RateAxis(rows, max(interval.rate for interval in window.intervals))
+        plot = self._plot(rows, axis.labels)
         for x, at in self._columns:
             interval = window.intervals[at]
             if interval.answers:
                 paint = self._paint(at, interval, primary_paint(interval.primary, window.leaders))
-                self._draw_bar(plot, x, interval.rate / step * step_rows, paint)
+                height = axis.height(interval.rate)
+                self._draw_bar(plot, x, height, paint)
+                # The bar starts at the tick of 0, in the middle of the lowest row.
+                is_flat = height < (TICK + 1) / 2
+                plot[0].put(x, self._signs.flat_bar if is_flat else self._signs.bar_base, paint)
             if sign := baseline_sign(interval, self._signs):
                 plot[0].put(x, *sign)
         return (canvas.parts() for canvas in reversed(plot))
 
     def _wait_rows(self, rows: int) -> Iterator[list[Part]]:
-        total = self._window.total
-        # The scale runs from a little below the usual wait to a little above the longest.
         medians = (each.latencies.percentile(50) for each in self._window.intervals)
         usual = min((each for each in medians if each is not None), default=0.01)
-        low = math.log10(min(max(usual, 0.0002), 0.02)) - 0.35
-        high = math.log10(max(total.longest or 0.0, 0.1)) + 0.05
-
-        def height(seconds: float) -> float:
-            return max(0.0, (math.log10(max(seconds, 1e-9)) - low) / (high - low) * rows)
-
-        powers = (10.0**power for power in range(math.ceil(low), math.floor(high) + 1))
-        plot = self._plot(rows, {_row_of(height(each)): format_duration(each) for each in powers})
+        axis = WaitAxis(rows, usual, self._window.total.longest or 0.0)
+        plot = self._plot(rows, axis.labels)
         for x, at in self._columns:
-            self._draw_waits(plot, x, at, height)
+            self._draw_waits(plot, x, at, axis.height)
         return (canvas.parts() for canvas in reversed(plot))
 
     def _draw_waits(
@@ -240,8 +226,3 @@ class ActivityChartPicture:
 
 def _legend_parts(entries: Sequence[tuple[Part, str]]) -> list[Part]:
     return [part for sign, name in entries for part in (Part("  "), sign, Part(f" {name}", "dim"))]
-
-
-def _row_of(height: float) -> int:
-    """Return the row, counted from the bottom, in which a bar of `height` ends."""
-    return max(0, math.ceil(height) - 1)

@@ -32,10 +32,12 @@ class ChartSigns(NamedTuple):
     longest: str = "░"
     cursor: str = "↑"
     partition: str = "‖"
+    bar_base: str = "▀"  # of a bar that starts in the middle of a row
+    flat_bar: str = "━"  # the same, if the bar is too low to draw
 
 
 _UNICODE_SIGNS: Final = ChartSigns()
-_ASCII_SIGNS: Final = ChartSigns("---===##", ".", "_", "?", "%", ":", "^", "/")
+_ASCII_SIGNS: Final = ChartSigns("---===##", ".", "_", "?", "%", ":", "^", "/", "#", "-")
 
 
 def signs_for(glyphs: Glyphs) -> ChartSigns:

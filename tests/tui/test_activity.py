@@ -109,7 +109,15 @@ def test_commands_that_are_never_answered_take_bounded_memory(
     for step in range(50):
         run.command(step / 10, None)
     window = by_second(run.add(6, "A1", ev.TimerRanOut(())))
-    assert (window.outages[0].waiting, window.total.longest) == (10, 6)
+    assert (window.outages[0].waiting, window.total.longest) == (50, 6)
+    assert len(series_of(run.entries)._pending) == 10
+
+
+@pytest.mark.parametrize("last", ["unknown", "chosen"])
+def test_an_outage_counts_the_commands_that_were_given_up_in_it(last: str) -> None:
+    run = RunBuilder().command(0.9, 0.11).command(1, 1, "unknown").command(1.5, 1.5, "unknown")
+    run.command(2.5, 0.5, last).command(5, 1)
+    assert [each.waiting for each in by_second(run).outages] == [3, 1]
 
 
 def test_the_wait_rises_during_an_outage_even_without_events() -> None:

@@ -6,6 +6,7 @@ import json
 import math
 import random
 from collections.abc import Sequence
+from itertools import pairwise, product
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -24,6 +25,7 @@ from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.activity_strip import ActivityStripPicture, strip_cells
 from paxos_tui.picture.activity_text import describe_marks, explain_interval, interval_summary
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of, width_of
+from paxos_tui.picture.value_axes import RateAxis, WaitAxis
 from tests.tui.activity_runs import HEADER, RunBuilder, failover, series_of
 from tests.tui.command import call
 from tests.tui.driving import TRACES, lines_of, open_trace, timeline_of
@@ -202,12 +204,51 @@ def test_the_strip_of_a_live_cluster_changes_once_a_second(monkeypatch: pytest.M
     assert repaints.call_count == 11  # the seconds with events: 0, and 2 to 11
 
 
+def seconds_of(label: str) -> float:
+    """Return the power of ten that a label names; 1,000 s are "17 min"."""
+    number, unit = label.split()
+    seconds = float(number) * {"ms": 0.001, "s": 1, "min": 60, "h": 3_600, "d": 86_400}[unit]
+    power = 10 ** round(math.log10(seconds))
+    assert seconds == pytest.approx(power, rel=0.1 if power > 100 else 1e-9)
+    return power
+
+
+@pytest.mark.parametrize("rows", [*range(2, 12), 14, 19, 25])
+def test_each_label_names_the_height_of_its_tick(rows: int) -> None:
+    for highest in (0, 1.2, 7, 20, 21, 49, 130, 1_250, 12_400, 99_000):
+        axis = RateAxis(rows, highest)
+        rates = [
+            float(text.replace("k", "000").removesuffix("/s")) for text in axis.labels.values()
+        ]
+        assert [*map(axis.height, rates)] == pytest.approx([row + 0.5 for row in axis.labels])
+        assert len({high - low for low, high in pairwise(axis.labels)}) == 1
+        assert axis.height(highest) <= rows + 1e-9
+    for usual, longest in product((0.00001, 0.002, 0.3), (0.3, 2.5, 40)):
+        waits = WaitAxis(rows, usual, longest)
+        heights = [waits.height(seconds_of(text)) for text in waits.labels.values()]
+        assert heights == pytest.approx([row + 0.5 for row in waits.labels])
+        assert len({high - low for low, high in pairwise(waits.labels)}) <= 1
+        assert heights
+        assert waits.height(longest) <= rows
+
+
+@pytest.mark.parametrize("height", [9, 16, 19, 28, 42])
+def test_a_steady_rate_ends_at_its_tick(height: int) -> None:
+    run = RunBuilder()
+    for step in range(200):
+        run.command(step / 20 + 0.01, 0.002)
+    window = ActivityWindow.whole_run(series_of(run.entries), 0, plot_cells(80))
+    lines = [*map(text_of, ActivityChartPicture(window, 80, GLYPHS).lines(height))]
+    top = next(line for line in lines if line[20:21] in {*"▁▂▃▄▅▆▇█"})
+    assert top.startswith("   20/s ┤▄▄▄")
+
+
 def test_replay_prints_the_chart_with_axes_and_outages(tmp_path: Path) -> None:
     done = call("replay", saved(tmp_path, failover().entries), "--chart", "--width=60", "--ascii")
     assert (done.returncode, done.stderr) == (0, "")
     assert done.stdout.isascii()
     assert max(map(len, done.stdout.splitlines())) <= 60
-    for words in ("100 answers in 12 s, 1 outage", "20/s +", "100 ms +", "vL2", "10 s", "% p99"):
+    for words in ("100 answers in 12 s, 1 outage", "20/s +", "1 s +", "vL2", "10 s", "% p99"):
         assert words in done.stdout
     assert "No answer for 2.5 s" in done.stdout
 
