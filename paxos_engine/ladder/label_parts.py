@@ -27,7 +27,7 @@ class LabelPart(NamedTuple):
 
 
 class InFlightPart(LabelPart):
-    """A part that says no more than the arrows of messages in flight do."""
+    """A part that says no more than the arrows of messages that do not arrive in their row."""
 
 
 MAX_LISTED: Final = 4

@@ -131,19 +131,30 @@ def message_label(letter: RowMessage, at: int = NOW, now: float | None = None) -
 
 def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart]:
     """Label the messages that do not arrive in their row, once they are known to be delayed."""
-    in_flight = [message for message in links if not message.fate_in_row(at)]
-    if not any(0 < message.delayed <= at or message.fate_at(at) for message in in_flight):
-        if any(message.late and message.fate_at(at) for message in row.letters):
+    absent = [message for message in links if not message.fate_in_row(at)]
+    if not any(0 < message.delayed <= at or message.fate_at(at) for message in absent):
+        if any(message.arrives_later(at) for message in row.letters):
             yield LabelPart("some arrive later", "why", "")  # others on the same links hide them
         return
-    receivers = {message.to for message in in_flight}
-    if len(in_flight) == len(links):
-        yield InFlightPart("in flight", "why")
-    elif len(in_flight) == sum(message.to in receivers for message in links):
-        yield InFlightPart(f"in flight to {format_nodes(receivers)}", "why", "")
-    else:
-        senders = format_nodes(message.sender for message in in_flight)
-        yield InFlightPart(f"in flight from {senders}", "why", "")
+    for has_arrived, (of_all, of_receivers, of_senders) in _ABSENCES.items():
+        messages = [message for message in absent if message.arrives_later(at) == has_arrived]
+        if not messages:
+            continue
+        receivers = {message.to for message in messages}
+        if len(messages) == len(links):
+            yield InFlightPart(of_all, "why")
+        elif len(messages) == sum(message.to in receivers for message in links):
+            yield InFlightPart(of_receivers.format(format_nodes(receivers)), "why", "")
+        else:
+            senders = format_nodes(message.sender for message in messages)
+            yield InFlightPart(of_senders.format(senders), "why", "")
+
+
+_ABSENCES: Final = {
+    False: ("in flight", "in flight to {}", "in flight from {}"),
+    True: ("arrives later", "reaches {} later", "arrives later from {}"),
+}
+"""By whether they have arrived since: the words for all messages, for receivers, for senders."""
 
 
 _NOUNS: Final = {

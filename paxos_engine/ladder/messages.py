@@ -1,7 +1,7 @@
 """Puts each message into a row when it is sent, and records its fate.
 
 A row is a round of messages, not a datagram: what one node sends to many is one row, and so are
-their answers. A message that is overtaken (see `order.py`) stays in flight in its row, and its
+their answers. A message that is overtaken (see `order.py`) does not arrive in its row: its
 arrival gets another.
 """
 

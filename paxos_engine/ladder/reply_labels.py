@@ -33,6 +33,7 @@ class Receipts(NamedTuple):
     arrived: list[RowMessage]
     lost: list[RowMessage]
     in_flight: list[RowMessage]
+    late: list[RowMessage]  # they have arrived, but in a later row
 
     @classmethod
     def of(cls, row: Row, at: int, leader: str = "") -> Receipts:
@@ -41,17 +42,26 @@ class Receipts(NamedTuple):
         if not leader:
             asker = row.number.leader if row.number is not None else ""
             leader = asker if row.kind == "accepted" else row.letters[0].to
-        replies = cls(leader, [], [], [])
+        replies = cls(leader, [], [], [], [])
         by_fate = {"delivered": replies.arrived, "": replies.in_flight}
         for message in messages:
-            if message.to == leader:
-                by_fate.get(message.fate_in_row(at), replies.lost).append(message)
+            if message.to != leader:
+                continue
+            if message.arrives_later(at):
+                replies.late.append(message)
+            else:
+                by_fate.get(message.fate_at(at), replies.lost).append(message)
         return replies
 
     @property
     def messages(self) -> list[RowMessage]:
         """All of them."""
-        return [*self.arrived, *self.lost, *self.in_flight]
+        return [*self.arrived, *self.lost, *self.in_flight, *self.late]
+
+    @property
+    def are_all_lost(self) -> bool:
+        """Whether none has arrived, or still can."""
+        return not (self.arrived or self.in_flight or self.late)
 
 
 def _senders(messages: Iterable[RowMessage]) -> set[str]:
@@ -59,8 +69,8 @@ def _senders(messages: Iterable[RowMessage]) -> set[str]:
 
 
 def _held_back(messages: Iterable[RowMessage], at: int) -> list[RowMessage]:
-    """Return those of the messages in flight that are known to be delayed or overtaken."""
-    return [each for each in messages if 0 < each.delayed <= at or each.fate_at(at)]
+    """Return those of the messages in flight that are known to be delayed."""
+    return [each for each in messages if 0 < each.delayed <= at]
 
 
 def _heard(row: Row, replies: Receipts) -> set[str]:
@@ -112,14 +122,15 @@ def _heard_part(
 
 
 def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[LabelPart]:
-    """Label the replies that are lost or in flight. The tersest rows leave that to the arrows."""
+    """Label the replies that are lost, in flight or late. The tersest rows leave that to arrows."""
     if replies.leader in row.setting.down and not replies.arrived:
         verb = "down" if brevity >= Brevity.TERSE else "is down"
         yield LabelPart(f"{replies.leader} {verb}", "why")
         return
     everyone = _senders(replies.messages)
     arrived = {(message.sender, message.body) for message in replies.arrived}
-    for fate, messages in (("lost", replies.lost), ("in flight", replies.in_flight)):
+    fates = {"lost": replies.lost, "in flight": replies.in_flight, "late": replies.late}
+    for fate, messages in fates.items():
         senders = _senders(it for it in messages if (it.sender, it.body) not in arrived)
         if not senders:
             continue
@@ -168,7 +179,7 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
         yield LabelPart("already chosen", "why", "")
     others = dict.fromkeys(each.to for each in row.until(at) if each.to != replies.leader)
     copies = [Receipts.of(row, at, leader) for leader in others]
-    if replies.lost and not any(each.arrived or each.in_flight for each in (replies, *copies)):
+    if replies.lost and all(each.are_all_lost for each in (replies, *copies)):
         short = "all lost" if brevity < Brevity.TERSE else "lost"
         yield LabelPart("no leader receives it", "wrong", short)
         return
@@ -195,6 +206,8 @@ def _copies(row: Row, own: Receipts, copies: Sequence[Receipts], at: int) -> Ite
     waiting = [it for each in running for it in _held_back(each.in_flight, at)]
     if waiting and not own.in_flight:
         yield InFlightPart(f"in flight to {format_nodes(each.to for each in waiting)}", "why", "")
+    if not own.late and (late := [each.leader for each in running if each.late]):
+        yield InFlightPart(f"reaches {format_nodes(late)} later", "why", "")
 
 
 def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterator[LabelPart]:

@@ -63,8 +63,12 @@ class RowMessage(Struct, gc=False):  # thousands per second: spare the garbage c
         return self.fate if self.end <= seq else ""
 
     def fate_in_row(self, seq: int = NOW) -> str:
-        """Return the fate that its row shows at entry `seq`; empty if it is in flight there."""
+        """Return the fate that its row shows at entry `seq`; empty if it does not end there."""
         return "" if self.late else self.fate_at(seq)
+
+    def arrives_later(self, seq: int = NOW) -> bool:
+        """Return whether it has arrived by entry `seq`, but in a later row than its own."""
+        return self.late and self.end <= seq
 
 
 @dataclass(frozen=True, slots=True)

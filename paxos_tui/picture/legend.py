@@ -12,8 +12,11 @@ from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 LEGEND: Final = {
     "sender": ("primary", "sends a message; the line leads to the receiver"),
     "right": ("primary", "receives it"),
-    "flying_right": ("primary", "the message is in flight: it has not arrived in this row"),
-    "sent_earlier": ("primary", "this node sent the message in an earlier row; it arrives now"),
+    "flying_right": ("primary", "the message is in flight: it has not arrived yet"),
+    "sent_earlier": (
+        "primary",
+        "a late message: it stops here in one row, and goes on in a later one",
+    ),
     "lost": ("lost", "the message was lost on the way"),
     "alive": ("dim", "the node is up"),
     "down": ("down", "the node is down"),

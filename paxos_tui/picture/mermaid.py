@@ -66,7 +66,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
             label = text if is_first else label
             arrow = ARROWS.get(message.fate_in_row(), IN_FLIGHT)
             if arrow == IN_FLIGHT:
-                label += ", in flight"
+                label += ", arrives later" if message.arrives_later() else ", in flight"
             yield f"    {_id(message.sender)}{arrow}{_id(message.to)}: {label}"
         if messages and row.what in RESPONSE_KINDS:  # the label is about several arrows
             yield f"    Note over {_id(messages[0].to)}: {text}"

@@ -243,11 +243,15 @@ def _lifelines(canvas: Canvas, row: Row, columns: Columns, glyphs: Glyphs) -> No
             canvas.put(x, glyphs.alive, "dim")
 
 
+def _drawn_fate(message: RowMessage, at: int) -> str:
+    return "late" if message.arrives_later(at) else message.fate_at(at)
+
+
 def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyphs) -> None:
     """Draw each link once. Only what a node sends or receives in this row touches its column."""
     positions, paint = columns.positions, _paint(row)
     links = [
-        (positions[message.sender], positions[message.to], message.fate_in_row(at))
+        (positions[message.sender], positions[message.to], _drawn_fate(message, at))
         for message in row.links(at)
         if message.sender in positions and message.to in positions
     ]
@@ -264,11 +268,12 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
         step = 1 if end > start else -1
         if fate == "lost":
             canvas.put(end - step, glyphs.lost, "lost")
-        elif fate:
+        elif fate not in ("", "late"):
             canvas.put(end, glyphs.right if step > 0 else glyphs.left, paint)
         else:
             x = end - step * (2 if (end, step > 0) in losses else 1)  # beside the sign of a loss
-            canvas.put(x, glyphs.flying_right if step > 0 else glyphs.flying_left, paint)
+            flying = glyphs.flying_right if step > 0 else glyphs.flying_left
+            canvas.put(x, glyphs.sent_earlier if fate else flying, paint)
         if row.what == "arrival":
             canvas.put(start + step, glyphs.sent_earlier, paint)
         else:

@@ -66,9 +66,9 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
         for at in (row.told, (row.told + row.end) // 2, NOW):
             replies = [each for each in row.letters if each.to == leader]
             fates = {
-                each.ident: end.event.name
+                each.ident: "late" if each.late else end.event.name
                 for each in replies
-                if (end := ends.get(each.ident)) and end.seq <= at and not each.late
+                if (end := ends.get(each.ident)) and end.seq <= at
             }
             arrived = [each for each in replies if fates.get(each.ident) == "delivered"]
             heard = {each.sender for each in arrived}
@@ -92,6 +92,7 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
             for fate, pattern, sign in (
                 ("lost", "lost|no leader rec", "✗"),
                 (None, "in flight", "◁"),
+                ("late", "late", "○"),
             ):
                 if senders := {each.sender for each in missing if fates.get(each.ident) == fate}:
                     assert re.search(pattern, text), text
@@ -146,7 +147,7 @@ def test_a_row_has_both_signs_when_one_reply_is_lost_and_another_is_in_flight():
 def test_a_report_that_arrives_late_is_shown_where_it_arrives():
     moves = (*LOST_REPORT[:-2], "deliver promise A2,A3->L2", "deliver promise A1->L2")
     first, *_, last = narrow(trace_of(Lab.single(), *moves))[-4:]
-    assert "A1 in flight" in first
+    assert "A1 late" in first
     assert " X" not in first
     assert re.search("promise arrives.*from A1.* X", last)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import re
 from collections import defaultdict
 from copy import deepcopy
 
@@ -14,8 +15,11 @@ from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP, MAX_MESSAGES_PER_ROW, in
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber
+from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.mermaid import diagram
-from paxos_tui.picture.plain import lines, rows_of
+from paxos_tui.picture.parts import text_of
+from paxos_tui.picture.plain import lines, nodes_of, rows_of
+from paxos_tui.picture.rows import draw
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.ladder.reading import label_text, ladder_of, row_contents
 from tests.ladder.runs import storm
@@ -145,18 +149,29 @@ def test_columns_are_in_order_when_held_messages_are_delivered_and_lost_in_any_o
         assert_truthful(trace(*events))
 
 
-def test_an_overtaken_accept_is_in_flight_and_arrives_just_above_its_nack():
+def test_an_overtaken_accept_is_late_and_arrives_just_above_its_nack():
     rows = text(played("S21").entries, 80).splitlines()
-    assert any("●───▷│───▷│───▷│───▷│    accept #3 A 1.L1  in flight" in row for row in rows)
+    assert any("●───○│───○│───○│───○│    accept #3 A 1.L1  arrives later" in row for row in rows)
     assert "│○───▶────▶────▶────▶    accept #3 A 1.L1 arrives late" in rows[-2]
     assert "nack 1.L1" in rows[-1]
+
+
+@pytest.mark.parametrize("scenario", ["S04", "S21"])
+def test_a_row_says_in_flight_only_while_one_of_its_messages_is(scenario):
+    entries = played(scenario).entries
+    columns = lay_out(nodes_of(entries[0].event, []), 160)
+    for row in rows_of(entries):
+        for at in {each.end for each in row.letters if each.end} | {row.told}:
+            line = text_of(draw(row, columns, 3, at))
+            is_under_way = any(not 0 < each.end <= at for each in row.until(at))
+            assert is_under_way or not re.search("in flight|[▷◁]", line), line
 
 
 def test_a_diagram_shows_the_arrival_where_it_happened():
     entries = played("S21").entries
     drawn = [line.strip() for line in diagram(entries[0].event, [*rows_of(entries)])]
     assert (
-        drawn.index("L1--)A1: accept #35;3 A 1.L1, in flight")
+        drawn.index("L1--)A1: accept #35;3 A 1.L1, arrives later")
         < drawn.index("A1->>L2: promise")
         < drawn.index("Note over A1: accept #35;3 A 1.L1 arrives late, sent at 0.009 by L1")
         < drawn.index("A1->>L1: nack")
