@@ -16,6 +16,8 @@ from paxos_engine.trace.hub import Trace
 class PastEntries(Protocol):
     """The earlier entries of a live trace."""
 
+    error: str  # why entries are missing, other than by their age; empty if nothing has failed
+
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries numbered `first` to `last`, with a `Skipped` for missing ones."""
 

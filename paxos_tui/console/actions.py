@@ -127,11 +127,6 @@ _NETWORK: Final = (
         "Make a gap and stop on it, to step through how a no-op fills it",
         ("no-op",),
     ),
-    Action(
-        *("network.make_gap", "G", "G", "make a gap"),
-        "Make a gap and stop on it, to step through how a no-op fills it",
-        ("no-op",),
-    ),
 )
 
 _TIME: Final = (
@@ -202,8 +197,8 @@ _DISPLAY: Final = (
         "Enlarge the message log, or the list in use, to the whole screen",
     ),
     Action(
-        *("look.lists", "l,ctrl+l", "l", "lists"),
-        "Open any list with one more letter; in the lab, press ctrl+l",
+        *("look.lists", "l", "l", "lists"),
+        "Open any list with one more letter",
     ),
     Action("look.next_node", "n", "n", "next node", "Select the next node", (1,)),
     Action("look.next_node", "N", "N", "previous node", "Select the previous node", (-1,)),
@@ -221,6 +216,10 @@ _DISPLAY: Final = (
     ),
     Action("look.screenshot", "P", "P", "screenshot", "Export the screen as SVG, for slides"),
     Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
+    Action(
+        *("look.redraw", "backslash", "\\", "redraw"),
+        "Redraw the screen, if another program has written over it; ctrl+l does the same",
+    ),
     Action("look.help", "question_mark,f1", "?", "help", "Explain Paxos, the keys and the signs"),
     Action(
         *("look.palette", "colon", ":", "commands"),
@@ -282,6 +281,9 @@ SECTIONS: Final = {
 
 QUIT_BINDING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, priority=True)
 """The keys that quit from any screen."""
+
+REDRAW_BINDING: Final = Binding("ctrl+l", "redraw", "Redraw", show=False, priority=True)
+"""The key that also redraws in an input field, where a backslash is text."""
 
 NAVIGATION_KEYS: Final = (
     ("up down j k", "Go back and forward in time, row by row; in a list: move the cursor"),

@@ -17,7 +17,7 @@ from textual.widgets import Input
 
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.console import garbage
-from paxos_tui.console.actions import ACTIONS, QUIT_BINDING
+from paxos_tui.console.actions import ACTIONS, QUIT_BINDING, REDRAW_BINDING
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
@@ -52,6 +52,9 @@ INDEX_SECONDS: Final = 0.01
 MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
 
+ON_ANY_SCREEN: Final = ("look.screenshot", "look.redraw")
+"""The actions that also work while a dialog is open, such as that of a violation."""
+
 
 class PaxosApp(PaintingApp, CrashReportingApp):
     """The console for a running cluster, a recording or a scenario.
@@ -70,6 +73,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     CSS = stylesheet()
     BINDINGS: ClassVar = [
         QUIT_BINDING,
+        REDRAW_BINDING,
         SUSPEND_BINDING,
         *(action.binding for action in LESSON_ACTIONS),
         *(action.binding for action in (*LAB_ACTIONS, *SELECTION_ACTIONS, *ACTIONS)),
@@ -252,7 +256,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
 
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
-        if self.screen_stack[-1:] != [self.main] and name != "look.screenshot":
+        if self.screen_stack[-1:] != [self.main] and name not in ON_ANY_SCREEN:
             return  # a late click must not change the run under a dialog that is about it
         handler_name, _, method = name.partition(".")
         if self.timeline.takes_moves and handler_name in self.handlers.in_lab:
@@ -284,9 +288,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             return super().check_action(action, parameters)
         if isinstance(self.focused, Input):
             return False  # keys typed into the filter are text
-        if parameters[:1] == ("look.screenshot",):
-            return True  # users want screenshots of dialogs too, especially of a violation
         name = str(parameters[0]) if parameters else ""
+        if name in ON_ANY_SCREEN:
+            return True
         if name.startswith(("lab.", "branch.", "lesson.")) and not self.timeline.takes_moves:
             return False  # the key has its usual meaning
         is_idle_lesson_key = name.startswith("lesson.") and not self.handlers.course.applies(name)
@@ -298,6 +302,10 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     def action_leave_now(self) -> None:
         """Quit from any screen."""
         self.exit()
+
+    def action_redraw(self) -> None:
+        """Redraw the screen, even while the user types."""
+        self.action_do("look.redraw")
 
     def action_command_palette(self) -> None:
         """Open the command palette; Textual's own binding also calls this."""

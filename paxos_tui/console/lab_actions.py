@@ -31,7 +31,7 @@ LAB_ACTIONS: Final = (
     ),
     Action("lab.type_move", "M", "M", "type a move", "Type any move, such as cut L1->A2"),
     Action("lab.undo", "backspace", "backspace", "undo", "Undo the last move"),
-    Action("lab.redo", "ctrl+r", "ctrl+r", "redo", "Make the undone move again"),
+    Action("lab.redo", "Z,ctrl+r", "Z", "redo", "Make the undone move again; ctrl+r does the same"),
     Action("lab.expand", "m", "m", "single messages", "List the row's messages, or hide them"),
     Action(
         *("lab.enter", "enter", "enter", "explain"),
@@ -43,6 +43,7 @@ LAB_ACTIONS: Final = (
         "Choose a wrong rule, search for a violation from here, and play it",
     ),
     Action("branch.save", "S", "S", "save", "Save this branch as a scenario"),
+    Action("look.lists", "semicolon", ";", "lists", "Open any list with one more letter"),
 )
 """The lab's actions, in the order of the help screen."""
 
@@ -57,9 +58,8 @@ SELECTION_ACTIONS: Final = (
 LAB_NAVIGATION_KEYS: Final = (
     ("up down", "Select a row. Above the first row is the past, where a move starts a branch"),
     ("left right", "Select a message"),
-    ("s p f x", "Submit, and every fault key, work as in a cluster, without confirmations"),
+    ("fault keys", "They work as in a cluster, without confirmations"),
     ("tab", "List the branches, and the instances in which they differ"),
-    ("y P", "Export for slides: the message log as text and Mermaid, or the screen as SVG"),
     ("escape", "Leave the lab"),
     ("mouse", "Click a message or a row to select it; double-click to deliver it"),
 )

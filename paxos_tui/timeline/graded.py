@@ -21,13 +21,12 @@ def story_timeline(program: Program, narration: Narration, summary: str) -> LabT
     timeline = LabTimeline(lab)
     if story.alone:
         timeline.remark = (
-            f"From here, {summary}. In step {focus.step}, {focus.detail}."
-            " Ctrl-R makes the next step."
+            f"From here, {summary}. In step {focus.step}, {focus.detail}. Z makes the next step."
         )
     elif focus.rule:
         timeline.remark = (
             f"Step {focus.step} of {len(story.moves)} is the first to break a rule: {focus.rule}."
-            " Ctrl-R makes the next step, and Backspace goes back."
+            " Z makes the next step, and Backspace goes back."
         )
     else:
         timeline.remark = f"This is step {focus.step}, the last. Backspace goes back."

@@ -12,7 +12,9 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
 from paxos_engine.ladder.rows import NOW, Row
+from paxos_engine.roles.events import Skipped
 from paxos_engine.roles.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
+from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
@@ -244,6 +246,25 @@ class Timeline:
         ladder = self.ladder()
         return not ladder.dropped and ladder is self.cursor.index.ladder and self.is_indexed
 
+    def describe_missing(self) -> str:
+        """Return a sentence on the events that are missing at the cursor; "" if there are none."""
+        if self.follows:
+            return ""
+        following = self.cursor.peek()
+        for entry in (self.entry, *(self.cursor.index.entries_at(following) if following else ())):
+            if isinstance(skip := entry.event, Skipped) and skip.count:
+                events = (
+                    "Events are"
+                    if skip.reason
+                    else counted(skip.count, "event is", plural="events are")
+                )
+                cause = skip.reason or self._why_missing()
+                return f"{events} missing here{': ' if cause else ''}{cause}."
+        return ""
+
+    def _why_missing(self) -> str:
+        return ""
+
     def ladder(self) -> Ladder:
         """Return a ladder with the rows before and after the cursor."""
         return self.cursor.rows()
@@ -435,6 +456,7 @@ class LiveTimeline(Timeline):
 
     def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
+        self._past = cluster.past
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past if isinstance(cluster.past, Past) else None
 
@@ -444,6 +466,9 @@ class LiveTimeline(Timeline):
 
     def _unchecked(self) -> str:
         return self.index.unchecked  # the cluster's own checker knows
+
+    def _why_missing(self) -> str:
+        return (self._past.error if self._past is not None else "") or "they were not kept"
 
     @property
     def notes(self) -> list[str]:

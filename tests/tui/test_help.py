@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import pytest
 
+from paxos_engine.lab import Lab
 from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS
-from paxos_tui.console.lab_actions import LAB_ACTIONS
+from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
+from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 from paxos_tui.console.screens.footer_actions import Mode
 from paxos_tui.console.screens.help_pages import MAIN_KEYS, help_pages
 from paxos_tui.console.widgets.paint import COLOURS, PAINTS
 from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
+from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from tests.tui.driving import open_run, timeline_of
 from tests.tui.lessons import at_task
@@ -44,6 +47,20 @@ def test_the_first_page_names_only_keys_that_exist() -> None:
     keys = {action.key_label for action in (*ACTIONS, *LAB_ACTIONS)}
     of_widgets = {"up down", "home end", "arrows", "digits", "tab", "escape"}
     assert {key for mode in Mode for key in MAIN_KEYS[mode]} <= keys | of_widgets
+
+
+def test_no_page_lists_a_key_twice_and_no_key_is_bound_twice() -> None:
+    labs = [LabTimeline(Lab()), at_task("1").timeline, at_task("new-disk").timeline]
+    for timeline in (timeline_of("fresh"), *labs):
+        for page in help_pages(timeline, GLYPHS).keys() - {"signs"}:
+            sections = help_pages(timeline, GLYPHS)[page]
+            # A key means one thing on a lesson's page, and another in its task.
+            for group in [[each] for each in sections] if page == "keys" else [sections]:
+                keys = [key for each in group for sign, _ in each.rows for key in sign.text.split()]
+                assert len(keys) == len({*keys}), (page, keys)
+    for table in (ACTIONS, (*LAB_ACTIONS, *SELECTION_ACTIONS), LESSON_ACTIONS):
+        keys = [key for action in table for key in action.keys.split(",")]
+        assert len(keys) == len({*keys})
 
 
 def test_every_key_is_explained() -> None:

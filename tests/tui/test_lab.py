@@ -84,7 +84,7 @@ async def test_undo_restores_the_screen_and_a_move_in_the_past_starts_a_branch()
         before = console.screen()
         await console.keys(". backspace")
         assert console.screen() == before
-        await console.keys("ctrl+r space")
+        await console.keys("Z space")
         await console.go_up_to("accept #2")
         assert "[A1] A2 A3" in console.choices()[0]
         await console.keys("h")

@@ -30,11 +30,11 @@ class EntryArchive:
     """
 
     def __init__(self, max_bytes: int = MAX_BYTES) -> None:
+        self.error = ""  # why entries are missing, other than by their age
         self._max_bytes = max_bytes
         self._blocks = BlockStore(max_bytes)
         self._firsts = array("q")  # by block number: the `seq` of its first entry
         self._newest: list[Entry] = []
-        self._has_failed = False
         self._lock = threading.Lock()
 
     def extend(self, entries: Sequence[Entry]) -> None:
@@ -51,7 +51,7 @@ class EntryArchive:
             try:
                 self._blocks.append(data)
             except OSError as error:
-                self._report(error)
+                self._report("written", error)
 
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries numbered `first` to `last`, with a `Skipped` for dropped ones."""
@@ -81,13 +81,13 @@ class EntryArchive:
             except LookupError:
                 return
             except OSError as error:
-                self._report(error)
+                self._report("read", error)
                 return
         for timed in decode_events(zlib.decompress(data)):
             yield (entry := Entry(seq, *timed))
             seq = seq_after(entry)
 
-    def _report(self, error: OSError) -> None:
-        if not self._has_failed:
+    def _report(self, operation: str, error: OSError) -> None:
+        if not self.error:
             _log.warning("the past is incomplete: its temporary file failed", exc_info=error)
-        self._has_failed = True
+        self.error = f"the temporary file could not be {operation}: {error.strerror or error}"

@@ -227,6 +227,10 @@ class DisplayHandler(Handler):
         self.main.app.theme = names[(position + 1) % len(names)]
         self.dialogs.show_status(f"Theme {self.main.app.theme}.")
 
+    def redraw(self) -> None:
+        """Send the whole screen to the terminal again."""
+        self.main.app.screen.refresh()
+
     def help(self) -> None:
         """Open the help screen."""
         self.dialogs.open(HelpScreen(self.main.glyphs, self.timeline))

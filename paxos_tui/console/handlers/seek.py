@@ -249,11 +249,13 @@ class SeekHandler(Handler):
 
     def _work_once(self) -> bool:
         """Seek or index one chunk; return whether work may remain."""
-        was_opening = self.timeline.is_opening
+        was_opening, was_seeking = self.timeline.is_opening, self.timeline.is_seeking
         has_more = self.timeline.work_once()
         if was_opening and not self.timeline.is_opening and self.timeline.story is None:
             self._violation_pending = self.timeline.violation is not None
         if not self.timeline.is_seeking:
+            if was_seeking and (missing := self.timeline.describe_missing()):
+                self.dialogs.show_status(visible(missing, full=True), warning=True)
             self._finish_seek()
         return has_more
 

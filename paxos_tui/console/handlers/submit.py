@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import re
 from collections import deque
 from collections.abc import Callable
@@ -32,6 +33,8 @@ MAX_PENDING = 10_000
 Overloading the cluster would only make latency grow without bound.
 """
 
+MAX_LOAD_LAG = 1.0
+"""Seconds by which the steady load may fall behind. A longer pause, such as Ctrl-Z, is skipped."""
 
 RATE_PROMPT = "Values per second"
 """The prompt for the workload rate."""
@@ -51,9 +54,9 @@ class SubmitHandler(ClusterHandler):
         self._burst_left = 0
         self._burst_number = 0
         self._rate = 20.0
-        self._workload_started: float | None = None
+        self._workload_at: float | None = None  # when it last ran; None while it is off
+        self._workload_due = 0.0  # commands that were due by then, and not submitted
         self._workload_count = 0  # never reset, so that values are unique
-        self._workload_base = 0
         self._throttled = False  # the workload rate exceeds the cluster's throughput
         self.is_held = False  # automatic submission waits, because a gap is being made
 
@@ -64,7 +67,7 @@ class SubmitHandler(ClusterHandler):
             notes.append(f"pasted: {len(self._pasted)} to go")
         if self._burst_left:
             notes.append(f"burst: {self._burst_left} to go")
-        if self._workload_started is not None:
+        if self._workload_at is not None:
             events = self.cluster.checked_events
             notes.append(load_note(self._rate, events, is_held_back=self._throttled))
         return notes
@@ -79,15 +82,21 @@ class SubmitHandler(ClusterHandler):
             self._burst_number += 1
             cluster.submit(f"burst-{self._burst_number}")
             self._burst_left -= 1
-        if self._workload_started is not None:
-            elapsed = self.clock() - self._workload_started
-            due = self._workload_base + int(elapsed * self._rate) - self._workload_count
-            for _ in range(min(due, BURST_CHUNK, capacity)):
-                self._workload_count += 1
-                cluster.submit(f"work-{self._workload_count}")
-            self._throttled = due > capacity
-            if self._throttled:
-                self._workload_base -= due - capacity  # skip the excess, to avoid a later burst
+        if self._workload_at is not None:
+            now = self.clock()
+            elapsed, self._workload_at = now - self._workload_at, now
+            self._submit_workload(elapsed if elapsed <= MAX_LOAD_LAG else 0.0, capacity)
+
+    def _submit_workload(self, elapsed: float, capacity: int) -> None:
+        whole, fraction = divmod(self._workload_due + elapsed * self._rate, 1)
+        self._throttled = whole > capacity
+        # Skip the excess, to avoid a later burst.
+        due = min(int(whole), capacity, math.ceil(MAX_LOAD_LAG * self._rate))
+        count = min(due, BURST_CHUNK)
+        self._workload_due = due - count + fraction
+        for _ in range(count):
+            self._workload_count += 1
+            self.cluster.submit(f"work-{self._workload_count}")
 
     def show_replies(self) -> None:
         """Show the outcomes of completed commands that the user entered."""
@@ -166,10 +175,10 @@ class SubmitHandler(ClusterHandler):
 
     def workload(self) -> None:
         """Start or stop submitting values steadily."""
-        if self._workload_started is None:
+        if self._workload_at is None:
             self._start_workload()
         else:
-            self._workload_started = None
+            self._workload_at = None
             self.main.footer.set_load(is_on=False)
 
     def rate(self) -> None:
@@ -182,7 +191,7 @@ class SubmitHandler(ClusterHandler):
         self._start_workload()
 
     def _start_workload(self) -> None:
-        self._workload_started, self._workload_base = self.clock(), self._workload_count
+        self._workload_at, self._workload_due = self.clock(), 0.0
         self.main.footer.set_load(is_on=True)
 
     def give_up(self) -> None:

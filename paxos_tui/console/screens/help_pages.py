@@ -139,10 +139,13 @@ def _start(timeline: Timeline) -> Iterator[Section]:
 def _all_keys(timeline: Timeline) -> Iterator[Section]:
     """Yield every key. Those that a lesson has not introduced are here too, since they work."""
     actions: Sequence[Action] = ACTIONS
+    navigation: Sequence[tuple[str, str]] = NAVIGATION_KEYS
     if timeline.takes_moves:
         own = {action.key_label: action.help for action in LAB_ACTIONS}
         yield _key_section("keys in the lab", (*own.items(), *LAB_NAVIGATION_KEYS))
         actions = [action for action in ACTIONS if action.key_label not in own]
+        taken = {keys.split()[0] for keys, _ in LAB_NAVIGATION_KEYS}
+        navigation = [each for each in NAVIGATION_KEYS if each[0].split()[0] not in taken]
     for handler, title in SECTIONS.items():
         keys = [
             (shown_key(timeline, each.key_label), _describe(timeline, each))
@@ -150,7 +153,7 @@ def _all_keys(timeline: Timeline) -> Iterator[Section]:
             if each.name.partition(".")[0] == handler and each.key_label not in {*"23456789"}
         ]
         yield _key_section(title, keys)
-    yield _key_section("move", NAVIGATION_KEYS)
+    yield _key_section("move", navigation)
 
 
 def _describe(timeline: Timeline, action: Action) -> str:

@@ -1,0 +1,86 @@
+"""The console after a pause, a full temporary directory, or output from another program."""
+
+from __future__ import annotations
+
+import errno
+import os
+from unittest.mock import Mock
+
+import pytest
+from textual._compositor import LayoutUpdate
+from textual.widgets import Input
+
+from paxos_engine.distributed.events import archive
+from paxos_engine.journal import past
+from paxos_engine.trace.store.block_store import BlockStore
+from paxos_tui.console.handlers.submit import BURST_CHUNK, SubmitHandler
+from paxos_tui.timeline import sources
+from tests.tui.driving import open_console, open_run, recorded
+
+DISK_FULL = OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+
+def submitted_per_frame(rate: float, times: list[float]) -> list[int]:
+    cluster, viewer = Mock(unanswered=0), Mock()
+    viewer.runner.clock.return_value = 0.0
+    handler = SubmitHandler(viewer, Mock(), Mock(), cluster)
+    handler._set_rate(str(rate))
+    counts = []
+    for viewer.runner.clock.return_value in times:
+        submitted: list[str] = []
+        cluster.submit = submitted.append
+        handler.submit_due()
+        counts.append(len(submitted))
+    return counts
+
+
+def test_the_steady_load_makes_up_for_a_slow_frame_but_not_for_a_pause() -> None:
+    assert submitted_per_frame(20, [0.25, 1, 11, 11.25]) == [5, 15, 0, 5]
+    assert submitted_per_frame(0.5, [1, 2, 3, 60, 61]) == [0, 1, 0, 0, 1]
+
+
+def test_a_load_that_slow_frames_hold_back_does_not_pile_up() -> None:
+    slow, quick = [*range(1, 11)], [10 + step / 1024 for step in range(1, 30)]
+    assert sum(submitted_per_frame(2 * BURST_CHUNK, slow + quick)[10:]) < 2 * BURST_CHUNK
+
+
+async def test_a_jump_to_events_that_were_not_stored_names_the_cause(monkeypatch) -> None:
+    monkeypatch.setattr(BlockStore, "_write", Mock(side_effect=DISK_FULL))
+    monkeypatch.setattr(past, "CACHED_ENTRIES", 50)
+    monkeypatch.setattr(sources, "RECENT", 50)
+    async with open_console((80, 24)) as console:
+        await console.submit("x")
+        await console.until(lambda: console.position > 300)
+        for target in ("event 100", "0.05s", "1"):
+            console.app.dialogs.clear_status()
+            await console.press("end", "number_sign")
+            await console.type(target)
+            await console.wait_for_status("missing here: the temporary file could not be written")
+            assert DISK_FULL.strerror in console.last_message()
+
+
+def test_the_past_of_an_attached_console_knows_the_cause_too(monkeypatch) -> None:
+    monkeypatch.setattr(BlockStore, "_write", Mock(side_effect=DISK_FULL))
+    stored = archive.EntryArchive()
+    stored.extend(recorded("load")[: archive.BLOCK_ENTRIES])
+    assert stored.error == f"the temporary file could not be written: {DISK_FULL.strerror}"
+
+
+async def test_redraw_sends_every_line_again_even_under_a_dialog(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with open_run("fresh", (80, 24)) as console:
+        assert "redraw" in console.palette()
+        monkeypatch.setattr(console.app, "_display", display := Mock())
+
+        async def redraws(key: str) -> bool:
+            await console.next_frame()
+            display.reset_mock()
+            await console.press(key)
+            return any(isinstance(call.args[1], LayoutUpdate) for call in display.call_args_list)
+
+        assert not await redraws("f9")
+        assert await redraws("backslash")
+        await console.press("number_sign", "backslash")
+        assert await redraws("ctrl+l")
+        assert console.app.screen.query_one(Input).value == "\\"
