@@ -43,9 +43,10 @@ async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_ga
             )
             assert replayed.good
             assert [*replayed.entries[-len(entries) :]] == entries
-        await console.wait_for_text("no-op  fills a gap")
         await console.wait_for_text("    #4 ")
-        await console.keys("tab")
+        await console.keys("semicolon i")
+        await console.wait_for_text("no-op  fills a gap")
+        await console.keys("escape tab")
         await console.wait_for_text("#2  X  found by L")
         await console.wait_for_text("#2  no-op  gap filled by L")
         await console.keys("escape escape end")

@@ -5,7 +5,9 @@ from __future__ import annotations
 from textual.events import Resize
 from textual.geometry import Size
 
-from tests.tui.driving import open_trace
+from paxos_tui.console.widgets.gap_summary import GapSummary
+from tests.tui.driving import open_run, open_trace
+from tests.tui.lab_driving import open_lab
 
 
 async def test_two_waiting_sizes_end_in_the_latest(monkeypatch) -> None:
@@ -23,3 +25,12 @@ async def test_two_waiting_sizes_end_in_the_latest(monkeypatch) -> None:
             screen.post_message(Resize(size, size))
         await console.settle()
         assert {*layouts} - {None} == {console.app.size}
+
+
+async def test_the_message_log_gets_the_rows_that_other_panes_do_not_use() -> None:
+    async with open_run("fresh", (120, 36)) as console:
+        assert console.app.main.query_one(GapSummary).size.height == 1
+    async with open_lab(size=(80, 24)) as lab:
+        await lab.keys("full_stop")
+        assert lab.app.main.choices.size.height == 1 + len(lab.choices())
+        assert len(lab.ladder()) >= 6

@@ -49,8 +49,8 @@ class ChoicePane(Drawn):
         if all(choice.kind == "wait" for choice in choices.rows):
             advice = "Backspace undoes a move." if timeline.is_single else IDLE_ADVICE
             lines.append(_Line(-1, [Part(f"  No message is in flight. {advice}", "dim")]))
-        # A lesson in a low terminal leaves the message log few rows: give it the empty ones.
-        is_tight = self.screen.has_class("-lesson", "-low")
+        # A low terminal leaves the message log few rows: give it the empty ones.
+        is_tight = self.screen.has_class("-low")
         self.styles.max_height = max(3, len(lines) + 1) if is_tight else None
         at = next((y for y, line in enumerate(lines) if line.is_selected), 0)
         self._top = max(0, at - height + 1, min(self._top, at, len(lines) - height))
@@ -70,6 +70,7 @@ class ChoicePane(Drawn):
     def on_resize(self) -> None:
         """Fill the new height at once: a hidden pane has kept only one line."""
         if self._source is not None:
+            self._top = 0  # it may have scrolled only to fit the old height
             self.show(*self._source)
 
     def on_hide(self) -> None:

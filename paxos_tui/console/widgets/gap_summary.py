@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from paxos_engine import ClusterView
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -11,6 +12,9 @@ from paxos_tui.picture.parts import Part
 from paxos_tui.timeline.timeline import Timeline
 
 MAKE_GAP = "network.make_gap"
+
+MAX_ROWS = 3
+"""The most gaps that the style sheet has room for."""
 
 
 def make_gap_key(timeline: Timeline) -> str:
@@ -26,11 +30,24 @@ class GapSummary(Drawn):
     def __init__(self) -> None:
         super().__init__()
         self._lines: list[list[Part]] = []
+        self._source: tuple[ClusterView, str] | None = None  # and the key that makes a gap
 
     def show(self, timeline: Timeline) -> None:
-        """Update the pane for the cursor position."""
-        width, height = self.size
-        lines = gap_lines(timeline.view, width, height, make_gap_key(timeline)) if height else []
+        """Update the pane for the cursor position, and leave empty rows to the message log."""
+        # Count the gaps of the whole run, so that the log does not move while the cursor does.
+        self.styles.max_height = 1 + min(len(timeline.latest.gaps), MAX_ROWS)
+        self._source = timeline.view, make_gap_key(timeline)
+        self._update_lines()
+
+    def on_resize(self) -> None:
+        """Fill the new height at once."""
+        self._update_lines()
+
+    def _update_lines(self) -> None:
+        if self._source is None:
+            return
+        (view, key), (width, height) = self._source, self.size
+        lines = gap_lines(view, width, height, key) if height else []
         if lines != self._lines:
             self._lines = lines
             self.refresh_changed()
