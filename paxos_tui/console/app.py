@@ -83,6 +83,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     ALLOW_SELECT = False
     COMMAND_PALETTE_BINDING = "ctrl+p"
     COMMANDS: ClassVar = {PaletteProvider}
+    HANDLERS: ClassVar = Handlers
 
     def __init__(
         self,
@@ -120,7 +121,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         self.shutdown = Shutdown(
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash
         )
-        self.handlers = Handlers(self.viewer, self.main, self.dialogs, cluster, self.theme_names)
+        self.handlers = self.HANDLERS(
+            self.viewer, self.main, self.dialogs, cluster, self.theme_names
+        )
         self.time, self.submit = self.handlers.time, self.handlers.submit
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
         self._fps = fps
