@@ -10,6 +10,10 @@ Edits: TypeAlias = dict[str, str]
 
 EXAMPLE: Final = Path(__file__).with_name("paxos_example.py.txt")
 
+STYLES_FOLDER: Final = Path(__file__).with_name("paxos_styles")
+STYLES: Final = sorted(path.name.partition(".")[0] for path in STYLES_FOLDER.glob("*.py.txt"))
+"""Correct files whose nodes have far more states than those of the example."""
+
 PREPARE_CHECK: Final = "def on_prepare(self, number):\n        if number < self.promised"
 ACCEPT_CHECK: Final = "value):\n        if number < self.promised"
 CHOICE: Final = "max(self.reports.values(), key=lambda report: report[0])"
@@ -47,9 +51,10 @@ RARE_BUGS: Final[dict[str, Edits]] = {
 }
 
 
-def variant(edits: Edits) -> str:
-    """Return the example with these edits."""
-    source = EXAMPLE.read_text(encoding="utf-8")
+def variant(edits: Edits, style: str = "") -> str:
+    """Return the example, or the correct file in one of `STYLES`, with these edits."""
+    path = STYLES_FOLDER / f"{style}.py.txt" if style else EXAMPLE
+    source = path.read_text(encoding="utf-8")
     for old, new in edits.items():
         if old not in source:
             raise ValueError(f"the example has no {old!r}")

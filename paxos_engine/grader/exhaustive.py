@@ -17,6 +17,7 @@ from functools import cache
 from itertools import combinations
 from typing import Final, NamedTuple, TypeAlias
 
+from paxos_engine.grader.budget import LOOKUP_COST, TURN_COST, Budget
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import (
     ACCEPTOR,
@@ -32,13 +33,12 @@ from paxos_engine.grader.story import Fault, Move, Story, confirm, run_alone
 
 PROPOSERS: Final = ("L1", "L2")
 
-MAX_SILENT_STEPS: Final = 24
-MAX_SILENT_STATES: Final = 2_000
-"""How far one node may get without sending. Beyond that, its state probably grows for ever."""
+MANY_SILENT_STATES: Final = 64
+"""A node that has so many states without sending is tested for endless growth."""
 
-MAX_STEPS_WHEN_GROWING: Final = 20_000
-MAX_STEPS: Final = 600_000
-MAX_STATES: Final = 400_000
+ENDLESS_REPEATS: Final = 24
+"""The states are taken to be endless if one message gives a new one so many times in a row."""
+
 REPORT_EVERY: Final = 200
 
 Mail: TypeAlias = tuple[str, Message]
@@ -78,8 +78,8 @@ class Found(Exception):
         self.story = story
 
 
-class LimitReached(Exception):
-    """The search cannot visit every state; the text says why."""
+class EndlessStates(Exception):
+    """A node never stops taking new states. The text names the part of it that grows."""
 
 
 class _Turns(NamedTuple):
@@ -101,16 +101,27 @@ class _Visit(NamedTuple):
 
 
 class ExhaustiveSearch:
-    """One search. `run` raises `Found` or `LimitReached`, or returns if all is well.
+    """One search. `run` raises `Found`, `EndlessStates` or `BudgetSpent`, unless all is well.
 
     Args:
         program: the user's code.
         bounds: the limits.
         heeded: the kinds of stale answer that have had an effect. Searches add to it.
+        budget: the work that it may do.
+        crashes: whether nodes may crash.
     """
 
-    def __init__(self, program: Program, bounds: Bounds, heeded: set[str]) -> None:
-        self._program, self._bounds, self._heeded = program, bounds, heeded
+    def __init__(
+        self,
+        program: Program,
+        bounds: Bounds,
+        heeded: set[str],
+        budget: Budget,
+        *,
+        crashes: bool = True,
+    ) -> None:
+        self._program, self._bounds, self._heeded, self._budget = program, bounds, heeded, budget
+        self._crash: list[Mail] = [("", CRASH)] * crashes
         self._kept = frozenset(heeded)
         self._acceptors = acceptor_names(bounds.acceptors)
         self._names = (*PROPOSERS, *self._acceptors)
@@ -122,7 +133,6 @@ class ExhaustiveSearch:
         self._proposer_turns: dict[tuple[int, ...], _Turns] = {}
         self._live: set[tuple[int, ...]] = set()
         self._finished: set[int] = set()  # proposers that rest because they have learned
-        self._overflow: list[int] = []  # the states of the first turn that was cut short
         self._inbox = cache(self._inbox_of)
         self._inbox_id = cache(self._add_inbox)
         self._requests = cache(self._requests_in)
@@ -150,13 +160,12 @@ class ExhaustiveSearch:
         for visited, visit in enumerate(queue):
             if visited % REPORT_EVERY == 0:
                 report(visited, len(queue))
-            self._check_limits()
-            for cluster, node, path in self._successors(visit):
+            successors = [*self._successors(visit)]
+            for cluster, node, path in successors:
                 if (key := self._key(cluster)) not in self._seen:
                     self._seen.add(key)
                     queue.append(_Visit(cluster, visit, node, path))
-        if self._overflow:
-            raise self._growth()
+            self._budget.charge(TURN_COST * (len(successors) + 4))
 
     def _start(self) -> Cluster:
         ranks = (1, 2, *[ACCEPTOR] * self._bounds.acceptors)
@@ -164,18 +173,6 @@ class ExhaustiveSearch:
         if self._bounds.lost_attempt:
             states[0] = self._program.step(states[0], TIMEOUT).after
         return tuple(self._node(state, frozenset()) for state in states)
-
-    def _check_limits(self) -> None:
-        steps = self._program.step_count
-        if self._overflow and steps > MAX_STEPS_WHEN_GROWING:
-            raise self._growth()
-        if len(self._seen) > MAX_STATES:
-            raise LimitReached(f"the cluster has more than {MAX_STATES:,} states")
-        if steps > MAX_STEPS:
-            raise LimitReached(f"the nodes can take more than {MAX_STEPS:,} different steps")
-
-    def _growth(self) -> LimitReached:
-        return LimitReached(f"{self._program.growing(self._overflow)} keeps taking new values")
 
     def _successors(self, visit: _Visit) -> Iterator[tuple[Cluster, int, Path]]:
         cluster = visit.cluster
@@ -222,7 +219,9 @@ class ExhaustiveSearch:
         inputs = [_input(each, is_proposer=is_proposer) for each in mail]
         turns, layer = _Turns({}, {}, {start: ()}), [start]
         while layer:
-            states, layer = layer, []
+            states, layer = layer[:MANY_SILENT_STATES], layer[MANY_SILENT_STATES:]
+            known = len(turns.silent)
+            self._budget.charge(LOOKUP_COST * len(states) * (len(mail) + 4))
             for state, steps in zip(states, self._program.steps(states, inputs), strict=True):
                 for each, step in zip(mail, steps, strict=True):
                     if step.after == state and not (step.sent or step.error):
@@ -238,8 +237,9 @@ class ExhaustiveSearch:
                     elif step.after not in turns.silent:
                         turns.silent[step.after] = path
                         layer.append(step.after)
-            if layer and self._is_too_long(turns, layer[-1], is_proposer=is_proposer):
-                break
+            if known < MANY_SILENT_STATES <= len(turns.silent):
+                for each in dict.fromkeys(turns.silent[layer[-1]]):
+                    self._check_growth(layer[-1], _input(each, is_proposer=is_proposer))
         return turns
 
     def _outgoing(self, step: Step, receiver: str, turns: _Turns, path: Path) -> set[Mail]:
@@ -252,17 +252,15 @@ class ExhaustiveSearch:
                 mail.add((receiver, message))
         return mail
 
-    def _is_too_long(self, turns: _Turns, latest: int, *, is_proposer: bool) -> bool:
-        """Return whether to cut a turn short. The first such turn is kept for the report."""
-        path = turns.silent[latest]
-        if len(path) < MAX_SILENT_STEPS and len(turns.silent) < MAX_SILENT_STATES:
-            return False
-        if not self._overflow:
-            self._overflow = [next(iter(turns.silent))]
-            for each in path:
-                given = _input(each, is_proposer=is_proposer)
-                self._overflow.append(self._program.step(self._overflow[-1], given).after)
-        return True
+    def _check_growth(self, state: int, given: Input) -> None:
+        """Raise `EndlessStates` if repeating an input changes the node every time."""
+        states, sent = [state], self._program.step(state, given).sent
+        for _ in range(ENDLESS_REPEATS):
+            step = self._program.step(states[-1], given)
+            if step.after in states or step.sent != sent:
+                return
+            states.append(step.after)
+        raise EndlessStates(self._program.growing(states))
 
     def _turns_of_proposer(self, node: int, name: str, acceptors: list[int]) -> _Turns:
         key = (node, *[self._answers_id(acceptor, name) for acceptor in acceptors])
@@ -273,7 +271,7 @@ class ExhaustiveSearch:
                 for sender, acceptor in zip(self._acceptors, acceptors, strict=True)
                 for message in self._answers(acceptor, name)
             ]
-            turns = self._turns(node, [("", TIMEOUT), *answers, ("", CRASH)], is_proposer=True)
+            turns = self._turns(node, [("", TIMEOUT), *answers, *self._crash], is_proposer=True)
             if not self._bounds.progress:
                 turns.silent.clear()
             self._proposer_turns[key] = turns
@@ -294,7 +292,7 @@ class ExhaustiveSearch:
         return [(name, message) for name, sent in senders for _, message in sorted(sent)]
 
     def _settled_turns(self, acceptor: int, inbox: int) -> _Turns:
-        turns = self._turns(acceptor, [*self._requests(inbox), ("", CRASH)], is_proposer=False)
+        turns = self._turns(acceptor, [*self._requests(inbox), *self._crash], is_proposer=False)
         nodes: dict[int, Path] = {}
         for node, path in turns.nodes.items():
             nodes.setdefault(self._settle(node, inbox), path)
@@ -355,6 +353,7 @@ class ExhaustiveSearch:
         while origin := self._program.origin(state):
             history.append(origin)
             state = origin[0]
+        self._budget.charge(LOOKUP_COST * 3 * len(history))
         names = {self._acceptors[old]: self._acceptors[new] for new, old in enumerate(order)}
         for before, given in reversed(history):
             is_answer = len(given) > 1
@@ -377,13 +376,16 @@ class ExhaustiveSearch:
         for majority in combinations(
             zip(self._acceptors, states, strict=True), len(states) // 2 + 1
         ):
+            self._budget.charge(LOOKUP_COST * len(turns.silent))
             for state, path in turns.silent.items():
                 if state not in self._finished and not self._is_live(state, majority):
                     self._confirm(visit, index, path, (PROPOSERS[index], *dict(majority)))
                     self._finished.add(state)
 
     def _learns_alone(self, proposer: int, majority: tuple[tuple[str, int], ...]) -> bool:
-        return run_alone(self._program, {"L": proposer, **dict(majority)})[1]
+        moves, has_learned = run_alone(self._program, {"L": proposer, **dict(majority)})
+        self._budget.charge(LOOKUP_COST * 3 * len(moves))
+        return has_learned
 
     def _confirm(self, visit: _Visit, node: int, path: Path, alone: tuple[str, ...] = ()) -> None:
         """Play the moves to a state and one more turn, and raise `Found` if they end in a fault."""

@@ -1,75 +1,398 @@
-"""Random runs that follow the protocol in outline: attempts that get partway, and faults."""
+"""Random runs that aim at the places where Paxos goes wrong.
+
+Uniformly random deliveries almost never choose two values, since that takes several attempts with
+just the right majorities. So the adversary follows a plot. It leaves a value with a minority, lets
+a rival get another one chosen, and then tells later attempts as little as they will go on with.
+Each run uses only some kinds of fault, as in swarm testing.
+"""
 
 from __future__ import annotations
 
+import copy
 import random
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import Final, TypeVar
 
+from paxos_engine.grader.budget import MOVE_COST, Budget
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import CRASH, TIMEOUT
-from paxos_engine.grader.story import Move, Run, Story
+from paxos_engine.grader.steps import CRASH, TIMEOUT, VALUES
+from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, Move, Run, Story, confirm
+
+T = TypeVar("T")
+
+FAULT_RATES: Final = {
+    "acceptor crash": 0.3,
+    "proposer crash": 0.2,
+    "repeat": 0.2,
+    "stale answers": 0.15,
+    "late answers": 0.3,
+    "late prepare": 0.25,
+    "late accept": 0.2,
+    "nacks": 0.2,
+    "rival": 0.15,
+    "votes": 0.3,
+    "noise": 0.1,
+    "high numbers": 0.05,
+}
+"""The share of runs that use each kind of fault."""
+
+REHEARSALS: Final = (
+    ("late answers",),
+    ("late answers", "rival"),
+    ("late answers", "nacks", "votes"),
+    ("repeat", "votes"),
+    ("rival", "votes"),
+)
+"""The faults with which a branch of the run makes the attempt that is to choose a value."""
+
+CHALLENGES: Final = (
+    (),
+    ("repeat",),
+    ("stale answers",),
+    ("stale answers", "votes"),
+    ("acceptor crash",),
+    ("late prepare", "acceptor crash"),
+    ("late accept",),
+    ("late answers",),
+    ("rival",),
+    ("proposer crash",),
+    ("proposer crash", "stale answers"),
+    ("old nacks", "stale answers"),
+)
+"""The faults with which an attempt may try to overturn a chosen value."""
+
+CHALLENGES_PER_RUN: Final = 5
+MAX_OUTBIDS: Final = 12
+MAX_STALE_ANSWERS: Final = 8
+MAX_MOVES: Final = 400
+"""A limit for code that sends very many messages."""
 
 
-def random_run(program: Program, seed: int) -> Story | None:
+class _Found(Exception):
+    """A run, or a branch of it, has a fault."""
+
+    def __init__(self, story: Story) -> None:
+        self.story = story
+
+
+def safety_run(
+    program: Program, seed: int, budget: Budget, model: FaultModel = ALL_FAULTS
+) -> Story | None:
     """Play one run with 3 to 5 acceptors and 2 or 3 proposers; return its fault, if any."""
+    try:
+        _Adversary(program, random.Random(seed), budget, model).attack()
+    except _Found as found:
+        return found.story
+    return None
+
+
+def progress_run(program: Program, seed: int, budget: Budget) -> Story | None:
+    """Play a few attempts, and test whether a proposer can still learn a value on its own."""
     rng = random.Random(seed)
-    run = Run(program, rng.choice((3, 3, 3, 3, 4, 5)), rng.choice((2, 2, 3)))
-    play_attempts(run, rng)
-    return run.story()
-
-
-def play_attempts(run: Run, rng: random.Random) -> None:
-    """Continue a run with a few attempts of random proposers."""
-    adversary = _Adversary(run, rng)
-    for _ in range(rng.randint(2, 5)):
-        adversary.attempt()
+    adversary = _Adversary(program, rng, budget, ALL_FAULTS)
+    try:
+        adversary.obstruct()
+    except _Found as found:
+        return found.story
+    run = adversary.run
+    moves = run.moves
+    for end in (rng.randint(0, len(moves)), len(moves)):
+        active = [move.node for move in moves[:end] if move.node in run.proposers]
+        proposer = active[-1] if active and rng.random() < 0.6 else rng.choice(run.proposers)
+        alone = (proposer, *sorted(rng.sample(run.acceptors, run.majority)))
+        story = Story(Fault.STUCK, len(run.acceptors), len(run.proposers), moves[:end], alone)
+        if found_story := confirm(program, story):
+            return found_story
+        budget.charge(MOVE_COST * 2 * end)
+    return None
 
 
 class _Adversary:
-    """Decides the fate of messages. Each run uses only some kinds of fault, as in swarm testing."""
+    """Decides the fate of every message of one run. Its methods raise `_Found` at a fault."""
 
-    def __init__(self, run: Run, rng: random.Random) -> None:
-        self._run, self._rng = run, rng
-        kinds = ("crash", "repeat", "stale answers", "votes", "late accept", "late accept")
-        self._faults = {kind for kind in kinds if rng.random() < 1 / 3}
+    def __init__(
+        self, program: Program, rng: random.Random, budget: Budget, model: FaultModel
+    ) -> None:
+        self.run = Run(program, rng.choice((3, 3, 3, 4, 5)), rng.choice((2, 2, 3)), model)
+        self._program, self._rng, self._budget = program, rng, budget
+        self._proposer = ""  # of the latest attempt
+        self.faults = self._draw_faults()
+        self.fault_rate = 0.7
+        self._interrupted: tuple[str, ...] = ()  # proposers that were left in phase 1
 
-    def attempt(self) -> None:
-        """Let a proposer time out, and take it through both phases with some of the acceptors."""
-        run, rng = self._run, self._rng
-        proposer, everyone = rng.choice(run.proposers), len(run.acceptors)
-        quorum = everyone // 2 + 1
-        sent = run.play([Move(proposer, "", TIMEOUT)])
-        reached = rng.choice((quorum, quorum, quorum, everyone, quorum - 1))
-        answers = self._deliver_to_some(sent, "prepare", reached)
-        if self._uses("stale answers"):
-            answers += [m for m in run.network if m.node == proposer and rng.random() < 0.5]
-            rng.shuffle(answers)
-        sent += self._deliver(answers)
+    # --- plots ---------------------------------------------------------------------------
+
+    def attack(self) -> None:
+        """Divide the acceptors, get a value chosen, and try to get another one chosen."""
+        run, rng = self.run, self._rng
+        self._begin()
+        for _ in range(rng.choice((0, 1, 1, 1, 1, 1, 1, 2, 2))):
+            self.attempt(self._next_proposer(), rng.choice((0, 1, *[run.majority - 1] * 2)))
+        if self._sent("accepted") and not run.chosen and rng.random() < 0.6:
+            self._branch(("stale answers", "votes")).mix_votes()
+        self._branch(rng.choice(REHEARSALS)).attempt(self._next_proposer(), run.majority)
+        self.attempt(self._next_proposer(), run.majority)
+        if rng.random() < 0.25:
+            self.attempt(self._next_proposer(), rng.choice((0, 0, 1, run.majority)))
+        for faults in rng.sample(CHALLENGES, CHALLENGES_PER_RUN):
+            self._branch(faults).challenge()
+        for proposer in self._interrupted:
+            self._branch(()).resume(proposer)
+
+    def mix_votes(self) -> None:
+        """Let a proposer try again, and get a majority of votes only with those of last time."""
+        votes = self._sent("accepted")
+        if self._rng.random() < 0.6:
+            self._play(votes)
+        self.attempt(votes[-1].node, self.run.majority - 1)
+
+    def challenge(self) -> None:
+        """Make one more attempt, mostly by a proposer that wants another value."""
+        run, rng = self.run, self._rng
         self._disturb()
-        reached = rng.choice((quorum, quorum, quorum - 1, rng.randrange(quorum)))
-        votes = self._deliver_to_some(sent, "accept", reached)
+        losers = [
+            n for n, value in zip(run.proposers, VALUES, strict=False) if value not in run.chosen
+        ]
+        proposer = rng.choice(losers if losers and rng.random() < 0.8 else run.proposers)
+        if self.faults & {"proposer crash", "old nacks"} and rng.random() < 0.7:
+            proposer = self._proposer  # it may use its number again, for another value
+        if self._uses("old nacks"):
+            own = [move for move in self._sent("prepare") if move.sender == proposer]
+            self._play(m for m in self._play(own[: len(run.acceptors)]) if m.message[0] == "nack")
+            self._play([move for move in self._sent("nack") if move.node == proposer][:1])
+        self.attempt(proposer, int("votes" in self.faults))
+
+    def obstruct(self) -> None:
+        """Let attempts get in each other's way, since a proposer that has learned may rest."""
+        rng = self._rng
+        self.faults |= self._draw_faults() - {"high numbers"}
+        self._begin()
+        for _ in range(rng.choice((1, 2, 2, 3, 3, 4))):
+            self.attempt(self._next_proposer(), rng.randint(0, self.run.majority))
+
+    def _begin(self) -> None:
+        if "high numbers" in self.faults:  # so that they gain a digit during the run
+            for name in self.run.proposers:
+                self._play([Move(name, "", TIMEOUT)] * self._rng.choice((8, 9)))
+
+    def _next_proposer(self) -> str:
+        rivals = [name for name in self.run.proposers if name != self._proposer]
+        return self._rng.choice(rivals if self._rng.random() < 0.85 else self.run.proposers)
+
+    def attempt(self, proposer: str, voters: int) -> None:
+        """Take a proposer through phase 1, and its proposal to this many acceptors."""
+        run, self._proposer = self.run, proposer
+        known = len(run.network)
+        if self._uses("proposer crash"):
+            self._play([Move(self._proposer, "", CRASH)])
+        self._phase_one(gives_up=not voters and not run.chosen and self._rng.random() < 0.7)
+        self._branch().deliver_all_accepts()
+        accepts = [move for move in [*run.network][known:] if move.message[0] == "accept"]
+        if accepts:
+            self._phase_two(accepts[0], voters)
+        if self._uses("late answers"):
+            self.resume(proposer)
+        if voters or not run.chosen:
+            self._disturb()
+
+    # --- the phases ----------------------------------------------------------------------
+
+    def _phase_one(self, *, gives_up: bool) -> None:
+        """Collect promises until the proposer proposes, first from those that know least."""
+        rng, highest = self._rng, max((m.message[1] for m in self._sent("prepare")), default=None)
+        outbids, asked = rng.random() < 0.95, 0
+        for _ in range(MAX_OUTBIDS):
+            sent = self._play([Move(self._proposer, "", TIMEOUT)])
+            if _has_accept(sent) or not sent:
+                return
+            is_low = highest is not None and sent[-1].message[1] < highest
+            if is_low and outbids and not self._uses("nacks"):
+                continue
+            names = self._by_ignorance(sent[-1])
+            if rng.random() < 0.6:
+                names[: self.run.majority] = self._shuffled(names[: self.run.majority])
+            if self._uses("rival") and rng.random() < 0.6:
+                names.insert(0, names.pop())
+                self._outbid(sent[-1], names[0])
+            if gives_up:
+                self._interrupted += (self._proposer,)
+                del names[rng.randrange(1, self.run.majority) :]
+            asked += 1
+            if self._collect(sent[-1], names) or gives_up or not outbids or asked == 3:
+                return
+
+    def _collect(self, prepare: Move, names: Sequence[str]) -> bool:
+        """Ask one acceptor after the other; return whether the proposer has proposed."""
+        old = [move for move in self.run.network if move.node == prepare.sender]
+        uses_old = self._uses("stale answers")
+        if uses_old and self._rng.random() < 0.7:  # one new promise is to complete the old ones
+            earlier = [move for move in old if move.message[1] != prepare.message[1]]
+            senders = [name for name in names[1:] if any(m.sender == name for m in earlier)]
+            earlier = [m for m in earlier if m.sender in senders[: self.run.majority - 1]]
+            if _has_accept(self._deliver(earlier[:MAX_STALE_ANSWERS])):
+                return True
+        for name in names:
+            stale = [move for move in old if move.sender == name and uses_old]
+            stale = self._shuffled(stale)[:2]
+            sent = self._deliver(stale)
+            if not _has_accept(sent):
+                answers = self._deliver([prepare._replace(node=name)])
+                # An old promise of the same number takes the place of the new answer.
+                if not any(move.message[:2] == ("promise", prepare.message[1]) for move in stale):
+                    sent += self._deliver(answers)
+            if _has_accept(sent):
+                return True
+            if sent and sent[-1].message != prepare.message:  # it has begun again after a nack
+                prepare = sent[-1]
+            if self._uses("noise"):
+                self._make_noise()
+        return False
+
+    def _phase_two(self, accept: Move, voters: int) -> None:
+        """Deliver a proposal to some acceptors, and perhaps their answers to the proposer."""
+        run, rng = self.run, self._rng
+        names = self._shuffled(run.acceptors)
+        if rng.random() < 0.7:  # prefer those that have not voted, or else have not promised
+            earlier = self._sent("accepted") or self._sent("promise")[1 - run.majority :]
+            names.sort(key={move.sender for move in earlier}.__contains__)
+        if self._uses("rival"):
+            self._play([_prepare_for(accept)._replace(node=names[-1])])
+            self._outbid(accept, names[-1])
+            self._deliver(self._play([accept._replace(node=names[-1])]))
+        hears = self._uses("votes")
         if self._uses("stale answers"):
-            votes += [m for m in run.network if m.node == proposer and m.message[0] == "accepted"]
-        if self._uses("votes"):
-            self._deliver(votes)
-        self._disturb()
+            old = [move for move in self._sent("accepted") if move.node == accept.sender]
+            self._deliver(self._shuffled(old)[:MAX_STALE_ANSWERS])
+        for name in names[:voters]:
+            answers = self._ask_for_vote(accept._replace(node=name))
+            if hears:
+                self._deliver(answers)
 
-    def _uses(self, fault: str) -> bool:
-        return fault in self._faults and self._rng.random() < 0.5
+    def _ask_for_vote(self, accept: Move) -> list[Move]:
+        """Deliver an accept. Some acceptors vote only for a number that they have promised."""
+        step = self._program.step(self.run.states[accept.node], accept.input)
+        if not any(message[0] == "accepted" for message, _ in step.sent):
+            self._play([_prepare_for(accept)])
+        return self._play([accept])
 
-    def _deliver(self, moves: Iterable[Move]) -> list[Move]:
-        return self._run.play([each for m in moves for each in [m] * (1 + self._uses("repeat"))])
+    def deliver_all_accepts(self) -> None:
+        """Give every proposal its best chance to be chosen: from the lowest number up."""
+        if self._uses("late prepare"):
+            self._play(reversed(self._sent("prepare")))
+        if self._uses("acceptor crash"):
+            self._play(Move(name, "", CRASH) for name in self.run.acceptors)
+        for accept in sorted(self._sent("accept"), key=lambda move: move.message[1]):
+            self._ask_for_vote(accept)
 
-    def _deliver_to_some(self, sent: list[Move], kind: str, count: int) -> list[Move]:
-        names = self._rng.sample(self._run.acceptors, count)
-        return self._deliver(m for a in names for m in sent if (m.node, m.message[0]) == (a, kind))
+    # --- faults --------------------------------------------------------------------------
 
     def _disturb(self) -> None:
-        run, rng = self._run, self._rng
-        if self._uses("crash"):
-            names = rng.sample([*run.states], rng.randint(1, min(3, len(run.states))))
-            run.play([Move(name, "", CRASH) for name in names])
-        if self._uses("late accept"):
-            accepts = [move for move in run.network if move.message[0] == "accept"]
-            late = rng.choice(accepts).message if accepts else None
-            self._deliver([m for m in accepts if m.message == late and rng.random() < 0.6])
+        """Make some of this run's faults, in any order."""
+        run, rng = self.run, self._rng
+        kinds = ("late prepare", "late accept", "late answers", "acceptor crash", "noise")
+        for kind in self._shuffled([*filter(self._uses, kinds)]):
+            if kind == "acceptor crash":
+                self._play(Move(name, "", CRASH) for name in run.acceptors if rng.random() < 0.8)
+            elif kind == "late answers":
+                self.resume(self._next_proposer())
+            elif kind == "noise":
+                self._make_noise()
+            elif requests := self._sent(kind.removeprefix("late ")):
+                late = rng.choice(requests[: -len(run.acceptors)] or requests).message
+                self._play(m for m in requests if m.message == late and rng.random() < 0.8)
+
+    def _outbid(self, request: Move, acceptor: str) -> None:
+        """Let a rival's higher prepare reach one acceptor, which will then refuse a request."""
+        rival = self._rng.choice([name for name in self.run.proposers if name != request.sender])
+        for _ in range(MAX_OUTBIDS):
+            sent = self._play([Move(rival, "", TIMEOUT)])
+            if not sent or sent[-1].message[1] > request.message[1]:
+                self._play(move for move in sent if move.node == acceptor)
+                return
+
+    def resume(self, proposer: str) -> None:
+        """Deliver a proposer's latest prepare to the rest, and the answers that it has missed."""
+        prepares = [move for move in self._sent("prepare") if move.sender == proposer]
+        again = self._uses("repeat")
+        latest = prepares[-len(self.run.acceptors) :]
+        self._play(move for move in latest if again or self.run.network[move] > 0)
+        missed = [
+            move
+            for move, copies in self.run.network.items()
+            if move.node == proposer and (again or copies > 0)
+        ]
+        missed = self._shuffled(missed[-MAX_STALE_ANSWERS:])
+        if self._rng.random() < 0.5:
+            missed.sort(key=lambda move: move.message[0] != "nack")
+        sent = self._play(missed)
+        if sent and sent[-1].message[0] == "prepare":  # it has begun again after a nack
+            self._collect(sent[-1], self._by_ignorance(sent[-1]))
+        if sent:
+            self._branch().deliver_all_accepts()
+
+    def _make_noise(self) -> None:
+        """Make moves without any plan, for the faults that no plot foresees."""
+        run, rng = self.run, self._rng
+        for _ in range(rng.randint(1, 6)):
+            moves = [*run.network][-rng.choice((4, 12, MAX_MOVES)) :]
+            moves.append(Move(rng.choice(run.proposers), "", TIMEOUT))
+            moves.append(Move(rng.choice([*run.states]), "", CRASH))
+            self._play([rng.choice(moves)])
+
+    def _draw_faults(self) -> set[str]:
+        return {kind for kind, rate in FAULT_RATES.items() if self._rng.random() < rate}
+
+    def _uses(self, fault: str) -> bool:
+        return fault in self.faults and self._rng.random() < self.fault_rate
+
+    # --- moves ---------------------------------------------------------------------------
+
+    def _branch(self, faults: Iterable[str] | None = None) -> _Adversary:
+        """Return an adversary for a copy of the run. With `faults`, it always makes just those."""
+        branch = copy.copy(self)
+        branch.run = self.run.copy()
+        if faults is not None:
+            branch.faults, branch.fault_rate = {*faults}, 1
+        return branch
+
+    def _play(self, moves: Iterable[Move]) -> list[Move]:
+        run, made = self.run, len(self.run.played)
+        sent = run.play([*moves][: max(0, MAX_MOVES - made)])
+        if story := run.story():
+            raise _Found(story)
+        self._budget.charge(MOVE_COST * (len(run.played) - made))
+        return sent
+
+    def _deliver(self, moves: Sequence[Move]) -> list[Move]:
+        """Deliver messages, perhaps each as often as a majority has members."""
+        times = self.run.majority if moves and self._uses("repeat") else 1
+        return self._play(move for move in moves for _ in range(times))
+
+    def _sent(self, kind: str) -> list[Move]:
+        return [move for move in self.run.network if move.message[0] == kind]
+
+    def _by_ignorance(self, prepare: Move) -> list[str]:
+        """Return the acceptors by how well their answers to a prepare would hide a chosen value."""
+        run = self.run
+
+        def knowledge(name: str) -> tuple[object, ...]:
+            step = self._program.step(run.states[name], prepare.message)
+            reports = [message[2:] for message, _ in step.sent if message[0] == "promise"]
+            if not reports or reports[0][1] is None:
+                return (1 if run.chosen else 0,)
+            number, value = reports[0]
+            return (2 if value in run.chosen or not run.chosen else 0, number)
+
+        names = self._shuffled(run.acceptors)
+        return names if self._rng.random() < 0.1 else sorted(names, key=knowledge)
+
+    def _shuffled(self, items: Sequence[T]) -> list[T]:
+        return self._rng.sample(items, len(items))
+
+
+def _prepare_for(accept: Move) -> Move:
+    return accept._replace(message=("prepare", accept.message[1]))
+
+
+def _has_accept(moves: Iterable[Move]) -> bool:
+    return any(move.message[0] == "accept" for move in moves)

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple, TypeAlias
 
-from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch, Found, LimitReached
+from paxos_engine.grader.budget import Budget, BudgetSpent
+from paxos_engine.grader.exhaustive import Bounds, EndlessStates, ExhaustiveSearch, Found
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.random_runs import random_run
+from paxos_engine.grader.random_runs import progress_run, safety_run
 from paxos_engine.grader.steps import ACCEPTOR, CRASH, VALUES, Step, acceptor_names
-from paxos_engine.grader.story import Fault, Story, confirm, shorten
+from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, Story, confirm, shorten
 from paxos_engine.trace.wording import counted
 
 Verdict: TypeAlias = Literal["passed", "unsafe", "stuck", "broken", "incomplete"]
@@ -22,19 +25,40 @@ STALE_ANSWERS: Final = {
 }
 """The kinds of answer that a search may drop, with their names in the report."""
 
+MIN_RUNS: Final = 100
+"""A stage of random runs is finished if its budget has lasted for so many."""
+
+EXTRA_RUNS: Final = 60
+"""The random runs after the first fault, which look for a shorter story."""
+
 
 class Stage(NamedTuple):
-    """One search: of every state within `bounds`, or else of `runs` random runs."""
+    """One search: of every state within `bounds`, or else of random runs.
+
+    Args:
+        number: its number in the manual.
+        bounds: the limits of a search of states.
+        runs: the most random runs that it makes.
+        budget: the work after which it is cut short (see `grader/budget.py`).
+        progress: whether the random runs test progress instead of safety.
+        is_fallback: whether it runs only if a search of states was not finished.
+    """
 
     number: int
     bounds: Bounds | None = None
     runs: int = 0
+    budget: float = math.inf
+    progress: bool = False
+    is_fallback: bool = False
 
     @property
     def title(self) -> str:
         """What it searches, in a few words."""
+        if self.is_fallback:
+            return "safety: in place of unfinished searches"
         if self.bounds is None:
-            return "safety: 3 to 5 acceptors, 2 or 3 proposers"
+            goal = "progress" if self.progress else "safety"
+            return f"{goal}: 3 to 5 acceptors, 2 or 3 proposers"
         bounds = self.bounds
         goal = "progress" if bounds.progress else "safety"
         goal = "safety and progress" if bounds.progress and bounds.numbers == 1 else goal
@@ -43,21 +67,23 @@ class Stage(NamedTuple):
 
 
 STAGES: Final = (
-    Stage(1, Bounds(3, 1, progress=True)),
-    Stage(2, Bounds(3, 2)),
-    Stage(2, Bounds(2, 2)),
-    Stage(2, Bounds(3, 2, progress=True)),
-    Stage(3, runs=1_000),
-    Stage(4, Bounds(3, 3, drops_stale=True)),
-    Stage(4, Bounds(3, 3, drops_stale=True, lost_attempt=True)),
+    Stage(1, Bounds(3, 1, progress=True), budget=600_000),
+    Stage(2, Bounds(3, 2), budget=2_400_000),
+    Stage(2, Bounds(2, 2), budget=400_000),
+    Stage(2, Bounds(3, 2, progress=True), budget=1_200_000),
+    Stage(3, runs=1_000, budget=2_600_000),
+    Stage(3, runs=500, budget=1_400_000, progress=True),
+    Stage(4, Bounds(3, 3, drops_stale=True), budget=3_400_000),
+    Stage(4, Bounds(3, 3, drops_stale=True, lost_attempt=True), budget=3_400_000),
+    Stage(5, runs=1_000, budget=4_000_000, is_fallback=True),
 )
 
-Report: TypeAlias = Callable[[Stage, int, int], None]
-"""Called with the stage, the states or runs that are done, and those that are known."""
+Report: TypeAlias = Callable[[Stage, int, float], None]
+"""Called with the stage, the states or runs that are done, and an estimate of all."""
 
 
 class Searched(NamedTuple):
-    """A stage that ran, with its number of states or runs."""
+    """A stage with its number of states or runs, which is 0 if it was left out."""
 
     stage: Stage
     size: int
@@ -69,11 +95,12 @@ class Grade:
     """The result of grading a file.
 
     Args:
-        searched: the stages that ran.
+        searched: the stages up to the first fault.
         story: the shortened story of the fault, if there is one.
         error: a failure of the code without a story, such as one in the first `__init__`.
         limit: why the search is incomplete, or empty.
         dropped: the kinds of answer that the last stage left out.
+        growing: the part of a node that makes its states endless, or empty.
     """
 
     searched: list[Searched] = field(default_factory=list)
@@ -81,6 +108,13 @@ class Grade:
     error: Step | None = None
     limit: str = ""
     dropped: list[str] = field(default_factory=list)
+    growing: str = ""
+
+    @property
+    def cut(self) -> list[Stage]:
+        """The stages that were cut short or left out, apart from one that has found a fault."""
+        searched = self.searched[:-1] if self.story or self.error else self.searched
+        return [each.stage for each in searched if not each.is_complete]
 
     @property
     def verdict(self) -> Verdict:
@@ -93,7 +127,10 @@ class Grade:
 
 
 def grade(
-    program: Program, report: Report = lambda *_: None, stages: Sequence[Stage] = STAGES
+    program: Program,
+    report: Report = lambda *_: None,
+    stages: Sequence[Stage] = STAGES,
+    model: FaultModel = ALL_FAULTS,
 ) -> Grade:
     """Search the user's code for a fault. The same file always gets the same result."""
     result = Grade(error=first_error(program))
@@ -102,12 +139,13 @@ def grade(
         if result.error or result.story:
             break
         if stage.bounds is None:
-            result.story = _run_randomly(program, stage, report, result)
-        elif not result.limit:
-            result.story = _search(program, stage, heeded, report, result)
+            if result.cut or not stage.is_fallback:
+                _run_randomly(program, stage, model, report, result)
+        elif _is_hopeless(stage.bounds, result):
+            result.searched.append(Searched(stage, 0, False))
+        else:
+            _search(program, stage, model, heeded, report, result)
         result.error = None if result.story else program.fatal
-    if result.story:
-        result.story = shorten(program, result.story)
     return result
 
 
@@ -124,34 +162,77 @@ def first_error(program: Program) -> Step | None:
     return None
 
 
+def _is_hopeless(bounds: Bounds, result: Grade) -> bool:
+    """Return whether a smaller search was not finished, so that random runs are of more use."""
+    return bool(result.growing) or any(
+        cut.bounds is not None
+        and (not cut.bounds.progress or cut.bounds.numbers == 1)
+        and cut.bounds.acceptors <= bounds.acceptors
+        and cut.bounds.numbers <= bounds.numbers
+        for cut in result.cut
+    )
+
+
 def _search(
-    program: Program, stage: Stage, heeded: set[str], report: Report, result: Grade
-) -> Story | None:
+    program: Program,
+    stage: Stage,
+    model: FaultModel,
+    heeded: set[str],
+    report: Report,
+    result: Grade,
+) -> None:
+    assert model.duplicates, "a search of states lets every message arrive many times"
     assert stage.bounds is not None
     if stage.bounds.drops_stale and not result.dropped:
         kinds = [k for k in STALE_ANSWERS if program.has_on_nack or "nack" not in k]
         ignored = [STALE_ANSWERS[kind] for kind in kinds if kind not in heeded]
         result.dropped = [f"{name}, which your code ignored with 2 numbers" for name in ignored]
         result.dropped += ["nacks that an acceptor would no longer send"] * program.has_on_nack
-    search, story = ExhaustiveSearch(program, stage.bounds, heeded), None
+    budget, is_complete = Budget(program, stage.budget), False
+    search = ExhaustiveSearch(program, stage.bounds, heeded, budget, crashes=model.crashes)
     try:
-        search.run(lambda done, known: report(stage, done, known))
+        with contextlib.suppress(BudgetSpent):
+            search.run(lambda done, known: report(stage, done, known))
+            is_complete = True
     except Found as found:
-        story = found.story
-    except LimitReached as limit:
-        result.limit = str(limit)
-    result.searched.append(Searched(stage, search.states, not (story or result.limit)))
-    return story
+        result.story = shorten(program, found.story)
+    except EndlessStates as endless:
+        result.growing = str(endless)
+    result.searched.append(Searched(stage, search.states, is_complete))
 
 
-def _run_randomly(program: Program, stage: Stage, report: Report, result: Grade) -> Story | None:
-    story, runs = _stuck_in_larger_cluster(program), 0
-    while story is None and runs < stage.runs and not program.fatal:
-        if runs % 20 == 0:
-            report(stage, runs, stage.runs)
-        story, runs = random_run(program, runs), runs + 1
-    result.searched.append(Searched(stage, runs, story is None and runs == stage.runs))
-    return story
+def _run_randomly(
+    program: Program, stage: Stage, model: FaultModel, report: Report, result: Grade
+) -> None:
+    budget, runs, end = Budget(program, stage.budget), 0, stage.runs
+    first_seed = sum(each.stage.runs for each in result.searched)
+    story = _stuck_in_larger_cluster(program) if stage.progress else None
+    stories = [story] if story else []
+    with contextlib.suppress(BudgetSpent):
+        while runs < end and not program.fatal:
+            if runs % 10 == 0:
+                # Mostly the budget ends the stage, so it tells how many runs there will be.
+                report(stage, runs, max(1, min(end, runs / max(budget.used_share, 1e-9))))
+            if stage.progress:
+                story = progress_run(program, first_seed + runs, budget)
+            else:
+                story = safety_run(program, first_seed + runs, budget, model)
+            runs += 1
+            if story:
+                stories.append(story)
+            if stories:
+                end = min(end, runs + EXTRA_RUNS)
+    is_complete = not stories and runs >= min(MIN_RUNS, stage.runs)
+    result.searched.append(Searched(stage, runs, is_complete))
+    if stories:
+        shortened = [shorten(program, story) for story in sorted(stories, key=_size)[:8]]
+        result.story = min(shortened, key=_size)
+    elif not is_complete:
+        result.limit = f"the budget lasted for only {counted(runs, 'random run')} of this code"
+
+
+def _size(story: Story) -> tuple[int, int, int]:
+    return len(story.moves), story.acceptors, story.proposers
 
 
 def _stuck_in_larger_cluster(program: Program) -> Story | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+import copy
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import (
     ACCEPTOR,
+    CRASH,
     TIMEOUT,
     Input,
     Message,
@@ -24,6 +25,19 @@ MAX_TIMEOUTS: Final = 10
 
 MAX_DELIVERIES: Final = 300
 """The messages after one timeout, for code that would exchange them for ever."""
+
+FEW_NUMBERS: Final = 2
+"""After more proposal numbers, `MAX_TIMEOUTS` may be too few for a proposer to outbid them."""
+
+
+class FaultModel(NamedTuple):
+    """What may happen to a cluster besides lost and late messages."""
+
+    duplicates: bool = True
+    crashes: bool = True
+
+
+ALL_FAULTS: Final = FaultModel()
 
 
 class Fault(StrEnum):
@@ -68,6 +82,7 @@ class Story:
         proposers: the number of proposers.
         moves: the moves; if it is stuck, those before the perfect network begins.
         alone: if it is stuck, the proposer and then the acceptors on the perfect network.
+        model: the faults that the moves may use. Other moves are left out.
     """
 
     fault: Fault
@@ -75,22 +90,29 @@ class Story:
     proposers: int
     moves: Sequence[Move]
     alone: tuple[str, ...] = ()
+    model: FaultModel = ALL_FAULTS
 
 
 class Run:
-    """A cluster of the user's nodes, in which every message that was sent can arrive again."""
+    """A cluster of the user's nodes, with every message that was sent.
 
-    def __init__(self, program: Program, acceptors: int, proposers: int) -> None:
+    `network` has the messages in the order of sending, each with its copies that have not arrived.
+    """
+
+    def __init__(
+        self, program: Program, acceptors: int, proposers: int, model: FaultModel = ALL_FAULTS
+    ) -> None:
         self.acceptors = acceptor_names(acceptors)
+        self.majority = acceptors // 2 + 1
         self.proposers = tuple(f"L{rank}" for rank in range(1, proposers + 1))
-        self.network: dict[Move, None] = {}  # in the order of sending
+        self.network: dict[Move, int] = {}
         self.played: list[Played] = []
         self.chosen: list[str] = []
         self.learners: set[str] = set()
         self.fault: Fault | None = None
         self.states: dict[str, int] = {}
-        self._program = program
-        self._voters: dict[Message, set[str]] = defaultdict(set)
+        self.voters: dict[Message, frozenset[str]] = {}
+        self._program, self._model = program, model
         for rank, name in (*enumerate(self.proposers, 1), *((ACCEPTOR, a) for a in self.acceptors)):
             self.states[name] = program.start(rank, acceptors).after
 
@@ -99,19 +121,33 @@ class Run:
         """The moves that were made."""
         return [each.move for each in self.played]
 
+    def copy(self) -> Run:
+        """Return a run that goes on from here without changing this one."""
+        other = copy.copy(self)
+        other.network, other.states = self.network.copy(), self.states.copy()
+        other.played, other.chosen = self.played.copy(), self.chosen.copy()
+        other.learners, other.voters = self.learners.copy(), self.voters.copy()
+        return other
+
     def story(self) -> Story | None:
         """Return the story of this run's fault, if it has one."""
         if self.fault is None:
             return None
-        return Story(self.fault, len(self.acceptors), len(self.proposers), self.moves)
+        sizes = len(self.acceptors), len(self.proposers)
+        return Story(self.fault, *sizes, self.moves, model=self._model)
 
     def play(self, moves: Iterable[Move]) -> list[Move]:
         """Make those moves that are possible, up to a fault; return the messages that they send."""
         sent: list[Move] = []
         for move in moves:
-            if self.fault is None and (not move.sender or move in self.network):
+            if self.fault is None and self._is_possible(move):
                 sent += self._make(move)
         return sent
+
+    def _is_possible(self, move: Move) -> bool:
+        if not move.sender:
+            return self._model.crashes or move.message != CRASH
+        return move in self.network and (self._model.duplicates or self.network[move] > 0)
 
     def _make(self, move: Move) -> list[Move]:
         node, before, known = move.node, self.states[move.node], len(self.chosen)
@@ -130,13 +166,16 @@ class Run:
             sent += [Move(receiver, node, message) for receiver in receivers]
             if message[0] == "accepted":
                 self._count(node, message)
-        self.network.update(dict.fromkeys(sent))
+        if move.sender:
+            self.network[move] = max(0, self.network[move] - 1)
+        for each in sent:
+            self.network[each] = self.network.get(each, 0) + 1
         self.played.append(Played(move, before, step, "".join(self.chosen[known:])))
         return sent
 
     def _count(self, acceptor: str, vote: Message) -> None:
-        self._voters[vote].add(acceptor)
-        if len(self._voters[vote]) > len(self.acceptors) // 2 and vote[2] not in self.chosen:
+        voters = self.voters[vote] = self.voters.get(vote, frozenset()) | {acceptor}
+        if len(voters) >= self.majority and vote[2] not in self.chosen:
             self.chosen.append(vote[2])
             if len(self.chosen) > 1:
                 self.fault = Fault.TWO_VALUES
@@ -172,7 +211,7 @@ def run_alone(program: Program, states: Mapping[str, int]) -> tuple[list[Move], 
 
 def replay(program: Program, story: Story) -> Run:
     """Play a story. If it is stuck, this includes the moves on the perfect network."""
-    run = Run(program, story.acceptors, story.proposers)
+    run = Run(program, story.acceptors, story.proposers, story.model)
     run.play(story.moves)
     if story.alone:
         run.play(run_alone(program, {name: run.states[name] for name in story.alone})[0])
@@ -184,9 +223,22 @@ def confirm(program: Program, story: Story) -> Story | None:
     run = replay(program, story)
     if run.fault or not story.alone or story.alone[0] in run.learners or program.fatal:
         return run.story()
-    before = Run(program, story.acceptors, story.proposers)
-    before.play(story.moves)
-    return replace(story, moves=before.moves)
+    before = replay(program, replace(story, alone=()))
+    return None if _is_catching_up(before, run) else replace(story, moves=before.moves)
+
+
+def _is_catching_up(before: Run, after: Run) -> bool:
+    """Return whether a proposer on its own was still raising its number to outbid many others."""
+    old = _numbers(before.played)
+    new = _numbers(after.played[len(before.played) :])
+    if len({*old}) <= FEW_NUMBERS or len({*new}) < MAX_TIMEOUTS // 2:
+        return False
+    return new[-1] > new[len(new) // 2] and sum(number > max(old) for number in {*new}) < 3
+
+
+def _numbers(played: Sequence[Played]) -> list[tuple[int, int]]:
+    sent = (message for each in played for message, _ in each.step.sent)
+    return [message[1] for message in sent if message[0] in ("prepare", "accept")]
 
 
 def shorten(program: Program, story: Story) -> Story:

@@ -74,10 +74,15 @@ IN_RANDOM_RUNS = {
 TWO_ACCEPTORS, RANDOM_STAGE = STAGES[2], STAGES[4]
 
 
+@pytest.fixture(autouse=True)
+def _first_story_only(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
+
+
 @pytest.mark.parametrize("event", IN_EVERY_STAGE)
 def test_in_every_stage(tmp_path: Path, event: str) -> None:
     # Of two acceptors, both have to promise before there is an accept.
-    stages = [stage for stage in STAGES if stage != TWO_ACCEPTORS or "lost" not in event]
+    stages = [stage for stage in STAGES[:-1] if stage != TWO_ACCEPTORS or "lost" not in event]
     with loaded(tmp_path, IN_EVERY_STAGE[event]) as program:
         assert [stage for stage in stages if not _is_reached(program, stage)] == []
 
@@ -85,7 +90,7 @@ def test_in_every_stage(tmp_path: Path, event: str) -> None:
 @pytest.mark.parametrize("event", WITH_TWO_NUMBERS)
 def test_with_two_numbers_and_in_random_runs(tmp_path: Path, event: str) -> None:
     with loaded(tmp_path, WITH_TWO_NUMBERS[event]) as program:
-        assert [stage for stage in STAGES[1:5] if not _is_reached(program, stage)] == []
+        assert [stage for stage in STAGES[1:6] if not _is_reached(program, stage)] == []
 
 
 @pytest.mark.parametrize("event", IN_RANDOM_RUNS)
@@ -94,7 +99,7 @@ def test_in_random_runs(tmp_path: Path, event: str) -> None:
         assert _is_reached(program, RANDOM_STAGE)
 
 
-@pytest.mark.parametrize(("stage", "rounds"), [(STAGES[5], 3), (STAGES[6], 4)])
+@pytest.mark.parametrize(("stage", "rounds"), [(STAGES[6], 3), (STAGES[7], 4)])
 def test_the_last_stages_use_three_numbers_and_then_a_lost_attempt_too(
     tmp_path: Path, stage: Stage, rounds: int
 ) -> None:
@@ -122,9 +127,13 @@ def test_stale_promises_are_dropped_only_if_they_have_had_no_effect(
 def test_grade_runs_the_stages_of_the_manual_in_order(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    ran: list[Bounds | int] = []
+    ran: list[Bounds | tuple[str, int]] = []
     monkeypatch.setattr(ExhaustiveSearch, "run", lambda search, _: ran.append(search._bounds))
-    monkeypatch.setattr("paxos_engine.grader.stages.random_run", lambda _, seed: ran.append(seed))
+    for kind in ("safety", "progress"):
+        monkeypatch.setattr(
+            f"paxos_engine.grader.stages.{kind}_run",
+            lambda _, seed, *rest, kind=kind: ran.append((kind, seed)),
+        )
     with loaded(tmp_path, {}) as program:
         result = grade(program)
     assert ran == [
@@ -132,9 +141,10 @@ def test_grade_runs_the_stages_of_the_manual_in_order(
         Bounds(3, 2),
         Bounds(2, 2),
         Bounds(3, 2, progress=True),
-        *range(1_000),
+        *(("safety", seed) for seed in range(1_000)),
+        *(("progress", seed) for seed in range(1_000, 1_500)),
         Bounds(3, 3, drops_stale=True),
         Bounds(3, 3, drops_stale=True, lost_attempt=True),
     ]
     assert result.verdict == "passed"
-    assert [each.stage for each in result.searched if each.is_complete] == [*STAGES]
+    assert [each.stage for each in result.searched if each.is_complete] == [*STAGES[:-1]]

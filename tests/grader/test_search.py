@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from pathlib import Path
 
 import pytest
 
 from benchmarks.paxos_variants import Edits
 from paxos_engine.grader.exhaustive import Bounds
-from paxos_engine.grader.stages import STALE_ANSWERS, Stage, grade
+from paxos_engine.grader.stages import STAGES, STALE_ANSWERS, Stage, grade
 from tests.grader.files import line_with, loaded
 
 NEEDS_A3 = {"len(self.reports) >= self.majority": 'len(self.reports) > 1 and "A3" in self.reports'}
@@ -36,6 +37,25 @@ def test_the_search_visits_as_many_states_as_before(
     with loaded(tmp_path, edits) as program:
         result = grade(program, stages=[Stage(2, bounds) for bounds in sizes])
     assert {each.stage.bounds: each.size for each in result.searched} == sizes
+
+
+def test_a_budget_cuts_a_search_and_larger_ones_are_left_out(tmp_path: Path) -> None:
+    budgets = [math.inf, 20_000, math.inf, *[1] * 3]
+    searches = [stage for stage in STAGES if stage.bounds]
+    stages = [stage._replace(budget=b) for stage, b in zip(searches, budgets, strict=True)]
+    with loaded(tmp_path, {}) as program:
+        result = grade(program, stages=[*stages, STAGES[-1]._replace(runs=3)])
+    assert (result.verdict, result.growing, result.dropped) == ("passed", "", [])
+    assert [each.is_complete for each in result.searched] == [1, 0, 1, 0, 0, 0, 1]
+    assert 0 < result.searched[1].size < 1_000
+    assert [each.size for each in result.searched[2:]] == [210, 0, 0, 0, 3]
+
+
+def test_too_few_random_runs_are_no_pass(tmp_path: Path) -> None:
+    with loaded(tmp_path, {}) as program:
+        result = grade(program, stages=[Stage(3, runs=1_000, budget=30_000)])
+    assert result.verdict == "incomplete"
+    assert 0 < result.searched[0].size < 10
 
 
 def test_a_pass_names_every_kind_of_answer_that_was_left_out(tmp_path: Path) -> None:

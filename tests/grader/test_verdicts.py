@@ -2,56 +2,35 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from benchmarks.paxos_variants import ACCEPT_CHECK, RARE_BUGS, USUAL_BUGS, Edits
+from paxos_engine.grader.budget import Budget
 from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch
 from paxos_engine.grader.lab import play_story
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.random_runs import random_run
+from paxos_engine.grader.random_runs import safety_run
 from paxos_engine.grader.stages import STAGES, Grade, Stage, grade
-from paxos_engine.grader.story import Story, confirm, shorten
+from paxos_engine.grader.steps import TIMEOUT
+from paxos_engine.grader.story import Fault, Move, Run, Story, confirm, shorten
 from tests.grader.files import OTHER_STYLES, TIMEOUT_BODY, line_with, loaded
 
-QUICK_STAGES = (STAGES[0], Stage(3, runs=5))
+QUICK_STAGES = (STAGES[0], Stage(3, runs=2), Stage(3, runs=2, progress=True))
 
 BUGS = USUAL_BUGS | RARE_BUGS
 
-FOUND_BY: dict[str, Stage | int] = {
-    "a repeated promise counts twice": STAGES[1],
-    "a repeated vote counts twice": STAGES[0],
-    "half is a quorum": STAGES[0],
-    "it proposes its own value": STAGES[2],
-    "it takes the last report": 19,
-    "a promise is not saved": STAGES[2],
-    "a vote is not saved": STAGES[2],
-    "it accepts below its promise": STAGES[2],
-    "proposers share numbers": STAGES[2],
-    "stale votes count": STAGES[2],
-    "a vote does not raise the promise": 5885,
-    "it takes the first report": 201,
-    "it takes the greatest value": 8624,
-    "it proposes again": 86,
-    "stale promises count": 473,
-    "it saves after it promises": STAGES[2],
-    "the quorum is always two": 24,
-    "half of an even number is a quorum": STAGES[2],
-}
-"""A cheap way to each bug: one stage, or the first seed whose random run shows it.
-
-The whole search takes up to 15 seconds for a bug, so `make soak` runs that.
-"""
+MAX_SEED = 100
+"""Random runs show each bug within so many seeds. The grader makes several times as many."""
 
 
-def _find(program: Program, bug: str) -> Story | None:
-    way = FOUND_BY[bug]
-    if isinstance(way, Stage):
-        return grade(program, stages=[way]).story
-    story = random_run(program, way)
+def _find(program: Program) -> Story | None:
+    budget = Budget(program, math.inf)
+    story = next(filter(None, (safety_run(program, n, budget) for n in range(MAX_SEED))), None)
     return story and shorten(program, story)
 
 
@@ -73,9 +52,8 @@ def _check_story(program: Program, story: Story | None) -> None:
 
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_gets_a_minimal_story_that_fails_in_the_lab_too(tmp_path: Path, name: str) -> None:
-    assert name in FOUND_BY, "add the stage or the seed that finds this bug to FOUND_BY"
     with loaded(tmp_path, BUGS[name]) as program:
-        _check_story(program, _find(program, name))
+        _check_story(program, _find(program))
 
 
 @pytest.mark.soak
@@ -97,7 +75,8 @@ def test_a_correct_style_passes_every_stage(tmp_path: Path, name: str) -> None:
     with loaded(tmp_path, OTHER_STYLES[name]) as program:
         result = grade(program)
     assert result.verdict == "passed"
-    assert [each.stage for each in result.searched if each.is_complete] == [*STAGES]
+    assert all(each.is_complete for each in result.searched if each.stage.number in (1, 3))
+    assert result.cut or [each.stage for each in result.searched] == [*STAGES[:-1]]
 
 
 @pytest.mark.parametrize(
@@ -135,7 +114,7 @@ def test_an_exception_on_the_perfect_network_is_not_called_stuck(tmp_path: Path)
 
 def test_a_late_save_is_lost_and_the_story_shows_the_crash(tmp_path: Path) -> None:
     with loaded(tmp_path, RARE_BUGS["it saves after it promises"]) as program:
-        story = _find(program, "it saves after it promises")
+        story = _find(program)
         assert story is not None
         (_, node), *_ = narrate(program, story).focus.crashes
     assert node is not None
@@ -146,7 +125,7 @@ def test_symmetry_does_not_depend_on_how_acceptors_are_remembered(tmp_path: Path
     counts = []
     for name in ("the example", "keeps voters in a bit mask"):
         with loaded(tmp_path, OTHER_STYLES[name]) as program:
-            search = ExhaustiveSearch(program, Bounds(3, 1), set())
+            search = ExhaustiveSearch(program, Bounds(3, 1), set(), Budget(program, math.inf))
             search.run(lambda *_: None)
             counts.append(search.states)
     assert counts[0] == counts[1]
@@ -158,16 +137,49 @@ def test_a_bug_that_needs_one_particular_acceptor_is_found(tmp_path: Path) -> No
         assert grade(program, stages=STAGES[:1]).verdict == "unsafe"
 
 
-def test_a_growing_counter_is_named_and_the_random_runs_still_happen(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+COUNTS_MESSAGES = {
+    "self.begin(None)": "self.begin(None)\n        self.seen = 0",
+    "if number != self.number": "self.seen += 1\n        if number != self.number",
+}
+
+
+def test_a_growing_counter_is_named_and_random_runs_take_the_place_of_the_searches(
+    tmp_path: Path,
 ) -> None:
-    monkeypatch.setattr("paxos_engine.grader.exhaustive.MAX_STEPS_WHEN_GROWING", 500)
-    edits = {
-        "self.begin(None)": "self.begin(None)\n        self.seen = 0",
-        "if number != self.number": "self.seen += 1\n        if number != self.number",
-    }
+    stages = [stage._replace(runs=min(stage.runs, 2)) for stage in STAGES]
+    with loaded(tmp_path, COUNTS_MESSAGES) as program:
+        result = grade(program, stages=stages)
+    assert (result.verdict, result.growing) == ("passed", "self.seen of the proposer")
+    assert result.cut == [stage for stage in stages if stage.bounds]
+    assert result.searched[-1] == (stages[-1], 2, True)
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {TIMEOUT_BODY: f"if self.proposal:\n            return\n        {TIMEOUT_BODY}"},
+        {"self.round, self.node.rank": "self.node.rank, self.round"},
+        {"saved or 0": "saved or 0; self.majority += bool(saved)"},
+        {"def on_accepted": "def on_nack(self, *_): self.majority = 9\n\n    def on_accepted"},
+    ],
+    ids=["waits for votes for ever", "can never outbid", "after a crash", "gives up at a nack"],
+)
+def test_a_stuck_file_fails_although_every_search_of_states_is_cut(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, edits: Edits
+) -> None:
+    monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
+    stages = [s._replace(budget=1) if s.bounds else s for s in STAGES if s.bounds or s.progress]
     with loaded(tmp_path, edits) as program:
-        result = grade(program, stages=(*STAGES[:2], Stage(3, runs=5)))
-    assert result.verdict == "incomplete"
-    assert result.limit == "self.seen of the proposer keeps taking new values"
-    assert [(s.stage.number, s.is_complete) for s in result.searched] == [(1, False), (3, True)]
+        result = grade(program, stages=stages)
+    assert (result.verdict, len(result.cut)) == ("stuck", 4)
+
+
+@pytest.mark.parametrize(("order", "is_stuck"), [("round, self.node.rank", 0), ("node.rank, 1", 1)])
+def test_a_proposer_that_is_still_outbidding_many_numbers_is_not_stuck(
+    tmp_path: Path, order: str, is_stuck: bool
+) -> None:
+    with loaded(tmp_path, {"round, self.node.rank": order}) as program:
+        run = Run(program, 3, 2)
+        run.play(run.play([Move("L2", "", TIMEOUT)] * 12))
+        story = confirm(program, Story(Fault.STUCK, 3, 2, run.moves, ("L1", "A1", "A2")))
+    assert (story is not None) == is_stuck

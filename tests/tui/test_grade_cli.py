@@ -87,7 +87,7 @@ def test_a_report_with_long_texts_fits_80_columns(
 
 def test_a_pass_lists_what_was_not_delivered(tmp_path: Path) -> None:
     kinds = [f"{name}, which your code ignored with 2 numbers" for name in STALE_ANSWERS.values()]
-    result = Grade([Searched(stage, 123_456, True) for stage in STAGES[5:]], dropped=kinds)
+    result = Grade([Searched(stage, 123_456, True) for stage in STAGES[6:8]], dropped=kinds)
     with loaded(tmp_path, {}) as program:
         lines = [*GradeReport(program, result, None).lines()]
     assert max(map(len, lines)) <= 80
@@ -105,17 +105,26 @@ def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
     assert (missing.returncode, json.loads(missing.stdout)["verdict"]) == (2, "invalid")
 
 
-@pytest.mark.parametrize(("max_states", "code", "word"), [(999, 0, "PASSED"), (9, 3, "INCOMPLETE")])
+@pytest.mark.parametrize(
+    ("budgets", "code", "words"),
+    [
+        ((1e9, 1e9), 0, "PASSED: no fault within these bounds searched"),
+        ((5e3, 1e9), 0, "PASSED: no fault within these bounds; 1 of the searches did not finish"),
+        ((1e9, 1), 3, "INCOMPLETE: no fault was found, but the budget lasted for only 0 random"),
+    ],
+)
 def test_without_a_fault_it_says_what_was_searched(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, max_states: int, code: int, word: str
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, budgets: tuple, code: int, words: str
 ) -> None:
-    quick = partial(grade, stages=(STAGES[0], Stage(3, runs=2)))
-    monkeypatch.setattr("paxos_tui.commands.reports.grade.grade", quick)
-    monkeypatch.setattr("paxos_engine.grader.exhaustive.MAX_STATES", max_states)
+    stages = (STAGES[0]._replace(budget=budgets[0]), Stage(3, runs=2, budget=budgets[1]))
+    monkeypatch.setattr("paxos_tui.commands.reports.grade.grade", partial(grade, stages=stages))
     done = call("grade", str(write(tmp_path, {})))
-    assert (done.returncode, done.stdout.split()[1]) == (code, f"{word}:")
-    assert "3 acceptors, 1 number" in done.stdout
-    assert "2 random runs" in done.stdout
+    text = " ".join(done.stdout.split())
+    assert done.returncode == code
+    assert text.startswith(f"verdict {words}")
+    assert ("3 acceptors, 1 number cut at" in text) == (budgets[0] < 1e9)
+    assert ("2 random runs" in text) == (code == 0)
+    assert "counter" not in text
     assert max(map(len, done.stdout.splitlines())) <= 80
 
 

@@ -59,7 +59,7 @@ def _progress() -> Iterator[Report]:
     with Progress(*columns, console=console, transient=True, refresh_per_second=4) as progress:
         task = progress.add_task("starting", total=len(STAGES))
 
-        def report(stage: Stage, done: int, known: int) -> None:
+        def report(stage: Stage, done: int, known: float) -> None:
             # A search finds more states as it goes, so its share is an estimate.
             completed = STAGES.index(stage) + (done / known) ** (2 if stage.bounds else 1)
             completed = max(completed, progress.tasks[0].completed)
@@ -83,7 +83,12 @@ class GradeReport:
             return self.grade.error.error_text
         if self.narration is None:
             limit = self.grade.limit
-            return f"no fault was found, but {limit}" if limit else "no fault within these bounds"
+            if limit:
+                return f"no fault was found, but {limit}"
+            cut = len(self.grade.cut)
+            return "no fault within these bounds" + f"; {cut} of the searches did not finish" * (
+                cut > 0
+            )
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
             return f"line {focus.line}: {focus.detail}" if focus.line else focus.detail
@@ -103,6 +108,7 @@ class GradeReport:
             "summary": self.summary,
             "line": (narration.focus.line if narration else error and error.error_line) or None,
             "searched": [_search_data(each) for each in self.grade.searched],
+            "cut": [stage.title for stage in self.grade.cut],
             "left_out": "; ".join(self.grade.dropped) or None,
             "story": narration and _story_data(narration),
         }
@@ -120,25 +126,34 @@ class GradeReport:
             yield from self._search_lines()
 
     def _search_lines(self) -> Iterator[str]:
-        for index, (stage, size, is_complete) in enumerate(self.grade.searched):
+        result = self.grade
+        for index, (stage, size, is_complete) in enumerate(result.searched):
             amount = counted(size, "state" if stage.bounds else "random run")
-            row = f"{'' if index else 'searched':9}{stage.title:53}{amount}"
-            yield from [row] if _fits(row) else _wrapped(row[:9], f"{stage.title}: {amount}")
             if not is_complete:
-                yield f"{'':9}(not finished)"
-        if self.grade.limit:
+                amount = f"cut at {amount}" if size else "left out"
+            width = MAX_WIDTH - len("searched   ") - max(len(amount), len("1,000 random runs"))
+            row = f"{'' if index else 'searched':9}{stage.title:{width}}  {amount}"
+            yield from [row] if _fits(row) else _wrapped(row[:9], f"{stage.title}: {amount}")
+        if result.limit:
+            advice = "A pass needs more runs. Does the code send many messages in one call?"
+            yield from _wrapped("", advice)
+            return
+        if result.cut:
+            cause = "Your nodes have more states than the budget allows for"
+            if result.growing:
+                cause = f"The states are endless, since {result.growing} keeps taking new values"
             yield from _wrapped(
                 "",
-                "The other searches were left out, since they have to visit every state."
-                " Remove counters and logs that only grow. To watch your code, use print().",
+                f"{cause}. That is no fault. More random runs took the place of the searches that"
+                " were cut or left out, and aimed at the same bugs.",
             )
-            return
-        yield from _wrapped(
-            "",
-            "Each search that counts states tried every order of events for 2 proposers, with"
-            ' crashes and with lost, late and repeated messages. "3 numbers" means that the two'
-            " proposers together use up to 3 proposal numbers.",
-        )
+        if any(each.stage.bounds and each.is_complete for each in result.searched):
+            yield from _wrapped(
+                "",
+                "Each finished search of states tried every order of events for 2 proposers, with"
+                ' crashes and with lost, late and repeated messages. "3 numbers" means that the two'
+                " proposers together use up to 3 proposal numbers.",
+            )
         if self.grade.dropped:
             yield from _wrapped("", "To save time, the searches with 3 numbers did not deliver:")
             for kind in self.grade.dropped:
