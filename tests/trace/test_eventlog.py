@@ -6,6 +6,7 @@ import errno
 import random
 from pathlib import Path
 
+import msgspec
 import pytest
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
@@ -54,6 +55,14 @@ def test_every_event_and_message_is_decoded_as_it_was(kind: type, data: st.DataO
     drawn = data.draw(instances_of(kind))
     events = [(1.5, "L1", Sent("L1.1", "A1", drawn, 0) if kind in KINDS else drawn)]
     assert repr(decode_events(encode_events(events))) == repr(events)
+
+
+def test_added_fields_are_ignored_by_earlier_and_later_readers() -> None:
+    (row,) = msgspec.msgpack.decode(encode_events([(1.5, "A1", Crashed.by_exit("stopped"))]))
+    assert isinstance(row, bytes), "version 0.3.0 ignores unknown fields only in a line of JSON"
+    (row,) = msgspec.msgpack.decode(encode_events([(1.5, "A1", Dropped(3))]))
+    row[-1]["added_later"] = True
+    assert decode_events(msgspec.msgpack.encode([row])) == [(1.5, "A1", Dropped(3))]
 
 
 @pytest.mark.parametrize("value", ["text", b"text", "\udc80", "x" * 600_000], ids=len)

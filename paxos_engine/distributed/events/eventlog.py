@@ -275,8 +275,9 @@ class EventParser:
     def _parse_block(self, payload: bytes, checksum: int, before: int) -> list[TimedEvent]:
         try:
             events = decode_events(payload) if zlib.crc32(payload) == checksum else []
-        except TraceFormatError:
-            events = []
+        except TraceFormatError:  # the checksum is right, so it was written this way
+            self._loss_reason = f"{self._node} has events of another version"
+            return []
         if not events:
             self._loss_reason = f"an event file of {self._node} is damaged"
             return []
