@@ -48,6 +48,7 @@ LAZY_COMMANDS: Final = {
     "status": "Processes",
     "submit": "Processes",
     "attach": "Processes",
+    "restart": "Processes",
     "replace": "Processes",
     "help": "Other commands",
     "bench": "Other commands",

@@ -50,6 +50,12 @@ class Advice:
 
 def advise(spec: ClusterSpec, nodes: Nodes) -> Advice:
     """Return what helps, given the status of every node. It never counts on an unknown disk."""
+    advice = _advise_servers(spec, nodes)
+    broken = [node for node in nodes if node.status == "broken"]
+    return Advice("start", broken) if broken and advice.kind == "none" else advice
+
+
+def _advise_servers(spec: ClusterSpec, nodes: Nodes) -> Advice:
     servers = [node for node in nodes if node.name not in spec.clients]
     lost = [node for node in servers if node.disk_lost]
     kept = [node for node in servers if not node.disk_lost]

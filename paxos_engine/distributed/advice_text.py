@@ -16,11 +16,11 @@ _RECOVER: Final = ("recover {} with the key r in", "attach")
 _BRING_BACK: Final = {
     "unreachable": ("start {} with", "up"),
     "starting": ("wait for {} to start", ""),
-    "crashed": ("wait for up to restart {}, or use the key r in", "attach"),
-    "unresponsive": ("wait for {} to respond, or end its process with kill -9", ""),
+    "crashed": ("wait for up to restart {}, or run", "restart"),
+    "unresponsive": ("wait for {} to respond, or run", "restart"),
     "paused": _RECOVER,
     "failed": _RECOVER,
-    "broken": ("mend what broke {}, and restart its up; the error is in", "status"),
+    "broken": ("mend what broke {}, and run", "restart"),
     "refused": ("restart {} with the same cluster.toml", ""),
 }
 """The words and the command for each status. `up` refuses a node that a supervisor has."""
@@ -99,12 +99,19 @@ def end_process(spec: ClusterSpec, node: NodeStatus) -> Step:
     return Step(f"{_on_host(spec, node)}end the process of {node.name} ({kill})")
 
 
+def restart_command(spec: ClusterSpec, nodes: Nodes) -> str:
+    """Return the command that restarts nodes. It works on any machine."""
+    return f"paxos-tui restart {_directory(spec)} {_names(nodes)}"
+
+
 def _start(spec: ClusterSpec, advice: Advice, restore: str) -> Iterator[Step]:
     for status in dict.fromkeys(node.status for node in advice.nodes):
         nodes = [node for node in advice.nodes if node.status == status]
         text, verb = _BRING_BACK[status]
         if verb == "up":
             yield from _on_their_machines(spec, nodes, text, verb)
+        elif verb == "restart":
+            yield Step(text.format(_names(nodes)), restart_command(spec, nodes))
         else:
             yield Step(text.format(_names(nodes)), verb and f"paxos-tui {verb} {_directory(spec)}")
     if advice.obstacle and advice.obstacle.kind == "snapshots":

@@ -63,6 +63,13 @@ class NodeStatus(Struct, frozen=True):
         promises_needed: how many promises a leader needs before it can propose; 0 for none.
         awaits_disk: whether it is broken only because its files are missing.
         position: where a leader or acceptor stands in the protocol. Version 0.3.0 does not say.
+        stopping: whether it was told to stop. Its status is "up" meanwhile.
+        ready: whether a client node hears from a primary that a quorum answers, if it tells.
+        state_hash: the hash of a leader's history and results, up to `applied`.
+        disk_bytes: the size of its data directory.
+        free_bytes: the room that is left on that file system.
+        version: that of its supervisor's package. It is empty up to 0.3.0, and only for display.
+        wire_version: the format of its datagrams, on which all nodes must agree; 0 up to 0.3.0.
     """
 
     name: str
@@ -90,6 +97,13 @@ class NodeStatus(Struct, frozen=True):
     promises_needed: int = 0
     awaits_disk: bool = False
     position: ProtocolPosition | None = None
+    stopping: bool = False
+    ready: bool | None = None
+    state_hash: str | None = None
+    disk_bytes: int | None = None
+    free_bytes: int | None = None
+    version: str = ""
+    wire_version: int = 0
 
     @property
     def takes_part(self) -> bool:
@@ -119,6 +133,22 @@ class Control(Struct, tag=True):
     """Acts on the node. The reply is a `NodeStatus`, which may not show the effect yet."""
 
     action: Action
+
+
+class Restart(Struct, tag=True):
+    """Stops the node's process, if it has one, and starts another; the reply is a `NodeStatus`.
+
+    Only a supervisor that reports its version knows this. Without `force`, it refuses if the disk
+    has too little room for the start.
+    """
+
+    force: bool = False
+
+
+class Stop(Struct, tag=True):
+    """A supervisor's order to its client node: exit once drained, or else at once."""
+
+    drain: bool
 
 
 class SetFaults(Struct, tag=True):
@@ -152,4 +182,6 @@ class EventsReply(Struct):
     now: float
 
 
-ControlRequest: TypeAlias = GetStatus | GetSettings | Control | SetFaults | ReadEvents | ReplaceDisk
+ControlRequest: TypeAlias = (
+    GetStatus | GetSettings | Control | SetFaults | ReadEvents | ReplaceDisk | Restart
+)

@@ -32,6 +32,8 @@ POLL_MILLISECONDS: Final = 20
 
 MAX_REQUESTS_PER_TURN: Final = 64
 
+_MORE_WITHOUT_WAITING: Final = int(zmq.SNDMORE | zmq.DONTWAIT)
+
 _DECODE_ERRORS: Final = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
 
 
@@ -129,6 +131,17 @@ class RpcServer:
         """Send a reply without blocking; it is dropped if the caller has gone."""
         self._send(caller, reply)
 
+    def notify(self, connection: bytes, reply: object) -> bool:
+        """Send a reply that nobody has asked for; return False if the caller has gone."""
+        self.socket.router_mandatory = True
+        try:
+            self._send(Caller(connection, 0), reply)
+        except zmq.ZMQError as error:
+            return error.errno != zmq.EHOSTUNREACH  # otherwise its queue is full
+        finally:
+            self.socket.router_mandatory = False
+        return True
+
     def _send(
         self,
         caller: Caller,
@@ -139,7 +152,7 @@ class RpcServer:
     ) -> None:
         body = msgspec.Raw(msgspec.msgpack.encode(reply))
         response = msgspec.msgpack.encode(Response(caller.request, body, error, settings, is_full))
-        self.socket.send(caller.connection, zmq.SNDMORE)
+        self.socket.send(caller.connection, _MORE_WITHOUT_WAITING)
         self.socket.send(response)
 
 

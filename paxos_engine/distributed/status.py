@@ -23,6 +23,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import find_advice
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.versions import is_starved, version_conflict
 from paxos_engine.roles.disks import FIRST_DISK, disk_of
 from paxos_engine.roles.quorum import majority
 
@@ -43,7 +44,7 @@ class ClusterStatus:
         nodes: every node, in the order of the cluster file.
         primary: the leader that a quorum answers, if any.
         reason: why the cluster cannot choose; empty if it can.
-        warning: a difference between the cluster files, if any.
+        warning: a difference between the cluster files or the versions, or another risk.
         advice: what helps.
     """
 
@@ -156,7 +157,7 @@ def _missing_contact(
     heard = sum(leader.heard_at.get(name, since) > since for name in voters)
     if heard < needed:
         return f"{primary} needs answers from {needed} of the acceptors, and gets {heard}"
-    clients = [up[name] for name in spec.clients if name in up and _connected(up[name], leader)]
+    clients = [up[n] for n in spec.clients if n in up and takes_commands(up[n], leader)]
     if not any(client.heard_at.get(primary, since) > since for client in clients):
         return f"no client node hears from the primary, {primary}"
     return ""
@@ -192,7 +193,7 @@ def is_fetching(status: ClusterStatus, node: NodeStatus) -> bool:
 def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     primary = next((each for each in status.nodes if each.name == status.primary), None)
     up = [each for each in status.nodes if each.status == "up"]
-    reached = [each for each in up if primary is None or _connected(each, primary)]
+    reached = [each for each in up if primary is None or are_connected(each, primary)]
     voters = [each for each in reached if each.takes_part and each.name in spec.acceptors]
     if len(voters) < (needed := spec.protocol.quorums.admission):
         return f"{needed} admitted acceptors, and has {len(voters)}"
@@ -210,7 +211,19 @@ def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     return f"a snapshot of {' or '.join(name for name in spec.leaders if name in counted - able)}"
 
 
-def _connected(one: NodeStatus, other: NodeStatus) -> bool:
+def takes_commands(client: NodeStatus, primary: NodeStatus) -> bool:
+    """Return whether programs can use a client node under this primary."""
+    return (
+        client.status == "up"
+        and not client.stopping
+        and client.ready is not False
+        and are_connected(client, primary)
+        and not is_starved(client, primary)
+    )
+
+
+def are_connected(one: NodeStatus, other: NodeStatus) -> bool:
+    """Return whether each of two nodes can send to the other."""
     return _reaches(one, other) and _reaches(other, one)
 
 
@@ -243,8 +256,9 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
     needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
     admitted = {node.name for node in nodes if node.takes_part}
     acceptors = len(admitted & {*spec.acceptors})
-    clients = [up[name] for name in spec.clients if name in up]
-    reason = ""
+    clients = [up[name] for name in spec.clients if name in up and not up[name].stopping]
+    conflict, reason = version_conflict(spec, nodes), ""
+    warning = warning or conflict
     if large := next((node for node in up.values() if node.size_error), None):
         warning = warning or f"{large.name} cannot take a snapshot: {large.size_error}"
     if primary and quorums.phase2 <= acceptors < quorums.phase1:
@@ -266,6 +280,8 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
         reason = f"the log of {primary.name} is full; start the other leaders, or set written_off"
     elif not clients:
         reason = "no client node is up to take commands"
-    elif not any(_connected(client, primary) for client in clients):
+    elif not any(are_connected(client, primary) for client in clients):
         reason = f"no client node is connected to the primary, {primary.name}"
+    elif all(is_starved(each, primary) for each in clients if are_connected(each, primary)):
+        reason, warning = conflict, warning * (warning != conflict)
     return ClusterStatus(nodes, primary.name if primary else None, reason, warning)

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 
 ROLES: Final = {"L": "leader", "A": "acceptor", "C": "client"}
 COLUMNS: Final = ("name", "role", "address", "status", "pid", "starts", "applied")
+TOO_OLD: Final = "old"
 
 
 @click.command()
@@ -80,11 +81,12 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
     from paxos_engine.distributed.status import is_fetching, node_note
     from paxos_engine.roles.disks import disk_of
 
+    shown = "stopping" if node.stopping else "joining" if node.joining else "up"
     return {
         "name": node.name,
         "role": "primary" if node.leading else ROLES[node.name[0]],
         "address": str(spec.nodes[node.name]),
-        "status": "joining" if node.joining and node.status == "up" else node.status,
+        "status": shown if node.status == "up" else node.status,
         "pid": node.pid,
         "starts": node.incarnation and node.incarnation % INCARNATION_STRIDE,
         "applied": node.applied,
@@ -93,16 +95,26 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
         "disk": disk_of(node.disks, node.name) if node.name in node.seen else None,
         "lagging": is_fetching(cluster, node),
         "fetching": node.fetching and node.fetching._asdict(),
+        "version": node.version or None,
+        "state_hash": node.state_hash,
+        "disk_bytes": node.disk_bytes,
+        "free_bytes": node.free_bytes,
     }
 
 
 def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
-    """Return the table of nodes. A note that would wrap at `width` follows below it."""
-    rows = [[*map(str.upper, COLUMNS)]]
-    rows += [["-" if node[key] is None else str(node[key]) for key in COLUMNS] for node in nodes]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    heading, *lines = ("  ".join(map(str.ljust, row, widths)) for row in rows)
-    table, below = [heading.rstrip()], []
+    """Return the table of nodes. Versions and notes that would wrap at `width` follow below it."""
+    nodes = [node | {"version": _shown_version(node)} for node in nodes]
+    heading, *lines = _aligned(nodes, (*COLUMNS, "version"))
+    below = []
+    if len(heading) > width:
+        heading, *lines = _aligned(nodes, COLUMNS)
+        for version in dict.fromkeys(node["version"] for node in nodes if node["version"]):
+            names = " ".join(node["name"] for node in nodes if node["version"] == version)
+            below += textwrap.wrap(f"Version {version}: {names}", width, subsequent_indent="  ")
+    if any(node["version"] == TOO_OLD for node in nodes):
+        below.append(f'"{TOO_OLD}" means that a node is too old to report its version.')
+    table = [heading.rstrip()]
     for node, line in zip(nodes, lines, strict=True):
         note = _note(node)
         if note and len(f"{line}  {note}") > width:
@@ -110,6 +122,18 @@ def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
             note = ""
         table.append(f"{line}  {note}".rstrip())
     return [*table, "", *below] if below else table
+
+
+def _shown_version(node: dict[str, Any]) -> str | None:
+    is_silent = node["status"] in ("unreachable", "refused")
+    return None if is_silent else node["version"] or TOO_OLD
+
+
+def _aligned(nodes: list[dict[str, Any]], columns: tuple[str, ...]) -> list[str]:
+    rows = [[*map(str.upper, columns)]]
+    rows += [["-" if node[key] is None else str(node[key]) for key in columns] for node in nodes]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)) for row in rows]
 
 
 def step_lines(steps: Iterable[Step], width: int) -> Iterator[str]:

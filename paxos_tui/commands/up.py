@@ -28,7 +28,8 @@ def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: 
     NAMES, such as L1 A1, selects nodes; by default all run whose address belongs to this machine.
     A line that starts with "ready:" is printed once they listen. The log goes to standard error.
 
-    A process that dies is restarted. Ctrl-C or SIGTERM stops them all, with exit code 0.
+    A process that dies is restarted. Ctrl-C or SIGTERM stops them all, with exit code 0. Client
+    nodes first get 5 seconds to answer the commands that they have; a second signal skips that.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import log_to_stderr

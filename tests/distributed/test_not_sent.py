@@ -18,7 +18,7 @@ def test_the_class_of_an_error_reaches_the_program_whatever_its_words(error):
     SubmitService._on_outcome(service, b"c", 7, error)
     data = msgspec.msgpack.encode(Outcomes(b"", "C1", True, service._outcomes[b"c"]))
     outcomes = []
-    link = _Link(Mock(), {7: outcomes.append})
+    link = _Link(Mock(), {7: (b"tx", outcomes.append, 0.0)})
     link.rpc.receive().result = lambda kind: msgspec.msgpack.decode(data, type=kind)
     Submitter._receive(Mock(_links=[link]), link)
     assert [(type(each), str(each)) for each in outcomes] == [(type(error), str(error))]

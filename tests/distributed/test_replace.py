@@ -302,16 +302,17 @@ def test_status_says_what_a_new_disk_waits_for_and_does_not_count_it(
 
 def test_status_moves_a_note_that_would_wrap_below_the_table() -> None:
     fields = {"role": "acceptor", "address": "host:1", "pid": None, "starts": 1, "applied": None}
+    fields["version"] = "1.2.3"
     long = "its disk is lost: " + "put it back " * 5 + "now"
     nodes = [
         {"name": "A1", "status": "broken", "reason": long, "unreachable": (), **fields},
         {"name": "A2", "status": "up", "reason": "", "unreachable": ("A1",), **fields},
     ]
     _, first, second, *below = table_lines(nodes, 80)
-    assert first == "A1    acceptor  host:1   broken  -    1       -"
+    assert first == "A1    acceptor  host:1   broken  -    1       -        1.2.3"
     assert second.endswith("  cannot reach A1")
     assert below == ["", f"A1: {long}"]
-    assert table_lines(nodes, 200)[1:] == [f"{first}        {long}", second]
+    assert table_lines(nodes, 200)[1:] == [f"{first}    {long}", second]
 
 
 def held(spec: ClusterSpec, name: str, **fields: object) -> NodeStatus:

@@ -1,7 +1,7 @@
 """Hands a program's commands to client nodes, each at most once, and delivers their outcomes.
 
 A client node retries a command under its session, which makes retries harmless. Another node has
-another session, so a command is never sent to a second one.
+another session, so a command goes to a second one only if the first has declined it.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import threading
 import time
 from collections import deque
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, TypeAlias
 
 import zmq
 
@@ -58,6 +58,9 @@ EAGER_SECONDS: Final = 1.0
 MAX_UNCONFIRMED: Final = 128
 """Requests between two pings; this keeps ZeroMQ's queue from filling up behind a slow node."""
 
+_Command: TypeAlias = tuple[bytes, OutcomeCallback, float]
+"""A packed value, its callback, and when it was submitted."""
+
 _log = logging.getLogger(__name__)
 
 
@@ -66,10 +69,11 @@ class _Link:
     """The connection to one client node."""
 
     rpc: RpcClient
-    pending: dict[int, OutcomeCallback] = field(default_factory=dict)  # by command number
+    pending: dict[int, _Command] = field(default_factory=dict)  # by command number
     token: bytes = b""
     ready: bool = False
     standby: bool = False
+    stopping: bool = False
     error: str = ""
     is_full: bool = False  # whether `error` says that the node has too many clients
     heard_at: float = 0.0
@@ -105,7 +109,7 @@ class Submitter:
         self._waiting_since = time.monotonic()  # the last outcome, or the last idle moment
         self._links = [_Link(RpcClient(spec, key, name, "service")) for name in spec.clients]
         self._current = self._links[0]
-        self._queue: deque[tuple[bytes, OutcomeCallback, float]] = deque()
+        self._queue: deque[_Command] = deque()
         self._next_number = 0
         self._available_at = 0.0  # when a client node was last ready or on standby
         self._ready_at = time.monotonic()  # when one was last ready
@@ -219,17 +223,20 @@ class Submitter:
             link.heard_at = time.monotonic()
             self._contact.set()
         link.token, link.error = reply.token, ""
-        link.ready, link.standby = reply.ready, reply.standby
+        link.ready, link.standby, link.stopping = reply.ready, reply.standby, reply.stopping
         link.heard_at, link.pinged_at, link.unconfirmed = time.monotonic(), None, 0
         # A node on standby is known to be cut off only if another one is ready.
         awaits_quorum = reply.standby and not any(each.ready for each in self._links)
-        if reply.ready or reply.outcomes or awaits_quorum:
+        if reply.ready or reply.outcomes or reply.stopping or awaits_quorum:
             link.usable_at = link.heard_at
         elif link.pending and link.heard_at - link.usable_at > self._timeout:
             self._abandon(link, f"{link.rpc.node} is not running or is cut off from the primary")
+        declined = [link.pending.pop(each) for each in reply.declined if each in link.pending]
+        self._queue.extendleft(reversed(declined))
         for each in reply.outcomes:
-            if (callback := link.pending.pop(each.number, None)) is None:
+            if (command := link.pending.pop(each.number, None)) is None:
                 continue
+            callback = command[1]
             self._waiting_since = link.progress_at = link.heard_at
             result = str(unpack_value(each.result))
             if each.instance is None:
@@ -258,7 +265,8 @@ class Submitter:
                 self._drop_oldest(failure, ClusterFailed)
 
     def _ping(self, link: _Link) -> None:
-        if link.pinged_at is None and link.rpc.send(Submit()):
+        has_left = link.stopping and not link.pending
+        if link.pinged_at is None and link.rpc.send(Submit(can_move=True, has_left=has_left)):
             link.pinged_at = time.monotonic()
 
     def _abandon(
@@ -267,7 +275,7 @@ class Submitter:
         reason = reason or f"the connection to {link.rpc.node} was lost before the answer"
         pending, link.pending = link.pending, {}
         link.ready, link.standby, link.pinged_at = False, False, None
-        for callback in pending.values():
+        for _, callback, _ in pending.values():
             deliver_outcome(callback, error(f"outcome unknown: {reason}"))
 
     def _send_queued(self, now: float) -> None:
@@ -296,7 +304,7 @@ class Submitter:
         return (link.ready or will_do) and len(link.pending) < MAX_WINDOW and not self._closed
 
     def _send_batch(self, link: _Link, now: float) -> None:
-        batch: list[tuple[bytes, OutcomeCallback, float]] = []
+        batch: list[_Command] = []
         size = 0
         while self._queue and len(batch) < PAGE_ITEMS and size < PAGE_BYTES:
             command = self._queue.popleft()
@@ -305,13 +313,14 @@ class Submitter:
                 size += len(command[0])
         if not batch:
             return
-        if not link.rpc.send(Submit(self._next_number, tuple([each[0] for each in batch]))):
+        values = tuple([each[0] for each in batch])
+        if not link.rpc.send(Submit(self._next_number, values, can_move=True)):
             self._queue.extendleft(reversed(batch))  # unsent, so they can go to another node
             link.ready = link.standby = False
             return
         if not link.pending:
             link.progress_at = now
-        link.pending.update(enumerate([each[1] for each in batch], self._next_number))
+        link.pending.update(enumerate(batch, self._next_number))
         link.unconfirmed += 1
         self._next_number += len(batch)
 

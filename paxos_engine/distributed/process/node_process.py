@@ -21,7 +21,7 @@ import msgspec
 import zmq
 
 from paxos_engine.distributed.client_limits import FileReserve
-from paxos_engine.distributed.control import Control, NodeStatus, ProtocolPosition, SetFaults
+from paxos_engine.distributed.control import Control, NodeStatus, ProtocolPosition, SetFaults, Stop
 from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.keys import ClusterKey
@@ -40,6 +40,7 @@ from paxos_engine.distributed.process.session_renewal import RenewingClient
 from paxos_engine.distributed.process.snapshot_pauses import SnapshotPauses
 from paxos_engine.distributed.rpc import RpcClient, RpcServer
 from paxos_engine.distributed.spec import parse_spec
+from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.faults.plan import FaultPlan, FaultRules
 from paxos_engine.node.inputs import FILL_GAPS
@@ -116,7 +117,7 @@ class NodeProcess:
         spec = parse_spec(launch.cluster_file, Path(os.fsdecode(launch.directory)))
         self._name, self._spec, self._channel = name, spec, channel
         self._started_at = time.monotonic()
-        self._stopping = False
+        self.stop_request = StopRequest()
         self._faults = FaultPlan()
         self._unreachable: tuple[str, ...] = ()
         self._pauses: SnapshotPauses | None = None
@@ -165,19 +166,15 @@ class NodeProcess:
         # Traced even without faults: a plan ends with the supervisor that held it.
         self._obey(launch.faults or SetFaults(self._faults.to_dict(), reason="all faults ended"))
 
-    def stop(self) -> None:
-        """Make `run` return after the current turn."""
-        self._stopping = True
-
     def run(self) -> None:
-        """Serve until `stop`; raise the node's fatal error, or EOFError if the supervisor exits."""
+        """Serve until stopped; raise the node's fatal error, or EOFError if the supervisor ends."""
         running, service = self._running, self._service
         poller = zmq.Poller()
         poller.register(self._channel.fileno(), READABLE)
         if service is not None:
             poller.register(service.server.socket, READABLE)
         report_at = 0.0
-        while not self._stopping and running.node.error is None:
+        while not self._may_exit() and running.node.error is None:
             poller.register(self._pump.socket, READABLE if running.listens else 0)
             now = self._clock()
             turn_at = running.next_turn(now)
@@ -187,7 +184,7 @@ class NodeProcess:
             ready = dict(poller.poll(max(0, math.ceil(wait * 1000))))
             if self._channel.fileno() in ready:
                 order = self._channel.recv_bytes()
-                self._obey(msgspec.msgpack.decode(order, type=Control | SetFaults))
+                self._obey(msgspec.msgpack.decode(order, type=Control | SetFaults | Stop))
                 report_at = 0.0
             if service is not None and service.server.socket in ready:
                 service.server.serve(service.handle)
@@ -198,11 +195,21 @@ class NodeProcess:
             if self._clock() >= report_at and running.node.error is None:
                 if isinstance(service, SubmitService):
                     service.renewal.tick(self._clock())
+                    service.tick()
                 self._reserve.tick()
                 self._report()
                 report_at = self._clock() + REPORT_SECONDS
         if running.node.error is not None:
             raise running.node.error
+
+    def _may_exit(self) -> bool:
+        """Return whether a stop is due. A client node first drains, which this begins."""
+        request, service = self.stop_request, self._service
+        if not request.is_set or request.is_urgent or not isinstance(service, SubmitService):
+            return request.is_set
+        if not service.is_stopping:
+            service.begin_stop()
+        return service.is_drained
 
     def _restore(self, store: NodeStore, guard: DiskGuard) -> None:
         """Replay the WAL. A new disk begins with the same events as in a cluster of one process."""
@@ -247,7 +254,7 @@ class NodeProcess:
                 if isinstance(event, Answered):
                     self._service.submissions.on_answered(event)
 
-    def _obey(self, order: Control | SetFaults) -> None:
+    def _obey(self, order: Control | SetFaults | Stop) -> None:
         running = self._running
         match order:
             case SetFaults():
@@ -260,6 +267,8 @@ class NodeProcess:
                     n for n in self._spec.nodes if rules.blocked(self._name, n)
                 )
                 self._events.publish("network", FaultsChanged(order.plan, order.reason))
+            case Stop():
+                self.stop_request.set(is_urgent=not order.drain)
             case Control("pause"):
                 running.pause()
             case Control("fail"):
@@ -293,6 +302,9 @@ class NodeProcess:
             extent=self._extent(),
             position=self._position(),
             promises_needed=_promises_needed(role) if isinstance(role, PaxosLeader) else 0,
+            stopping=self.stop_request.is_set,
+            ready=self._contact() == "primary" if self._name in self._spec.clients else None,
+            state_hash=None if log is None else log.state,
         )
         if status.leading:
             self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)
@@ -348,7 +360,7 @@ def main(name: str, descriptor: int) -> int:
     try:
         with contextlib.ExitStack() as resources:
             node = NodeProcess(name, channel, resources)
-            signal.signal(signal.SIGTERM, lambda number, frame: node.stop())
+            signal.signal(signal.SIGTERM, lambda number, frame: node.stop_request.on_signal())
             node.run()
     except (EOFError, ConnectionError):
         return 0  # the supervisor has gone

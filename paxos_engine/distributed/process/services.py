@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+import time
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -10,6 +11,7 @@ from typing import Annotated, Final, Literal, TypeAlias
 
 from msgspec import Meta, Struct
 
+from paxos_engine.distributed.process.drain import Drain
 from paxos_engine.distributed.process.session_renewal import RenewingClient, SessionRenewal
 from paxos_engine.distributed.rpc import Caller, RpcClient, RpcServer
 from paxos_engine.roles.effects import Effects
@@ -48,10 +50,19 @@ def unpack_value(data: bytes) -> str | bytes:
 
 
 class Submit(Struct, array_like=True):
-    """Commands, numbered from `first`. One without values is a ping, and is answered at once."""
+    """Commands, numbered from `first`. One without values is a ping, and is answered at once.
+
+    Args:
+        first: the number of the first command.
+        values: the commands.
+        can_move: whether the program takes declined commands elsewhere. Version 0.3.0 does not.
+        has_left: whether it knows that the node is stopping, and has no commands there.
+    """
 
     first: Index = 0
     values: Annotated[tuple[PackedValue, ...], Meta(max_length=PAGE_ITEMS)] = ()
+    can_move: bool = False
+    has_left: bool = False
 
 
 class CommandOutcome(Struct, array_like=True, gc=False):
@@ -75,6 +86,8 @@ class Outcomes(Struct, array_like=True):
         outcomes: of any earlier commands on this connection.
         standby: whether it lacks only such a primary: the cluster has no quorum or is in a
             takeover, or the node is cut off together with a leader.
+        stopping: whether it was told to stop, and only answers the commands that it has.
+        declined: the numbers of commands that it has not taken for that reason.
     """
 
     token: bytes
@@ -82,6 +95,8 @@ class Outcomes(Struct, array_like=True):
     ready: bool
     outcomes: list[CommandOutcome]
     standby: bool = False
+    stopping: bool = False
+    declined: tuple[int, ...] = ()
 
 
 class SubmitService:
@@ -100,13 +115,45 @@ class SubmitService:
         self._running, self._client = running, running.role
         self.renewal = SessionRenewal(self._client, leaders)
         self._contact = contact
+        self._drain = Drain()
         self._nonce = secrets.token_bytes(8)
         self._outcomes: dict[bytes, list[CommandOutcome]] = defaultdict(list)  # by connection
 
+    @property
+    def is_stopping(self) -> bool:
+        """Whether `begin_stop` has been called."""
+        return self._drain.began_at is not None
+
+    @property
+    def is_drained(self) -> bool:
+        """Whether the node is stopping, and no program needs it any more."""
+        return not self.submissions.unanswered and self._drain.is_done(time.monotonic())
+
+    def begin_stop(self) -> None:
+        """Stop taking commands, and tell the programs to move on."""
+        self._drain.begin(time.monotonic())
+        self.tick()
+
+    def tick(self) -> None:
+        """Keep track of the programs. A stopping node gives up the commands it cannot answer."""
+        now = time.monotonic()
+        self._drain.tick(now, lambda each: self.server.notify(each, self._reply_for(each, [])))
+        if self._drain.is_overdue(now) or (self.is_stopping and self._running.status != "up"):
+            reason = f"outcome unknown: {self._client.name} was stopped before the answer"
+            self.submissions.close(partial(OutcomeUnknown, reason))
+
     def handle(self, caller: Caller, request: Submit) -> Outcomes | None:
         """Queue the commands of a request, or answer a ping."""
+        self._drain.on_request(caller.connection, time.monotonic(), can_confirm=request.can_move)
+        if request.has_left and self.is_stopping:
+            self._drain.on_left(caller.connection)
         if not request.values:
             return self._reply_for(caller.connection, [])
+        # An older program would report a declined command as lost. It soon sends no more.
+        if self.is_stopping and request.can_move:
+            reply = self._reply_for(caller.connection, [])
+            reply.declined = tuple(range(request.first, request.first + len(request.values)))
+            return reply
         values = [unpack_value(value) for value in request.values]
         for number, value in enumerate(values, request.first):
             done = partial(self._on_outcome, caller.connection, number)
@@ -119,6 +166,7 @@ class SubmitService:
     def send_replies(self) -> None:
         """Send the outcomes of the last turn."""
         for connection, outcomes in self._outcomes.items():
+            self._drain.on_outcomes(connection, time.monotonic())
             for first in range(0, len(outcomes), PAGE_ITEMS):
                 reply = self._reply_for(connection, outcomes[first : first + PAGE_ITEMS])
                 self.server.reply(Caller(connection, 0), reply)
@@ -126,9 +174,11 @@ class SubmitService:
 
     def _reply_for(self, connection: bytes, outcomes: list[CommandOutcome]) -> Outcomes:
         has_room = self.submissions.unanswered < MAX_BACKLOG // 2
-        contact = self._contact() if self._running.status == "up" and has_room else "none"
+        is_open = self._running.status == "up" and has_room and not self.is_stopping
+        contact = self._contact() if is_open else "none"
         token, client = self._nonce + connection, self._client.client
-        return Outcomes(token, client, contact == "primary", outcomes, contact == "leader")
+        is_ready, is_standby = contact == "primary", contact == "leader"
+        return Outcomes(token, client, is_ready, outcomes, is_standby, self.is_stopping)
 
     def _submit_queued(self, now: float) -> Effects:
         return self.submissions.flush(self._client.last_sequence, self._running.node.call, now)

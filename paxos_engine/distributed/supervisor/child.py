@@ -22,16 +22,21 @@ from paxos_engine.distributed.control import (
     NodeStatus,
     ReadEvents,
     SetFaults,
+    Stop,
 )
+from paxos_engine.distributed.disk_use import disk_use, room_to_start
 from paxos_engine.distributed.events.eventlog import read_events, record_exit
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process import node_process
+from paxos_engine.distributed.process.drain import DRAIN_SECONDS, FAREWELL_SECONDS
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher
+from paxos_engine.distributed.versions import package_version
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.storage.disk import DamagedLog, StorageError
+from paxos_engine.wire import codec
 
 MIN_RESTART_SECONDS: Final = 1.0
 MAX_RESTART_SECONDS: Final = 30.0
@@ -40,6 +45,11 @@ STABLE_SECONDS: Final = 5.0
 
 DISK_CHECK_SECONDS: Final = 2.0
 """How often a missing disk is looked for. It must stay the same that long, as a copy takes time."""
+
+STOP_SECONDS: Final = 5.0
+"""How long a leader or an acceptor gets to stop before it is killed."""
+
+CLIENT_STOP_SECONDS: Final = DRAIN_SECONDS + FAREWELL_SECONDS + 0.5
 
 UNRESPONSIVE_SECONDS: Final = 2.0
 MAX_ORDER_BYTES: Final = 64 << 10
@@ -69,7 +79,10 @@ class Child:
         self._process: LaunchedProcess | None = None
         self._report = NodeStatus(self.name, "starting")
         self._directory = bytes(spec.directory.resolve())
+        self._version = package_version()  # now, because an upgrade may follow
         self._incarnation = 0
+        self._kill_at = math.inf  # finite while the process is being stopped
+        self._starts_again = False  # whether that stop is part of a restart
         self._started_at = self._reported_at = 0.0
         self._restart_at, self._restart_delay = math.inf, MIN_RESTART_SECONDS
         self._faults: SetFaults | None = None
@@ -89,11 +102,20 @@ class Child:
         if silence > node_process.REPORT_SECONDS + self._spec.options.election_timeout:
             report = replace(report, leading=False)
         pid = None if self._process is None else self._process.pid
-        return replace(report, pid=pid, incarnation=self._incarnation, clock=now)
+        return replace(
+            report,
+            pid=pid,
+            incarnation=self._incarnation,
+            clock=now,
+            stopping=report.stopping or self._kill_at < math.inf or self._starts_again,
+            version=self._version,
+            wire_version=codec.VERSION,
+        )
 
     def status_with_disks(self) -> NodeStatus:
         """Return `status` with the disks that the node knows of, as its files show them now."""
-        status = replace(self.status, directory=self._directory)
+        used, free = disk_use(self._spec.data_dir(self.name))
+        status = replace(self.status, directory=self._directory, disk_bytes=used, free_bytes=free)
         if status.pid is None and self._store.is_missing:
             status = replace(status, disk_lost=True)
         elif status.is_running and self._store.has_lost_wal:
@@ -113,6 +135,7 @@ class Child:
     def start(self) -> None:
         """Start the process; the node is broken if that fails."""
         self._restart_at, self._started_at = math.inf, time.monotonic()
+        self._starts_again = False
         self._report = NodeStatus(self.name, "starting")
         try:
             if self._incarnation and self.name in self._spec.clients:
@@ -134,6 +157,34 @@ class Child:
             self.start()
         else:
             self._send(Control(action))
+
+    def restart(self, *, force: bool) -> None:
+        """Stop the process, and start another in a later `tick`; RpcError if it would lack room.
+
+        A broken node always gets a new process. That one trusts nothing that a failed sync may
+        have left in memory, because it copies the log to a new file.
+        """
+        self._check_exit()
+        if not force and self.name not in self._spec.clients:
+            directory = self._spec.data_dir(self.name)
+            needed = room_to_start(directory, is_sealed=self.status.status == "up")
+            if (free := disk_use(directory)[1]) is not None and free < needed:
+                raise RpcError(
+                    f"{self.name} needs {math.ceil(needed / 1e6):,} MB of free space to start, and"
+                    f" {directory} has {free // 10**6:,}: make room first"
+                )
+        _log.info("%s: restart, on request", self.name)
+        self.begin_stop()
+        self._starts_again = True
+
+    def begin_stop(self) -> None:
+        """Tell the process to exit, a client node after its drain. `tick` kills a late one."""
+        self._restart_at, self._starts_again = math.inf, False
+        if self._process is None or self._kill_at < math.inf:
+            return
+        drains = self.name in self._spec.clients and self._report.status != "starting"
+        self._kill_at = time.monotonic() + (CLIENT_STOP_SECONDS if drains else STOP_SECONDS)
+        self._order_stop(drain=drains)
 
     def replace_disk(self, number: int) -> None:
         """Give the node a new disk, and leave it down; RpcError if it runs or that fails."""
@@ -192,7 +243,13 @@ class Child:
         """Notice the end of the process, restart it when due, and expire the fault plan."""
         self._check_exit()
         now = time.monotonic()
-        if now >= self._restart_at:
+        if now >= self._kill_at:
+            _log.warning("%s has not stopped in time, and is killed", self.name)
+            self._end(0)
+        if self._starts_again and self._process is None:
+            self._restart_delay = MIN_RESTART_SECONDS
+            self.start()
+        elif now >= self._restart_at:
             self.start()
         elif self._process is None and self._report.awaits_disk and now >= self._check_disk_at:
             self._check_disk_at = now + DISK_CHECK_SECONDS
@@ -202,17 +259,30 @@ class Child:
                 self.set_faults(SetFaults(FaultPlan().to_dict(), reason="the fault plan expired"))
 
     def terminate(self) -> None:
-        """Ask the process to seal its disk and exit."""
-        if self._process is not None:
-            self._process.send_signal(signal.SIGTERM)
-            self._process.send_signal(signal.SIGCONT)
+        """Ask the process to seal its disk and exit, without a drain."""
+        self._order_stop(drain=False)
 
     def wait(self, timeout: float) -> None:
         """Wait for the process to end, kill it after `timeout` seconds, and leave it down."""
+        self._end(timeout)
+        self._restart_at, self._starts_again = math.inf, False
+
+    def _end(self, timeout: float) -> None:
         if self._process is not None:
             self._process.end(timeout)
             self._check_exit()
-        self._restart_at = math.inf
+
+    def _order_stop(self, *, drain: bool) -> None:
+        if self._process is None:
+            return
+        # A drain is ordered without a signal: the node would count it as the second one, if a
+        # service manager signals every process.
+        if self.name in self._spec.clients:
+            with contextlib.suppress(RpcError):  # it is killed when its time is up
+                self._send(Stop(drain))
+        if not drain:
+            self._process.send_signal(signal.SIGTERM)
+        self._process.send_signal(signal.SIGCONT)
 
     def _start_if_disk_is_back(self) -> None:
         previous, self._files_seen = self._files_seen, self._store.file_versions()
@@ -244,7 +314,7 @@ class Child:
         )
         self.channel.send_bytes(msgspec.msgpack.encode(launch))
 
-    def _send(self, order: Control | SetFaults) -> None:
+    def _send(self, order: Control | SetFaults | Stop) -> None:
         with contextlib.suppress(OSError):
             if self.channel is not None and node_process.can_send(self.channel):
                 self.channel.send_bytes(msgspec.msgpack.encode(order))
@@ -262,15 +332,20 @@ class Child:
         while self.channel is not None and self.channel.poll():
             self.read_report()
         self._close_channel()
-        self._process = None
+        was_ordered = self._kill_at < math.inf
+        self._process, self._kill_at = None, math.inf
         if self._report.status != "broken":
             self._report = NodeStatus(self.name, "crashed", _exit_reason(code))
-            now = time.monotonic()
-            if now - self._started_at > STABLE_SECONDS:
-                self._restart_delay = MIN_RESTART_SECONDS
-            self._restart_at = now + self._restart_delay
-            self._restart_delay = min(2 * self._restart_delay, MAX_RESTART_SECONDS)
+            if not was_ordered:
+                self._schedule_restart()
         record_exit(self._spec.events_dir(self.name), self._report.reason, self._incarnation)
+
+    def _schedule_restart(self) -> None:
+        now = time.monotonic()
+        if now - self._started_at > STABLE_SECONDS:
+            self._restart_delay = MIN_RESTART_SECONDS
+        self._restart_at = now + self._restart_delay
+        self._restart_delay = min(2 * self._restart_delay, MAX_RESTART_SECONDS)
 
 
 def _exit_reason(code: int) -> str:

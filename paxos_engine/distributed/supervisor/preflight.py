@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine.distributed.address import PORT_KINDS, Address, is_local, unresolved_text
-from paxos_engine.distributed.advice_text import advice_steps, one_line
+from paxos_engine.distributed.advice_text import advice_steps, one_line, restart_command
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import find_advice
@@ -21,7 +21,7 @@ from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.transport import bind_error
 from paxos_engine.roles.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.disk import InUse, StorageError
 from paxos_engine.storage.manifest import RETIRED_NAME
 
 PEER_TIMEOUT: Final = 1.0
@@ -101,13 +101,19 @@ def check_addresses(spec: ClusterSpec, names: Sequence[str]) -> None:
 
 
 def check_not_held(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> None:
-    """Refuse nodes that this directory's supervisor holds without a disk, and say what helps."""
+    """Refuse nodes that this directory's supervisor holds as down, and say what helps."""
     with StatusPoller(spec, key, names) as poller:
         nodes = poller.poll(PEER_TIMEOUT)
     here = bytes(spec.directory.resolve())
     if lost := [node.name for node in nodes if node.disk_lost and node.directory == here]:
         problem = f"a running paxos-tui up already has {' '.join(lost)}, without a usable disk"
         raise LostDisk(problem, *lost)
+    down = [n for n in nodes if n.status in ("broken", "crashed") and n.directory == here]
+    if down:
+        raise InUse(
+            f"a running paxos-tui up already has {' '.join(node.name for node in down)}: run"
+            f" {restart_command(spec, down)}"
+        )
 
 
 def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> list[NodeStatus]:

@@ -19,6 +19,7 @@ from paxos_engine.distributed.advice_text import (
     advice_steps,
     end_process,
     one_line,
+    restart_command,
 )
 from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
 from paxos_engine.distributed.keys import ClusterKey
@@ -208,9 +209,11 @@ def _sound_disk_text(spec: ClusterSpec, name: str, nodes: Nodes, lost: Collectio
     elif not advice.is_final:
         steps.append(Step(f"keep {spec.data_dir(name)} until another leader has the history"))
     steps += advice_steps(spec, advice, put_back=False)
+    is_held = node.status in ("broken", "crashed")
+    restart = f", and start it with {restart_command(spec, [node])}" * is_held
     return (
         f"the disk of {name} looks intact{', and it still runs' * node.is_running}: do not replace"
-        f" it; but if it was restored from a backup, it must not run: {one_line(steps)}"
+        f" it{restart}; but if it was restored from a backup, it must not run: {one_line(steps)}"
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import logging
+import math
 import shlex
 import time
 from collections.abc import Callable, Sequence
@@ -21,15 +22,18 @@ from paxos_engine.distributed.control import (
     NodeStatus,
     ReadEvents,
     ReplaceDisk,
+    Restart,
     SetFaults,
 )
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import LostDisk, NodeStore
 from paxos_engine.distributed.ownership import handing_over, service_user
-from paxos_engine.distributed.rpc import Caller, RpcServer
+from paxos_engine.distributed.process.drain import DRAIN_SECONDS
+from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.supervisor import preflight
-from paxos_engine.distributed.supervisor.child import Child
+from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
 from paxos_engine.distributed.supervisor.launcher import Launcher
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.runtime.openfiles import allow_open_files
@@ -38,8 +42,8 @@ from paxos_engine.wire.pump import PortInUse
 
 TICK_MILLISECONDS: Final = 50
 
-STOP_SECONDS: Final = 5.0
-"""How long the nodes get to stop before they are killed."""
+NOTICE_SECONDS: Final = 1.0
+"""How long a drain may take before the log explains the wait."""
 
 UNREACHABLE_SECONDS: Final = 2.0
 """How long a peer must be unreachable before that is logged."""
@@ -63,12 +67,15 @@ class Supervisor:
         self.names = preflight.select_nodes(spec, names)
         self._spec, self._key = spec, key
         self._children: dict[Child, RpcServer] = {}
-        self._stopping = False
+        self._stop = StopRequest()
         self._listeners: Listeners | None = None
 
     def stop(self) -> None:
-        """Make `run` stop the nodes and return; safe in a signal handler or another thread."""
-        self._stopping = True
+        """Make `run` stop the nodes and return; safe in a signal handler or another thread.
+
+        The client nodes first answer the commands that they have, unless it is called again.
+        """
+        self._stop.on_signal()
 
     def run(
         self, on_ready: Callable[[], None], *, new: bool = False, accept_damaged_tail: bool = False
@@ -112,18 +119,19 @@ class Supervisor:
             if self._start_children():
                 on_ready()
                 self._watch_children()
+            self._drain_clients()
         _log.info("stopped")
 
     def _start_children(self) -> bool:
         """Start all nodes and wait for them; return False if `stop` came first."""
         for child in self._children:
             child.start()
-        while not self._stopping:
+        while not self._stop.is_set:
             nodes = self._serve()
             for child, node in zip(self._children, nodes, strict=True):
                 if node.disk_lost:
                     raise LostDisk(f"{node.name} cannot start: {node.reason}", node.name)
-                if node.status == "broken" or (child.will_restart and not self._stopping):
+                if node.status == "broken" or (child.will_restart and not self._stop.is_set):
                     raise NodeFailure(f"{node.name} cannot start: {node.reason}")
             if all(node.status != "starting" for node in nodes):
                 return True
@@ -131,7 +139,7 @@ class Supervisor:
 
     def _watch_children(self) -> None:
         log = _ChangeLog(self._spec)
-        while not self._stopping:
+        while not self._stop.is_set:
             nodes = self._serve()
             log.update(nodes)
             if _all_broken(nodes) and self._linger():
@@ -142,10 +150,26 @@ class Supervisor:
     def _linger(self) -> bool:
         """Serve requests for a little longer; return whether all nodes are still broken."""
         deadline = time.monotonic() + LINGER_SECONDS
-        while not self._stopping and time.monotonic() < deadline:
+        while not self._stop.is_set and time.monotonic() < deadline:
             if not _all_broken(self._serve()):
                 return False
         return True
+
+    def _drain_clients(self) -> None:
+        """Stop the client nodes first, because their commands may need the other nodes here."""
+        clients = [child for child in self._children if child.name in self._spec.clients]
+        for child in clients:
+            child.begin_stop()
+        notice_at = time.monotonic() + NOTICE_SECONDS
+        while not self._stop.is_urgent and (names := [c.name for c in clients if c.status.pid]):
+            if time.monotonic() >= notice_at:
+                notice_at = math.inf
+                _log.info(
+                    "waiting up to %g s for the commands of %s; a second signal stops at once",
+                    DRAIN_SECONDS,
+                    " ".join(names),
+                )
+            self._serve()
 
     def _serve(self) -> list[NodeStatus]:
         """Handle reports and requests for at most one tick; return the status of each node."""
@@ -171,6 +195,10 @@ class Supervisor:
                 return self._spec.settings
             case GetStatus():
                 return child.status_with_disks()
+            case Restart() | Control("recover") if self._stop.is_set:
+                raise RpcError(f"the paxos-tui up of {child.name} is stopping")
+            case Restart():
+                child.restart(force=request.force)
             case ReplaceDisk():
                 child.replace_disk(request.number)
             case ReadEvents():
@@ -212,9 +240,11 @@ class _ChangeLog:
         if node.status != last.status:
             level = logging.WARNING if node.reason else logging.INFO
             _log.log(level, "%s: %s (%s)", node.name, node.status, node.reason or f"pid {node.pid}")
+        directory = shlex.quote(str(self._spec.directory))
         if node.disk_lost and not last.disk_lost:
-            directory = shlex.quote(str(self._spec.directory))
             _log.warning("paxos-tui status %s says what helps %s", directory, node.name)
+        elif node.status == "broken" != last.status:
+            _log.warning("once that is mended, run paxos-tui restart %s %s", directory, node.name)
         if node.joining and not last.joining:
             _log.info("%s waits to be admitted with its new disk", node.name)
         if last.joining and node.takes_part:

@@ -1,0 +1,75 @@
+"""`paxos-tui restart`: restarts nodes of a running cluster, one at a time."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+import time
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from paxos_tui.commands.shared.cluster_dir import (
+    directory_argument,
+    one_line_errors,
+    timeout_option,
+)
+from paxos_tui.commands.shared.options import node_names
+
+if TYPE_CHECKING:
+    from paxos_engine.distributed.supervisor.restart import Restarter
+
+
+@click.command()
+@directory_argument
+@click.argument("names", nargs=-1, required=True)
+@click.option("--force", is_flag=True, help="Restart a node even if the cluster needs it.")
+@timeout_option(60.0, "How long each node may take to count again.")
+def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float) -> None:
+    """Restart nodes one at a time, while commands go on.
+
+    Run it on any machine with the cluster's two files. Each of NAMES, such as A1 L1, must count
+    again before the next one stops. Nodes that are down go first, and the primary last.
+
+    It also starts a broken node, once you have mended the cause. To load a new version of
+    paxos-tui or an edited cluster.toml, restart up instead.
+
+    The exit code is 0 if all are back, 1 if one is not, and 2 if a step was refused.
+    """
+    from paxos_engine.distributed.keys import load_key
+    from paxos_engine.distributed.log_format import printable
+    from paxos_engine.distributed.spec import load_spec
+    from paxos_engine.distributed.supervisor.restart import NotBack, Restarter, RestartRefused
+
+    if not (nodes := node_names(names)):
+        raise click.UsageError("name the nodes to restart, such as A1 L1")
+    with one_line_errors(RestartRefused):
+        spec = load_spec(directory)
+        with Restarter(spec, load_key(spec.directory), timeout, force=force) as restarter:
+            try:
+                _restart_each(restarter, restarter.plan(nodes), directory)
+            except NotBack as error:
+                click.echo(f"paxos-tui: {printable(str(error))}", err=True)
+                sys.exit(1)
+
+
+def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> None:
+    """Restart `names`. If that ends early, print the command that does the rest."""
+    from paxos_engine.distributed.log_format import printable
+
+    left, problem = [*names], ""
+    try:
+        for name in names:
+            began = time.monotonic()
+            before = restarter.begin(name)
+            left.remove(name)
+            click.echo(f"{name} is restarting.")
+            problem = restarter.wait(before)
+            click.echo(f"{name} is back after {time.monotonic() - began:.1f} s.")
+    finally:
+        if left and left != names:
+            command = shlex.join(["paxos-tui", "restart", str(directory), *left])
+            click.echo(f"For the remaining nodes, run: {printable(command)}")
+    if problem:
+        click.echo(f"paxos-tui: the cluster cannot choose: {printable(problem)}", err=True)

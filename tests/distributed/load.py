@@ -1,0 +1,48 @@
+"""A program that keeps many commands in flight, and checks that each took effect once."""
+
+from __future__ import annotations
+
+import threading
+from concurrent.futures import Future, ThreadPoolExecutor
+
+from paxos_engine import Connection, Reply
+from tests.distributed.harness import TIMEOUT, wait_for
+
+
+class Load:
+    """Increments `key`: up to `burst` commands every 10 ms, with at most `window` unanswered."""
+
+    def __init__(self, connection: Connection, key: str, burst: int, window: int = 500) -> None:
+        self._connection, self._key = connection, key
+        self._burst, self._window = burst, window
+        self._futures: list[Future[Reply]] = []
+        self._stopping = threading.Event()
+        self._pool = ThreadPoolExecutor(1)
+        self._writer = self._pool.submit(self._write)
+
+    def submit(self, count: int) -> None:
+        self._futures += [self._connection.submit(f"incr {self._key}") for _ in range(count)]
+
+    def wait_for_answer(self) -> None:
+        """Wait until a command that is submitted from now on has been answered."""
+        first = len(self._futures)
+        wait_for(lambda: len(self._futures) > first)
+        self._futures[first].result(TIMEOUT)
+
+    def close(self) -> None:
+        self._stopping.set()
+        self._pool.shutdown()
+
+    def check(self) -> int:
+        """Assert that every command was answered, and counted once; return their number."""
+        self.close()
+        self._writer.result()
+        counts = sorted(int(future.result(TIMEOUT).result) for future in self._futures)
+        assert counts == [*range(1, len(counts) + 1)]
+        total = self._connection.submit(f"get {self._key}").result(TIMEOUT).result
+        assert total == str(len(counts))
+        return len(counts)
+
+    def _write(self) -> None:
+        while not self._stopping.wait(0.01):
+            self.submit(min(self._burst, self._window - self._connection.unanswered))

@@ -1,0 +1,183 @@
+"""What `restart` refuses and waits for, and what `status` says of mixed versions."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+from msgspec.structs import replace as changed
+
+from paxos_engine.distributed.control import Control, NodeStatus, Restart
+from paxos_engine.distributed.extent import Extent
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
+from paxos_engine.distributed.rpc import Unreachable
+from paxos_engine.distributed.spec import load_spec
+from paxos_engine.distributed.status import assess
+from paxos_engine.distributed.supervisor import restart
+from paxos_tui.commands.status import table_lines
+from tests.distributed.commands import mistake, run
+
+DOWN = {"status": "broken", "pid": None, "leading": False, "reason": "no space left"}
+V030 = {"version": "", "wire_version": 0, "ready": None}
+V020 = {**V030, "directory": b""}
+
+
+class Supervisors:
+    """Stands in for all supervisors. L2 leads, and a restarted node is back at once."""
+
+    def __init__(self, directory: Path) -> None:
+        write_cluster(plan_cluster(directory))
+        self.directory, self.spec = directory, load_spec(directory)
+        healthy = NodeStatus("", "up", pid=1, incarnation=1, directory=b"/d", version="9")
+        self.nodes = {n: changed(healthy, name=n, wire_version=7) for n in self.spec.nodes}
+        self.change(L1={"applied": 9}, L2={"applied": 9, "leading": True})
+        self.orders: list[tuple[str, object]] = []
+        self.after_restart: dict[str, dict] = {}
+        self.error: BaseException | None = None  # for the next order
+
+    def change(self, **changes: dict) -> None:
+        for name, fields in changes.items():
+            self.nodes[name] = changed(self.nodes[name], **fields)
+
+    def poll(self, timeout: float) -> list[NodeStatus]:
+        clock = self.nodes["L2"].clock + 1
+        self.change(L2={"clock": clock, "heard_at": dict.fromkeys(self.nodes, clock)})
+        return [*self.nodes.values()]
+
+    def client(self, spec, key, name: str) -> MagicMock:
+        def call(order, reply_type, timeout):
+            self.orders.append((name, order))
+            back = {"status": "up", "pid": 2, "incarnation": self.nodes[name].incarnation + 1}
+            self.change(**{name: back | self.after_restart.get(name, {})})
+            if error := self.error:
+                self.error = None
+                raise error
+
+        client = MagicMock()
+        client.__enter__.return_value.call = call
+        return client
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, no_syncs: None) -> Supervisors:
+    cluster = Supervisors(tmp_path / "c")
+    monkeypatch.setattr(restart, "StatusPoller", lambda *_: MagicMock(poll=cluster.poll))
+    monkeypatch.setattr(restart, "RpcClient", cluster.client)
+    monkeypatch.setattr(restart, "SETTLE_SECONDS", 0.0)
+    monkeypatch.setattr(restart, "RETRY_SECONDS", 0.01)
+    return cluster
+
+
+@pytest.mark.parametrize(
+    ("name", "changes", "reason"),
+    [
+        ("A1", {"A2": DOWN}, "without A1, the primary needs 2 of 3 acceptors, and has 1"),
+        ("A1", {"A2": {"joining": True}}, "and has 1"),
+        ("A1", {"A2": {"stopping": True}}, "and has 1"),
+        ("A1", {"A2": {"unreachable": ("L2",)}}, "and has 1"),
+        ("A1", {"A1": {"disk_lost": True}}, "A1 has lost its disk, and would not come back"),
+        ("L2", {"L1": DOWN}, "without L2, no leader is up"),
+        ("L2", {"L1": {"joining": True}}, "without L2, no leader is up"),
+        ("L2", {"A1": {"extent": Extent(0, 10)}}, "no leader that is up has the history"),
+        ("L2", {"L1": {"unreachable": ("A1", "A2")}}, "a takeover needs 2 of 3 acceptors"),
+        ("C1", {"C2": DOWN}, "without C1, no client node takes commands"),
+        ("C1", {"C2": {"ready": False}}, "no client node takes commands"),
+        ("C1", {"C1": V030}, "too old to answer its commands"),
+    ],
+)
+def test_a_node_that_is_needed_is_restarted_only_by_force(cluster, name, changes, reason) -> None:
+    cluster.change(**changes)
+    assert reason in mistake("restart", cluster.directory, name)
+    assert not cluster.orders
+    run("restart", cluster.directory, name, "--force", "--timeout=0.1")
+    assert cluster.orders[0][0] == name
+
+
+def test_nothing_is_restarted_if_one_name_cannot_be(cluster) -> None:
+    assert "there is no node 'A9'" in mistake("restart", cluster.directory, "A1", "A9")
+    cluster.change(C2={"status": "unreachable"})
+    assert "up of C2 does not answer" in mistake("restart", cluster.directory, "A1,C2", "--force")
+    assert not cluster.orders
+
+
+def test_nodes_that_are_down_go_first_even_if_one_is_no_quorum(cluster) -> None:
+    cluster.change(A1=DOWN, A2=DOWN, A3=DOWN, L2={"leading": False})
+    result = run("restart", cluster.directory, "A1", "--timeout=0.1")
+    assert (result.exit_code, "cannot choose: it needs 2 of 3" in result.stderr) == (0, True)
+    cluster.change(A2={"status": "up"}, L2={"leading": True})
+    assert run("restart", cluster.directory, "l2", "a1", "a3", "a1").exit_code == 0
+    assert cluster.orders[1:] == [(name, Restart()) for name in ("A3", "A1", "L2")]
+
+
+@pytest.mark.parametrize(
+    ("name", "state", "reason"),
+    [
+        ("A1", DOWN, "A1 has not come back: no space left"),
+        ("A1", {"status": "crashed", "pid": None, "reason": "killed"}, "not come back: killed"),
+        ("A1", {"status": "starting"}, "after 0.1 s: it is starting"),
+        ("A1", {"status": "unreachable"}, "it is unreachable"),
+        ("A1", {"unreachable": ("L2",)}, "not connected to the primary, L2"),
+        ("L1", {"applied": 3}, "still fetches the history"),
+        ("C1", {"ready": False}, "does not hear from L2"),
+    ],
+)
+def test_a_node_that_does_not_count_again_ends_the_run(cluster, name, state, reason) -> None:
+    cluster.after_restart[name] = state
+    result = run("restart", cluster.directory, name, "A2", "--timeout=0.1")
+    assert (result.exit_code, cluster.orders) == (1, [(name, Restart())])
+    assert reason in result.stderr
+    assert f"run: paxos-tui restart {cluster.directory} A2\n" in result.stdout
+
+
+def test_an_order_without_a_reply_is_not_called_refused(cluster) -> None:
+    cluster.error = Unreachable("A1 does not answer")
+    result = run("restart", cluster.directory, "A1")
+    assert (result.exit_code, "may or may not restart" in result.stderr) == (1, True)
+
+
+def test_ctrl_c_does_not_leave_the_node_of_an_old_supervisor_down(cluster) -> None:
+    cluster.change(A1=V030)
+    cluster.error = KeyboardInterrupt()
+    assert run("restart", cluster.directory, "A1", "A2").exit_code != 0
+    assert cluster.orders == [("A1", Control("kill")), ("A1", Control("recover"))]
+
+
+@pytest.mark.parametrize(
+    ("changes", "can_choose", "text"),
+    [
+        ({"L2": V030, "C1": V030, "A1": V020}, True, ""),
+        ({"C1": V020, "C2": V020, "L1": V020, "L2": V020}, True, ""),
+        ({"L2": V020}, False, "C1 C2 cannot take commands while L2 leads"),
+        ({"L2": V020, "C1": V030, "C2": V030}, False, "upgrade paxos-tui for L2"),
+        ({"L2": V020, "C1": V020}, True, "C2 cannot take commands while L2 leads"),
+        ({"L1": V020}, True, "C1 C2 cannot take commands while L1 leads"),
+        ({"A1": V020, "A2": {"disks": (("A2", 2),)}}, True, "A1 is too old for replaced disks"),
+        ({"A1": {"wire_version": 8}}, True, "cannot read the messages of A1"),
+    ],
+)
+def test_status_says_which_versions_cannot_work_together(cluster, changes, can_choose, text):
+    cluster.change(**changes)
+    status = assess(cluster.spec, cluster.poll(0))
+    said = status.warning if can_choose else status.reason
+    assert (status.can_choose, bool(said), text in said) == (can_choose, bool(text), True)
+
+
+@pytest.mark.parametrize(
+    ("address", "lines"),
+    [
+        ("10.0.0.1:7400", ["VERSION", "1.2.3", "old", "-", ""]),
+        ("paxos-1.example.org:7400", ["APPLIED", *"---", "", "Version 1.2.3: A1", "old: A2"]),
+    ],
+)
+def test_versions_fit_80_columns_and_are_not_guessed(address: str, lines: list[str]) -> None:
+    fields = {"role": "acceptor", "address": address, "pid": 1234567, "starts": 1, "applied": None}
+    reports = [("A1", "up", "1.2.3"), ("A2", "up", None), ("A3", "unreachable", None)]
+    nodes = [
+        {"name": name, "status": status, "version": version, "reason": "", "unreachable": ()}
+        for name, status, version in reports
+    ]
+    *table, note = table_lines([node | fields for node in nodes], 80)
+    assert all(line.endswith(end) for line, end in zip(table, lines, strict=True)), table
+    assert max(map(len, table)) <= 80
+    assert "too old to report its version" in note

@@ -1,0 +1,152 @@
+"""Upgrades a running cluster from version 0.3.0, whose code comes from the git history."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import pytest
+
+from paxos_engine import connect
+from paxos_engine.distributed.attach.attached import AttachedCluster
+from tests.distributed.commands import run
+from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.inspection import follow
+from tests.distributed.load import Load
+from tests.distributed.machines import Machine
+
+pytestmark = pytest.mark.soak
+
+RELEASES = {"0.2.0": "985a6ea", "0.3.0": "4062804"}
+REPOSITORY = Path(__file__).parents[2]
+
+OLD_PROGRAM = """
+import select, sys
+from paxos_engine import connect
+from paxos_engine.distributed.attach.attached import AttachedCluster
+
+console = AttachedCluster(sys.argv[1])
+reader, events = console.trace.reader(), []
+console.start()
+with connect(sys.argv[1], 30) as connection:
+    history, futures = connection.subscribe(from_instance="now"), []
+    print("ready", flush=True)
+    while not select.select([sys.stdin], [], [], 0.02)[0]:
+        futures += [connection.submit("incr old") for _ in range(3)]
+        events += [entry.event for entry in reader.drain() if entry.event.name in sys.argv[2:]]
+    counts = sorted(int(future.result(30).result) for future in futures)
+    assert counts == [*range(1, len(counts) + 1)]
+    assert history.get(timeout=30)
+console.stop()
+events += [entry.event for entry in reader.drain() if entry.event.name in sys.argv[2:]]
+assert console.violation is None, console.violation
+print(*{(event.name, getattr(event, "reason", "")) for event in events}, sep="\\n")
+"""
+
+
+class Release:
+    """The code of a released version, which runs with today's interpreter and libraries."""
+
+    def __init__(self, version: str, root: Path) -> None:
+        command = ["git", "-C", REPOSITORY, "archive", RELEASES[version]]
+        try:
+            archive = subprocess.run(command, capture_output=True, check=True).stdout
+        except (OSError, subprocess.CalledProcessError):
+            pytest.skip(f"version {version} is not in the git history: use git fetch --unshallow")
+        self.path = root / version
+        self.path.mkdir()
+        subprocess.run(["tar", "-xC", self.path], input=archive, check=True)
+
+    def start(self, *arguments: object) -> subprocess.Popen[str]:
+        return subprocess.Popen(
+            [sys.executable, "-P", *map(str, arguments)],
+            env={**os.environ, "PYTHONPATH": str(self.path)},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+        )
+
+    def run(self, *arguments: object) -> int:
+        with self.start("-m", "paxos_tui", *arguments) as process:
+            process.communicate(timeout=TIMEOUT)
+        return process.returncode
+
+    def up(self, machine: Machine) -> None:
+        command = ("-m", "paxos_tui", "up", machine.directory, *machine.names, "--new")
+        machine.process = self.start(*command)
+        assert machine.process.stdout.readline().startswith("ready:")
+
+
+def versions(directory: Path) -> list[bool]:
+    """Return whether each leader reports its version, once the cluster can choose."""
+    result = run("status", directory, "--json", "--timeout", TIMEOUT)
+    assert (result.exit_code, result.stderr) == (0, ""), result.output
+    return [bool(node["version"]) for node in json.loads(result.stdout)["nodes"][:3]]
+
+
+def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) -> None:
+    old, directory = Release("0.3.0", tmp_path), tmp_path / "c"
+    assert old.run("init", directory, "--leaders", 3, "--clients", 3) == 0
+    with ExitStack() as stack:
+        machines = [stack.push(Machine(directory, [f"L{n}", f"A{n}", f"C{n}"])) for n in (1, 2, 3)]
+        for machine in machines:
+            old.up(machine)
+        assert versions(directory) == [False] * 3
+        console = stack.push(AttachedCluster(directory))
+        view = follow(console)
+        connection = stack.enter_context(connect(directory, TIMEOUT))
+        assert run("restart", directory, "A1", "L3").exit_code == 0
+
+        for number, machine in enumerate(machines):
+            machine.stop()  # between two loads, because 0.3.0 stops without answering
+            machine.up()
+            assert versions(directory) == [n <= number for n in range(3)]
+            with closing(Load(connection, f"n{number}", burst=3)) as load:
+                # Every node counts: the quorums and takeovers below mix the versions.
+                result = run("restart", directory, "A1", "A2", "A3", "L1", "L2", "L3", "C1")
+                assert result.exit_code == 0, result.output
+                load.check()
+            assert old.run("status", directory, "--timeout", TIMEOUT) == 0
+            assert old.run("submit", directory, "incr by_old") == 0
+        assert connection.submit("get by_old").result(TIMEOUT).result == "3"
+        applied = machines[0].status(machines[0].wait_until_ready()).applied
+        wait_for(lambda: view() and console.lag < 1)
+        assert console.violation is None
+        wait_for(lambda: all(machines[0].status(f"L{n}").applied == applied for n in (1, 2, 3)))
+        assert len({machines[0].status(f"L{n}").state_hash for n in (1, 2, 3)}) == 1
+
+
+def test_a_program_and_a_console_of_0_3_0_work_with_these_nodes(tmp_path: Path) -> None:
+    old = Release("0.3.0", tmp_path)
+    with Machine(tmp_path / "c", ()) as machine:
+        arguments = (machine.directory, "admitted", "crashed", "skipped")
+        with old.start("-c", OLD_PROGRAM, *arguments) as program:
+            assert program.stdout.readline() == "ready\n"
+            assert run("restart", machine.directory, "C1", "C2", "L1", "L2").exit_code == 0
+            for name in ("L1", "A1"):
+                machine.control(name, "kill")
+                machine.lose(name, kinds=["data"])
+                machine.replace(name)
+                machine.wait_until_admitted(name)
+            assert run("restart", machine.directory, "C1").exit_code == 0
+            output, _ = program.communicate("\n", 2 * TIMEOUT)
+        assert program.returncode == 0
+        assert sorted(output.splitlines()) == ["('admitted', '')", "('crashed', '')"]
+
+
+def test_status_tells_that_a_primary_of_0_2_0_starves_newer_client_nodes(tmp_path: Path) -> None:
+    old, directory = Release("0.2.0", tmp_path), tmp_path / "c"
+    assert old.run("init", directory, "--leaders", 1, "--acceptors", 1, "--clients", 1) == 0
+    with ExitStack() as stack:
+        old.up(stack.push(Machine(directory, ["L1", "A1"])))
+        stack.push(client := Machine(directory, ["C1"]))
+        client.up()
+        wait_for(lambda: client.status("L1").leading)
+        result = run("status", directory)
+        assert result.exit_code == 1
+        assert "cannot choose: C1 cannot take commands while L1 leads" in result.stdout
+        assert run("submit", directory, "--timeout=2", "incr n").exit_code == 2
