@@ -45,6 +45,8 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the upgrade tests run released commits
       - uses: actions/setup-python@v6
         with:
           python-version: "3.14"

@@ -18,7 +18,10 @@ import pytest
 from paxos_engine import OutcomeUnknown, connect
 from paxos_engine.distributed import stop_request
 from paxos_engine.distributed.control import SetFaults
+from paxos_engine.distributed.process import services
 from paxos_engine.distributed.process.drain import DRAIN_SECONDS, FAREWELL_SECONDS, Drain
+from paxos_engine.distributed.process.session_renewal import RenewingClient
+from paxos_engine.distributed.rpc import Caller
 from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.supervisor import child
 from paxos_engine.distributed.versions import package_version
@@ -188,6 +191,28 @@ def test_a_drain_waits_only_for_programs_that_may_need_it(program: str, seconds:
     drain.tick(100, lambda connection: program != "has gone")
     assert drain.is_done(100 + seconds)
     assert not (seconds and drain.is_done(100 + seconds - 0.1))
+
+
+def test_a_stopping_node_serves_old_programs_and_gives_up_when_its_time_is_over(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(services, "time", clock := Mock())
+    clock.monotonic.return_value = 0
+    running = Mock(status="up", role=Mock(RenewingClient, last_sequence=0, client="C1"))
+    running.role.name = "C1"
+    service = services.SubmitService(server := Mock(), running, lambda: "primary", [])
+    service.begin_stop()
+    reply = service.handle(Caller(b"new", 1), services.Submit(7, (b"tx", b"ty"), can_move=True))
+    assert (reply.declined, reply.ready, service.submissions.unanswered) == ((7, 8), False, 0)
+    assert service.handle(Caller(b"old", 1), services.Submit(3, (b"tx",))) is None
+    running.post.call_args.args[0](0.0)  # the node's turn
+    for now, is_over in ((DRAIN_SECONDS - 0.1, False), (DRAIN_SECONDS, True)):
+        clock.monotonic.return_value = now
+        service.tick()
+        service.send_replies()
+        assert service.is_drained == server.reply.called == is_over
+    (outcome,) = server.reply.call_args.args[1].outcomes
+    assert (outcome.number, outcome.instance, outcome.was_sent) == (3, None, True)
 
 
 @pytest.mark.soak

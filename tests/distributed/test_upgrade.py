@@ -17,7 +17,7 @@ from tests.distributed.commands import run
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.inspection import follow
 from tests.distributed.load import Load
-from tests.distributed.machines import Machine
+from tests.distributed.machines import Machine, Program
 
 pytestmark = pytest.mark.soak
 
@@ -100,9 +100,10 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
         view = follow(console)
         connection = stack.enter_context(connect(directory, TIMEOUT))
         assert run("restart", directory, "A1", "L3").exit_code == 0
+        program = stack.enter_context(closing(Program(connection)))
 
         for number, machine in enumerate(machines):
-            machine.stop()  # between two loads, because 0.3.0 stops without answering
+            machine.stop()  # 0.3.0 does not drain, so `program` may get an unknown outcome
             machine.up()
             assert versions(directory) == [n <= number for n in range(3)]
             with closing(Load(connection, f"n{number}", burst=3)) as load:
@@ -110,8 +111,10 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
                 result = run("restart", directory, "A1", "A2", "A3", "L1", "L2", "L3", "C1")
                 assert result.exit_code == 0, result.output
                 load.check()
+            program.wait_for_answers()
             assert old.run("status", directory, "--timeout", TIMEOUT) == 0
             assert old.run("submit", directory, "incr by_old") == 0
+        program.check()
         assert connection.submit("get by_old").result(TIMEOUT).result == "3"
         applied = machines[0].status(machines[0].wait_until_ready()).applied
         wait_for(lambda: view() and console.lag < 1)
