@@ -28,6 +28,9 @@ _PADDING: Final = re.compile(r"[\s\ufeff\u200b\u2060]*")
 
 _SECOND_COMMAND: Final = re.compile(rf"[;\r\n][^\S\r\n]*(?:{'|'.join(USAGE)})\s", re.IGNORECASE)
 
+_COMMENT: Final = re.compile(r"\s#|^#+(?:\s|$)|\s//(?:\s|$)")
+"""Matches the start of a comment in CONTENT, but not a colour such as #fff, or a URL."""
+
 
 def parse_value(text: str) -> str:
     """Return the value to submit for one typed line.
@@ -61,6 +64,15 @@ def parse_words(words: Sequence[str]) -> str:
         if name != "CONTENT" or index == len(rest) - 1:  # CONTENT of several words is joined
             rest[index] = _requote(word.rstrip("\r\n"))
     return parse_value(" ".join([first, *rest]))
+
+
+def stores_comment(text: str) -> bool:
+    """Return whether a typed line would store what looks like a comment. Quotes show intent."""
+    line = _strip(text)
+    verb, rest = _first_word(_strip(_unquote(line)) if line else "")
+    _, content = _first_word(rest)
+    is_plain = bool(content) and _unquote(content) == content
+    return verb.lower() == "set" and is_plain and bool(_COMMENT.search(content))
 
 
 def is_store_command(value: str | bytes) -> bool:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 import click
 
 from paxos_engine import check_value
-from paxos_engine.roles.typed import is_store_command, parse_value, parse_words
+from paxos_engine.roles.typed import is_store_command, parse_value, parse_words, stores_comment
 from paxos_tui.commands.shared.cluster_dir import (
     directory_argument,
     json_option,
@@ -88,6 +88,8 @@ def submit(directory: Path, words: tuple[str, ...], timeout: float, as_json: boo
             value = parse_words(words) if has_store else " ".join(words)
             check_value(value)
         session.submit(value)
+        # A later word with spaces was in quotes, so its # is meant.
+        session.warn_of_comment(" ".join([words[0], *(w for w in words[1:] if " " not in w)]))
 
 
 class _Session:
@@ -99,6 +101,7 @@ class _Session:
         self._connection: Connection | None = None
         self._line = 0  # of standard input; 0 for a value from the command line
         self._applied = 0
+        self._has_warned = False  # of a comment for the user's state machine
 
     def close(self) -> None:
         if self._connection is not None:
@@ -112,6 +115,7 @@ class _Session:
                 self._fail("not sent", error)
             if value:
                 self.submit(value)
+                self.warn_of_comment(line)
         if not self._applied:
             click.echo("paxos-tui: nothing was submitted, because the input is empty", err=True)
 
@@ -127,6 +131,14 @@ class _Session:
                 self._fail("unknown", error)
         self._applied += 1
         self._print(reply, only_ordered=self._has_store and not is_store_command(value))
+
+    def warn_of_comment(self, line: str) -> None:
+        """Warn if the submitted line seems to end in a comment."""
+        if self._has_store and stores_comment(line):
+            self._warn("the comment was stored too: remove it, or put CONTENT in quotes to keep it")
+        elif not (self._has_store or self._has_warned) and re.search(r"(^|\s)#+(\s|$)", line):
+            self._has_warned = True  # it may be the machine's own syntax, and quotes mean nothing
+            self._warn("# starts no comment: your state machine gets each line unchanged")
 
     def _parse(self, line: str) -> str:
         """Return the value for a line of input; empty for a blank line."""

@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
+from paxos_tui.commands.submit import _Session
 from tests.distributed.commands import mistake, run
-from tests.distributed.harness import LocalCluster
+from tests.distributed.harness import TIMEOUT, LocalCluster
 
 
 @pytest.fixture(scope="module")
@@ -84,6 +86,37 @@ def test_the_first_bad_line_ends_the_input(directory: Path, line: bytes, reason:
     assert (last["line"], last["outcome"], reason in last["error"]) == (3, "not sent", True)
     assert result.stderr.startswith("paxos-tui: line 3: ")
     assert run("submit", directory, "get m").output == "1\n"
+
+
+@pytest.mark.parametrize(
+    ("line", "content", "warns"),
+    [
+        ("set c 1 # the first", "1 # the first", True),
+        ('SET c "a b"\t#note', '"a b"\t#note', True),
+        ("set c # to do", "# to do", True),
+        ("set c 1 // the first", "1 // the first", True),
+        ('set c "1 # meant"', "1 # meant", False),
+        ("set c #fff", "#fff", False),
+        ("set c http://a/b#c", "http://a/b#c", False),
+    ],
+)
+def test_a_comment_that_is_stored_is_reported(directory: Path, line, content, warns) -> None:
+    result = run("submit", directory, "-", stdin=f"\n{line}\nget c".encode())
+    assert (result.exit_code, result.stdout) == (0, f"ok\n{content}\n")
+    assert result.stderr.count("line 2: the comment was stored too") == warns
+    assert ("comment" in run("submit", directory, line).stderr) is warns
+
+
+def test_a_comment_in_the_arguments_is_reported_unless_it_is_quoted(directory: Path) -> None:
+    assert "comment" in run("submit", directory, "set", "c", "1", "#", "first").stderr
+    assert not run("submit", directory, "set", "c", "1 # meant").stderr
+
+
+def test_comments_for_another_state_machine_are_reported_once(directory: Path, capsys) -> None:
+    with closing(_Session(directory, TIMEOUT, as_json=False, has_store=False)) as session:
+        session.submit_lines(iter(["lock a#1", "lock b # mine", "# the end"]))
+    (warning,) = capsys.readouterr().err.splitlines()
+    assert "line 2: # starts no comment" in warning
 
 
 def test_empty_input_is_reported(directory: Path) -> None:

@@ -9,6 +9,7 @@ from textual.widgets import Input
 from paxos_tui.console.screens.help import HelpScreen
 from paxos_tui.console.screens.prompt import PromptScreen
 from tests.tui.driving import open_console, open_run
+from tests.tui.lab_driving import open_lab
 
 
 async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_open() -> None:
@@ -152,6 +153,19 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
         console.app.post_message(events.Paste("get a\r\n\r\nget\r\n"))
         console.press_at_once("\r")
         await console.wait_for_question("line 3: KEY is missing: write get KEY")
+        await console.close()
+        console.press_at_once("sset n 3 # three\r")
+        await console.wait_for_status("The comment is stored too.")
+        console.press_at_once("s")
+        console.app.post_message(events.Paste("get a\nset a 1 # one\nset b 2 # two"))
+        console.press_at_once("\r")
+        await console.wait_for_question("Comments would be stored too: line 2 and 1 more.")
+
+
+async def test_the_lab_warns_of_a_stored_comment() -> None:
+    async with open_lab() as console:
+        console.press_at_once("sset n 3 # three\r")
+        await console.wait_for_status("The comment is stored too.")
 
 
 async def test_an_answer_that_comes_late_takes_away_no_screen_that_covers_its_prompt() -> None:

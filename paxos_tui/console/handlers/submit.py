@@ -12,7 +12,7 @@ from functools import partial
 
 from paxos_engine import ClusterFailed, NotSent, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
-from paxos_engine.roles.typed import is_store_command, parse_value
+from paxos_engine.roles.typed import is_store_command, parse_value, stores_comment
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.console.screens.main import MainScreen
@@ -35,6 +35,8 @@ Overloading the cluster would only make latency grow without bound.
 
 MAX_LOAD_LAG = 1.0
 """Seconds by which the steady load may fall behind. A longer pause, such as Ctrl-Z, is skipped."""
+
+COMMENT_WARNING = "The comment is stored too. Put the content in quotes if that is meant."
 
 RATE_PROMPT = "Values per second"
 """The prompt for the workload rate."""
@@ -149,6 +151,8 @@ class SubmitHandler(ClusterHandler):
             )
         elif len(commands) == 1:
             self._submit(commands[0])
+            if self._has_store and stores_comment(commands[0]):
+                self.dialogs.show_status(COMMENT_WARNING, warning=True)
         else:
             first = "".join(
                 f"\n  {visible(self._parse(line), 60)}" for line in commands[:PREVIEW_COMMANDS]
@@ -159,6 +163,9 @@ class SubmitHandler(ClusterHandler):
                 else ""
             )
             question = f"Submit {len(commands):,} commands, one for each line?{first}{more}"
+            if self._has_store and (lines := lines_with_comments(text)):
+                others = f" and {len(lines) - 1:,} more" * (len(lines) > 1)
+                question += f"\nComments would be stored too: line {lines[0]:,}{others}."
             self.dialogs.confirm(lambda: question, lambda: self._pasted.extend(commands))
 
     def _submit(self, line: str) -> None:
@@ -212,6 +219,11 @@ def numbered_lines(text: str) -> dict[int, str]:
     """Return the lines of `text` that are not blank, by line number."""
     lines = re.split(r"\r\n?|\n", text.removeprefix("\ufeff"))
     return {number: line for number, line in enumerate(lines, 1) if line.strip()}
+
+
+def lines_with_comments(text: str) -> list[int]:
+    """Return the numbers of the lines that would store a comment as part of their content."""
+    return [number for number, line in numbered_lines(text).items() if stores_comment(line)]
 
 
 def validate_count(text: str, limit: int = 1_000_000) -> str:

@@ -21,7 +21,13 @@ from paxos_tui.console.handlers.network import (
     validate_groups,
 )
 from paxos_tui.console.handlers.nodes import SLOW_SYNC
-from paxos_tui.console.handlers.submit import numbered_lines, validate_count, validate_lines
+from paxos_tui.console.handlers.submit import (
+    COMMENT_WARNING,
+    lines_with_comments,
+    numbered_lines,
+    validate_count,
+    validate_lines,
+)
 from paxos_tui.picture.status import failed_primary, wiped_text
 
 MAX_VALUES: Final = 100
@@ -49,7 +55,8 @@ class FaultHandler(LabHandler):
     def _submit_text(self, text: str) -> None:
         lines = numbered_lines(text).values()
         self._history = [*self._history, *lines]
-        self._submit([parse_value(line) for line in lines])
+        warning = COMMENT_WARNING if lines_with_comments(text) else ""
+        self._submit([parse_value(line) for line in lines], warning)
 
     def burst(self) -> None:
         """Ask how many values to submit at once."""
@@ -61,8 +68,13 @@ class FaultHandler(LabHandler):
         move = self.timeline.move_number + 1
         self._submit([f"v{move}.{number}" for number in range(1, int(text) + 1)])
 
-    def _submit(self, values: Sequence[str]) -> None:
-        self.change(lambda lab: lab.submit(*values), self.select_newest)
+    def _submit(self, values: Sequence[str], warning: str = "") -> None:
+        def show(result: object) -> None:
+            self.select_newest(result)
+            if warning:
+                self.dialogs.show_status(warning, warning=True)
+
+        self.change(lambda lab: lab.submit(*values), show)
 
     def _has_clients(self) -> bool:
         if self.timeline.is_single:
