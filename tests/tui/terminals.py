@@ -130,6 +130,10 @@ class Terminal:
         """Stop accepting output, so that the program's writes block."""
         termios.tcflow(self._theirs, termios.TCOOFF)
 
+    def resume_reading(self) -> None:
+        """Accept output again."""
+        termios.tcflow(self._theirs, termios.TCOON)
+
     def hang_up(self) -> None:
         """Close the terminal, as a hangup does."""
         if not self._hung_up:

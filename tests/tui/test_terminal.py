@@ -8,6 +8,7 @@ import re
 import shlex
 import signal
 import sys
+import time
 from collections.abc import Callable
 from itertools import product
 from pathlib import Path
@@ -20,7 +21,7 @@ from textual.drivers.linux_driver import LinuxDriver
 
 from paxos_tui.console.textual_private.driver import HangupSafeDriver
 from tests.tui.command import PROGRAM
-from tests.tui.terminals import Terminal
+from tests.tui.terminals import TIMEOUT, Terminal
 from tests.work_budget import one_in
 
 pytestmark = pytest.mark.real_time
@@ -30,6 +31,9 @@ def console(*arguments: str, size: tuple[int, int] = (100, 30), controls: bool =
     """Start the console on a terminal of its own."""
     return Terminal([*PROGRAM, *arguments], size=size, controls=controls)
 
+
+STALLED_COMMANDS = 12
+"""Their prompts take more writes than Textual's own queue holds."""
 
 MOMENTS = ("while it opens", "at rest", "under load")
 SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
@@ -235,6 +239,29 @@ def test_a_console_whose_terminal_reads_nothing_ends_by_its_last_resort() -> Non
         terminal.stop_reading()
         terminal.child.send_signal(signal.SIGTERM)
         assert terminal.wait() == 128 + signal.SIGTERM
+
+
+def test_a_stalled_terminal_stops_neither_keys_nor_nodes_and_then_shows_the_present(
+    tmp_path: Path,
+) -> None:
+    recording = tmp_path / "run.jsonl"
+    with console("--record", str(recording), size=(160, 48)) as terminal:
+        terminal.expect(" is primary.")
+        terminal.stop_reading()
+        for number in range(STALLED_COMMANDS):
+            terminal.type(f"svalue-{number}-end\r")
+            deadline = time.monotonic() + TIMEOUT
+            while recording.read_text().count('"answered"') <= number:
+                assert time.monotonic() < deadline, f"command {number} is not answered"
+                time.sleep(0.01)
+        before = len(terminal.raw)
+        terminal.resume_reading()
+        terminal.expect(f"request value-{STALLED_COMMANDS - 1}-end")
+        backlog = terminal.raw[before:]
+        assert 0 < backlog.count(b"Submit a value") < STALLED_COMMANDS / 2, "frames are skipped"
+        terminal.type("q")
+        assert terminal.read_until_exit() == 0
+        assert terminal.is_restored
 
 
 def test_a_recording_that_failed_is_the_last_word_and_the_exit_code(tmp_path: Path) -> None:

@@ -1,7 +1,7 @@
 """A terminal driver that survives hang-ups, signals and job control.
 
-Textual's driver reads and writes on its own threads. If the terminal closes, the writer's queue
-would fill up, or the reader would spin on end of file.
+Textual's driver reads and writes on its own threads. If the terminal stalls or closes, the writer's
+queue would fill up and block the event loop, or the reader would spin on end of file.
 """
 
 from __future__ import annotations
@@ -14,10 +14,9 @@ import select
 import signal
 import sys
 import time
-from collections.abc import Callable
 from io import TextIOWrapper
 from itertools import chain
-from typing import IO, Any, Final, Protocol, runtime_checkable
+from typing import Any, Final, Protocol, runtime_checkable
 
 from textual import events
 from textual._xterm_parser import XTermParser  # `run_input_thread` needs it
@@ -26,6 +25,7 @@ from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
 from paxos_tui.console.terminal import HUNG_UP, is_background, is_hung_up
+from paxos_tui.console.terminal_output import TerminalOutput
 
 DEFAULT_SIZE: Final = (80, 24)
 """Columns and rows of a terminal that reports no size, such as a serial line."""
@@ -35,47 +35,6 @@ KITTY_KEYBOARD_SWITCH: Final = re.compile(r"\x1b\[[<>]\d*u")
 
 Under that protocol, Textual misreads the keypad, and Ctrl-C with a layout that is not Latin.
 """
-
-
-class TerminalOutput:
-    """A file wrapper that discards output after the first write error.
-
-    Args:
-        file: the terminal.
-        on_hangup: called once, when a write fails.
-    """
-
-    def __init__(self, file: IO[str], on_hangup: Callable[[], None]) -> None:
-        self._file = file
-        self._on_hangup = on_hangup
-        self._dead = False
-
-    def write(self, text: str) -> None:
-        """Write `text`, unless the terminal has hung up."""
-        if not self._dead:
-            try:
-                self._file.write(text)
-            except OSError:
-                self._give_up()
-
-    def flush(self) -> None:
-        """Flush, unless the terminal has hung up."""
-        if not self._dead:
-            try:
-                self._file.flush()
-            except OSError:
-                self._give_up()
-
-    def fileno(self) -> int:
-        """Return the descriptor."""
-        return self._file.fileno()
-
-    def _give_up(self) -> None:
-        self._dead = True
-        # Otherwise flushing the buffers at process exit would fail again and print an error.
-        with contextlib.suppress(OSError), open(os.devnull, "w", encoding="ascii") as devnull:
-            os.dup2(devnull.fileno(), self._file.fileno())
-        self._on_hangup()
 
 
 @runtime_checkable
@@ -102,19 +61,20 @@ class HangupSafeDriver(LinuxDriver):
         super().__init__(app, **options)
         assert isinstance(app, DriverHost)
         self._host: DriverHost = app
-        self._refresh = app.refresh
+        self._refresh, self._batch_update = app.refresh, app.batch_update
+        self._stall = contextlib.ExitStack()  # holds back painting while the terminal is stalled
         assert isinstance(sys.__stderr__, TextIOWrapper)
         # Write UTF-8, as the input side reads it: terminals use it even under a legacy locale.
         sys.__stderr__.reconfigure(encoding="utf-8", errors="backslashreplace")
-        # Textual's writer thread takes this file, and dies if writing to it fails.
-        self._file = TerminalOutput(sys.__stderr__, self._handle_hangup)  # type: ignore[assignment]
+        self._output = TerminalOutput(sys.__stderr__.fileno(), self._handle_hangup, self._on_stall)
+        self._file = self._output  # type: ignore[assignment]  # Textual's writer stays idle
         self._size = self._size or self._get_terminal_size()  # or Textual would ask Rich
-        self._has_terminal = False
+        self._has_terminal = self._is_starting = False
 
     def _get_terminal_size(self) -> tuple[int, int]:
         """Measure the terminal that we draw on; Textual measures standard output."""
         try:
-            columns, rows = os.get_terminal_size(self._file.fileno())  # type: ignore[union-attr]
+            columns, rows = os.get_terminal_size(self._output.fileno())
         except OSError:
             columns = rows = 0
         return (
@@ -130,8 +90,10 @@ class HangupSafeDriver(LinuxDriver):
                 return
             if is_background(self.fileno):
                 os.kill(0, signal.SIGTTOU)
-        self._has_terminal = True
+        self._has_terminal = self._is_starting = True
         super().start_application_mode()  # type: ignore[no-untyped-call]
+        self._is_starting = False
+        self._output.flush()  # only now, so that nothing is seen before the keys work
 
     def stop_application_mode(self) -> None:
         """Give the terminal back, if we have it."""
@@ -152,7 +114,26 @@ class HangupSafeDriver(LinuxDriver):
     def write(self, data: str) -> None:
         """Write to the terminal, unless the shell has it."""
         if self._has_terminal and not KITTY_KEYBOARD_SWITCH.fullmatch(data):
-            super().write(data)
+            self._output.write(data)
+            if not self._is_starting:
+                self._output.flush()
+
+    def close(self) -> None:
+        """Wait until the terminal has taken all output."""
+        super().close()
+        self._output.drain()
+
+    def _on_stall(self, is_stalled: bool) -> None:
+        with contextlib.suppress(RuntimeError):  # the loop is closed
+            self._loop.call_soon_threadsafe(self._hold_painting, is_stalled)
+
+    def _hold_painting(self, is_stalled: bool) -> None:
+        """Paint nothing while the terminal is stalled, and afterwards the whole screen."""
+        if is_stalled:
+            self._stall.enter_context(self._batch_update())
+        else:
+            self._stall.close()
+            self._refresh(layout=True)
 
     def send_message(self, message: Message) -> None:
         """Give the UI priority over the node threads as soon as a key is read."""
